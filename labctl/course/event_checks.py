@@ -16,7 +16,6 @@ from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
 from labctl.diagnose.checks.timeline import sentence
-from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 SIMILAR = 2  # how many events of the missing kind a failure names
@@ -58,8 +57,8 @@ def _filled(env: ExerciseEnv, pattern: EventPattern) -> EventPattern:
 
 def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     """Names by corosync's id: as configured on the node, and for removed nodes as the lab has them."""
-    facts = observed.facts[node]
-    nodelist = facts.corosync.nodelist if isinstance(facts, NodeFacts) and facts.corosync else {}
+    facts = observed.answered.get(node)
+    nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
     configured = {number: name for number, (name, _) in nodelist.items()}
     return {one.node_id or one.index: one.hostname for one in observed.lab.nodes} | configured
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from labctl.base.paths import for_lab
@@ -27,6 +27,7 @@ from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
+from labctl.pacemaker.corosync_status import Corosync
 
 MAX_PROBLEMS = 4
 
@@ -45,6 +46,11 @@ class ExerciseFacts:
     units: Mapping[str, str]
     timeout_factor: float = 1.0
     late: set[str] = field(default_factory=set)
+
+    @property
+    def answered(self) -> dict[str, NodeFacts]:
+        """The facts of the nodes that answered the probe."""
+        return {name: facts for name, facts in self.facts.items() if isinstance(facts, NodeFacts)}
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:
         return self.nodes if check.on in (None, ("all",)) else check.on or ()
@@ -289,12 +295,8 @@ def _cluster(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
 
 def _quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
     """A node that is off, or whose corosync does not run, has no quorum."""
-    facts = [
-        own for name in observed.targets(check) if isinstance(own := observed.facts.get(name), NodeFacts)
-    ]
-    groups = {
-        frozenset(own.corosync.members.values()) for own in facts if own.corosync and own.corosync.quorate
-    }
+    daemons = _corosyncs(observed, observed.targets(check))
+    groups = {frozenset(corosync.members.values()) for corosync in daemons if corosync.quorate}
     if not groups:
         yield Text("no node has quorum")
     elif len(groups) > 1:
@@ -307,24 +309,20 @@ def _quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
 
 def _is_down(observed: ExerciseFacts, hostname: str) -> bool:
     """Whether the node responds and reports that Pacemaker is stopped."""
-    facts = next(
-        (observed.facts.get(node.name) for node in observed.lab.nodes if node.hostname == hostname), None
-    )
-    daemon = facts.unit("pacemaker") if isinstance(facts, NodeFacts) else None
+    name = next((node.name for node in observed.lab.nodes if node.hostname == hostname), "")
+    daemon = observed.answered[name].unit("pacemaker") if name in observed.answered else None
     return daemon is not None and daemon.active == "inactive"
 
 
 def _cluster_name(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
-    if check.name is not None:
-        own = [
-            fact.corosync for name in check.members if isinstance(fact := observed.facts.get(name), NodeFacts)
-        ]
-        names = sorted({one.cluster_name for one in own if one is not None and one.cluster_name})
-        if names != [check.name]:
-            found = ", ".join(names) or Text("unknown")
-            yield Text(
-                "{what} is {found}, not {right}",
-                what=Text("the cluster's name"),
-                right=check.name,
-                found=found,
-            )
+    names = {corosync.cluster_name for corosync in _corosyncs(observed, check.members)} - {""}
+    if check.name is not None and names != {check.name}:
+        actual = ", ".join(sorted(names)) or Text("unknown")
+        yield Text(
+            "{what} is {found}, not {right}", what=Text("the cluster's name"), right=check.name, found=actual
+        )
+
+
+def _corosyncs(observed: ExerciseFacts, nodes: Collection[str]) -> list[Corosync]:
+    """The state of corosync on those of the nodes that run it."""
+    return [facts.corosync for name, facts in observed.answered.items() if name in nodes and facts.corosync]

@@ -79,8 +79,8 @@ def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> s
 
 def _stays_out(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
-    fact = observed.facts.get(name)
-    if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
+    fact = observed.answered.get(name)
+    if fact is None or "pacemaker.service" in fact.jobs:
         return False
     daemon = fact.unit("pacemaker")
     return daemon is not None and daemon.active in ("inactive", "failed")
@@ -96,7 +96,7 @@ def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
 
 
 def _answers(observed: ExerciseFacts, name: str) -> bool:
-    return isinstance(observed.facts.get(name), NodeFacts)
+    return name in observed.answered
 
 
 def _online(observed: ExerciseFacts, name: str) -> bool:
@@ -112,28 +112,20 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
     """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
     return [
         name
-        for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts)
-        and (name in observed.late or any(TIMED_OUT in why for why in fact.silent.values()))
+        for name, fact in observed.answered.items()
+        if name in observed.late or any(TIMED_OUT in why for why in fact.silent.values())
     ]
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
     """The nodes that were powered on recently and still have systemd jobs."""
-    return [
-        name
-        for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts) and fact.uptime < scaled(NODE_STARTS, observed) and fact.jobs
-    ]
+    longest = scaled(NODE_STARTS, observed)
+    return [name for name, fact in observed.answered.items() if fact.uptime < longest and fact.jobs]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """The unresponsive nodes that were recently rebooted by fencing."""
-    names = {
-        node.hostname: node.name
-        for node in observed.lab.nodes
-        if not isinstance(observed.facts.get(node.name), NodeFacts)
-    }
+    names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
     now, longest = time.time(), scaled(RETURN_SECONDS, observed)
     history = [one for view in views(observed.lab, observed.facts).values() for one in view.fencings]
     last = {one.target: one for one in sorted(history, key=lambda one: one.at)}
@@ -150,7 +142,7 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
     """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
     if fenced := coming_back(observed):
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
-    known = {name: fact for name, fact in observed.facts.items() if isinstance(fact, NodeFacts)}
+    known = observed.answered
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
     seen = views(observed.lab, observed.facts)

@@ -70,11 +70,10 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
             yield from ((where, "variable", problem) for problem in variable.unknown_variables(text, known))
 
 
-def _unknown(where: KeyPath, name: str, known: Collection[str]) -> Iterator[Problem]:
-    """Report a reference to a check that does not exist."""
+def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text: Text) -> Iterator[Problem]:
+    """Report a name that is not among the known ones. text: a template with {name} and {near}."""
     if name not in known:
-        near = did_you_mean(name, known)
-        yield where, "reference", Text("there is no check {name!r}{near}", name=name, near=near)
+        yield where, code, text.with_values(name=name, near=did_you_mean(name, known))
 
 
 def _ids(exercise: Exercise) -> Iterator[Problem]:
@@ -87,11 +86,8 @@ def _ids(exercise: Exercise) -> Iterator[Problem]:
         wanted += [("checks", name) for name in check.checks] if isinstance(check, Proof) else []
         for key, name in wanted:
             if name not in ids[:number]:
-                near = did_you_mean(name, ids[:number])
-                text = Text(
-                    "no check named {name!r} is defined before this check{near}", name=name, near=near
-                )
-                yield ("checks", number, key), "reference", text
+                text = Text("no check named {name!r} is defined before this check{near}")
+                yield from _unknown(("checks", number, key), "reference", name, ids[:number], text)
             elif name in proofs and (key == "checks" or check.id not in proofs):
                 text = Text(
                     "{name!r} is an `again` check, which runs last; it can only be named in `requires` of"
@@ -102,21 +98,19 @@ def _ids(exercise: Exercise) -> Iterator[Problem]:
         if check.task is not None and check.task > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("checks", number, "task"), "reference", text
+    no_check = Text("there is no check {name!r}{near}")
     for number, name in enumerate(exercise.at_start):
-        yield from _unknown(("at_start", number), name, ids)
+        yield from _unknown(("at_start", number), "reference", name, ids, no_check)
     for number, miss in enumerate(exercise.near_miss):
-        yield from _unknown(("near_miss", number, "fails"), miss.fails, ids)
+        yield from _unknown(("near_miss", number, "fails"), "reference", miss.fails, ids, no_check)
 
 
 def _units(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
     known = [name.removeprefix("unit.") for name in variables if name.startswith("unit.")]
     for number, check in enumerate(exercise.checks):
         for name in check.units if isinstance(check, UnitCheck) else ():
-            if name not in known:
-                text = Text(
-                    "there is no systemd unit {name!r}{near}", name=name, near=did_you_mean(name, known)
-                )
-                yield ("checks", number, "units"), "unit", text
+            text = Text("there is no systemd unit {name!r}{near}")
+            yield from _unknown(("checks", number, "units"), "unit", name, known, text)
 
 
 def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Problem]:
@@ -125,15 +119,11 @@ def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Probl
     nodes += [name for need, name in SCENARIO_NODES.items() if need in exercise.needs]
     networks = [name.removeprefix("subnet.") for name in variables if name.startswith("subnet.")]
     for number, name in enumerate(exercise.nodes):
-        if name not in nodes:
-            text = Text("no lab has a node {name!r}{near}", name=name, near=did_you_mean(name, nodes))
-            yield ("nodes", number), "node", text
+        yield from _unknown(("nodes", number), "node", name, nodes, Text("no lab has a node {name!r}{near}"))
     for number, check in enumerate(exercise.checks):
         for name in check.networks if isinstance(check, AddressCheck | LinksCheck) else ():
-            if name not in networks:
-                near = did_you_mean(name, networks)
-                text = Text("the lab has no network {name!r}{near}", name=name, near=near)
-                yield ("checks", number, "networks"), "network", text
+            text = Text("the lab has no network {name!r}{near}")
+            yield from _unknown(("checks", number, "networks"), "network", name, networks, text)
 
 
 def _nodes(exercise: Exercise) -> Iterator[Problem]:

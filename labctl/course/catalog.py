@@ -124,20 +124,13 @@ def load(
     return Catalog(tuple(ranked), tuple(broken), frozenset(each.id for each in added))
 
 
-def read_exercise(
-    path: Path, *, variables: Collection[str] | None = None
-) -> tuple[Exercise | None, list[Mistake]]:
-    """Read a single file. Returns its exercise (None if it does not fit the model), and all errors.
+def read_file(
+    path: Path, course_dir: Path, variables: Collection[str] | None, *, day_dirs: bool
+) -> tuple[Exercise | None, Item | None, list[Mistake]]:
+    """The file's exercise (None if it does not fit the model), its YAML tree, and all errors.
 
     variables: the names that commands may use; None skips that check.
     """
-    exercise, _, mistakes = _read(path, path.parent, variables, day_dirs=True)
-    return exercise, mistakes
-
-
-def _read(
-    path: Path, course_dir: Path, variables: Collection[str] | None, *, day_dirs: bool
-) -> tuple[Exercise | None, Item | None, list[Mistake]]:
     root, mistakes = read_tree(path, most=MAX_BYTES)
     if root is None:
         return None, None, mistakes
@@ -186,7 +179,7 @@ def read_all(
     loaded, errors = [], []
     seen: dict[str, Path] = {}
     for path in {path.resolve(): path for path in sources}.values():
-        exercise, tree, mistakes = _read(path, sources[path], variables, day_dirs=day_dirs)
+        exercise, tree, mistakes = read_file(path, sources[path], variables, day_dirs=day_dirs)
         errors += mistakes
         if exercise is None or tree is None or mistakes:
             continue

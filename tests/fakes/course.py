@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from pathlib import Path
 
+from labctl.course import catalog
 from labctl.nodes.engine.base import Engine
 from tests.fakes.engine import FakeEngine
 
@@ -42,3 +44,9 @@ class FakeHost:
         if self.fails:
             raise self.fails
         self.back = (name, 0.0)
+
+
+def read_exercise(path: Path, *, variables=None):
+    """The exercise in a single file, and the file's errors."""
+    exercise, _, mistakes = catalog.read_file(path, path.parent, variables, day_dirs=True)
+    return exercise, mistakes

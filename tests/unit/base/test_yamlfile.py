@@ -12,8 +12,8 @@ from labctl.base.packaged import data_file
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import core_value, parse
 from labctl.course import catalog
-from labctl.course.catalog import read_exercise
 from labctl.labfile.load import load_lab
+from tests.fakes.course import read_exercise
 
 LAB = data_file("compose.yaml").read_text(encoding="utf-8")
 EXERCISE = catalog.OWN / "day1" / "names.yaml"

@@ -14,6 +14,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.progress import CourseProgress
 from labctl.labfile.load import load_lab
+from tests.fakes.course import read_exercise
 
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)
@@ -88,7 +89,7 @@ def test_a_mistake_in_a_case_is_seen_where_it_is(
     text = path.read_text(encoding="utf-8")
     assert old in text
     path.write_text(text.replace(old, new, 1), encoding="utf-8")
-    _, found = catalog.read_exercise(faults, variables=VARIABLES)
+    _, found = read_exercise(faults, variables=VARIABLES)
     [mistake] = found
     assert (mistake.code, ".".join(map(str, mistake.path))) == (code, key)
     assert mistake.where.file == str(path)
@@ -98,7 +99,7 @@ def test_a_mistake_in_a_case_is_seen_where_it_is(
 def test_a_mistake_of_all_cases_is_told_once(faults: Path) -> None:
     text = faults.read_text(encoding="utf-8").replace("at_start: [cause]", "at_start: [caus]")
     faults.write_text(text, encoding="utf-8")
-    _, found = catalog.read_exercise(faults, variables=VARIABLES)
+    _, found = read_exercise(faults, variables=VARIABLES)
     assert [(one.code, one.path, one.where.file) for one in found] == [
         ("reference", ("at_start", 0), str(faults))
     ]

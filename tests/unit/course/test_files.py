@@ -17,11 +17,12 @@ from labctl.base.language import CODES, from_locale
 from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.bilingual import HANGUL
-from labctl.course.catalog import bad_course, read_exercise
+from labctl.course.catalog import bad_course
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise
 from labctl.course.lint import lint
 from labctl.course.variables import fill, unknown_variables
+from tests.fakes.course import read_exercise
 from tests.rig.errors import raises_code
 
 VARIABLES = variable_names()

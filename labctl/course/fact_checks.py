@@ -23,6 +23,7 @@ from labctl.course.check_types import (
 from labctl.diagnose.checks.cluster import best, trouble, views
 from labctl.diagnose.checks.network import address_problems
 from labctl.diagnose.checks.nodes import ENABLED, name_problems
+from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import State
@@ -269,13 +270,12 @@ def _cluster(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
     wanted = [observed.lab.node(name).hostname for name in check.members]
     for name in wanted:
         node = known.pop(name, None)
-        short = name.partition(".")[0]
-        if node is None and short in known:
-            del known[short]
+        if node is None and short(name) in known:
+            del known[short(name)]
             yield Text(
                 "{short} is in the cluster under its short name instead of {name}",
                 name=name,
-                short=short,
+                short=short(name),
             )
         elif node is None:
             yield Text("{name} is not in the cluster", name=name)
@@ -300,7 +300,7 @@ def _quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
     if not groups:
         yield Text("no node has quorum")
     elif len(groups) > 1:
-        parts = sorted(" ".join(sorted(host.partition(".")[0] for host in group)) for group in groups)
+        parts = sorted(" ".join(sorted(map(short, group))) for group in groups)
         yield Text("several partitions have quorum: {groups}", groups=", ".join(parts))
     elif check.members is not None and len(found := next(iter(groups))) != check.members:
         words = {"right": check.members, "found": len(found)}

@@ -31,6 +31,7 @@ from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
 from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
+from labctl.pacemaker.cib.parsing import parse
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -312,9 +313,8 @@ def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
 
 def _elements(xml: str) -> list[ET.Element]:
     """Parse cibadmin's output: a single match is printed bare, several inside <xpath-query>."""
-    try:
-        root = ET.fromstring(xml.strip())  # noqa: S314 - our own nodes' Pacemaker
-    except ET.ParseError:
+    root = parse(xml.strip())
+    if root is None:
         return []
     return list(root) if root.tag == "xpath-query" else [root]
 

@@ -16,6 +16,7 @@ from labctl.base.text import Joined, Text
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
+from labctl.diagnose.checks.resource_state import short
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -200,7 +201,7 @@ class _Evaluation:
     def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
         """right: a node, another resource whose nodes it must share, `somewhere` or `nowhere`."""
         at = then.where.get(resource_of(self._cib, resource), frozenset())
-        words = {"resource": resource, "found": ", ".join(sorted(name.partition(".")[0] for name in at))}
+        words = {"resource": resource, "found": ", ".join(sorted(map(short, at)))}
         if right == "nowhere":
             if at:
                 yield Text("{resource} would run on {found}", **words)

@@ -120,6 +120,11 @@ class UpContext:
     def family_paths(self) -> Mapping[str, str]:
         return load_family(self.lab.family).paths
 
+    def announce(self, action: PlanAction, doing: str) -> None:
+        """Report that an action begins, with its node and its reason."""
+        node = action.node or self.lab.name
+        self.say(Text("{node}: {doing} ({reason})", node=node, doing=doing, reason=action.reason))
+
     def deadline(self, base: float) -> Deadline:
         """A deadline that grows with the number of nodes, which share the host's processors."""
         return Deadline(base + PER_NODE_SECONDS * len(self.lab.nodes), self)
@@ -195,14 +200,9 @@ def _by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None
     together(dict.fromkeys(action.node for action in actions if action.node), on_node)
 
 
-def _announce(action: PlanAction, context: UpContext) -> None:
-    if doing := DOING.get(action.do):
-        context.say(Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason))
-
-
 def _build(action: PlanAction, context: UpContext, living: Mapping[str, Contents]) -> None:
     """Remove a node, or create it powered off. living: see _cluster_configuration()."""
-    _announce(action, context)
+    context.announce(action, DOING[action.do])
     if action.do is Do.REMOVE_NODE:
         context.engine.remove(action.node)
     else:
@@ -214,8 +214,8 @@ def _perform(
     action: PlanAction, context: UpContext, living: Mapping[str, Contents], peers: Collection[str]
 ) -> None:
     engine, name = context.engine, action.node
-    if action.do not in BUILDING:
-        _announce(action, context)
+    if action.do in DOING and action.do not in BUILDING:
+        context.announce(action, DOING[action.do])
     if action.do is Do.CREATE_NODE:
         if action.setup is ClusterSetup.JOIN:
             _await_gate(context, name, peers)

@@ -107,14 +107,7 @@ def _key(action: PlanAction) -> tuple[Do, str, tuple[str, ...]]:
 def perform(actions: Sequence[PlanAction], context: UpContext) -> None:
     """Run the repairs. One that fails is reported, and its check fails again."""
     for action in actions:
-        context.say(
-            Text(
-                "{node}: {doing} ({reason})",
-                node=action.node or context.lab.name,
-                doing=DOING[action.do],
-                reason=action.reason,
-            )
-        )
+        context.announce(action, DOING[action.do])
         try:
             _perform(action, context)
         except LabError as error:

@@ -114,10 +114,7 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
         if not configure and (Do.ADD_REMOTE in kinds or (one.daemon and not one.daemon.enabled)):
             continue
         for action in actions:
-            doing = Text("connecting the remote node")
-            context.say(
-                Text("{node}: {doing} ({reason})", node=action.node, doing=doing, reason=action.reason)
-            )
+            context.announce(action, Text("connecting the remote node"))
             if action.do is Do.START_REMOTE:
                 _start(context, one)
             elif action.do is Do.ADD_REMOTE:

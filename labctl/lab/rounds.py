@@ -16,7 +16,6 @@ from labctl.lab.observe import ObservedLab, current_rosters, observe
 from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import memory
-from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import Facts
@@ -183,15 +182,11 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
 
 
 def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
-    converged = _is_converged(context.lab, observed, context.until)
-    return converged and (context.until is Until.NODES or not own_cib.is_pending(context))
-
-
-def _is_converged(lab: LabSpec, observed: ObservedLab, until: Until) -> bool:
-    if until is Until.NODES:
+    if context.until is Until.NODES:
         return all(member.booted for member in observed.members.values())
-    return all(
+    is_formed = all(
         waits.is_formed(roster) and all(observed.members[node.name].pcsd for node in roster.lab.nodes)
-        for roster in observed.rosters(lab)
+        for roster in observed.rosters(context.lab)
         if roster.found
     )
+    return is_formed and not own_cib.is_pending(context)

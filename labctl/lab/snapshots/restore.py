@@ -11,7 +11,7 @@ from contextlib import closing
 from dataclasses import dataclass
 
 from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import BadFile, HostLacks, UsageError
+from labctl.base.errors import HostLacks, UsageError
 from labctl.base.paths import LabPaths, image_store
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
@@ -113,35 +113,26 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
     tree = snapshot.folder(paths, chosen.name) / TREE
     kept = resolved.load(paths, tree)
     if kept is None:
-        raise BadFile(
-            Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name),
-            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
-            code="snapshot.damaged",
-        )
+        message = Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name)
+        raise snapshot.damaged(paths, chosen.name, message)
     require_same_machines(paths, chosen, kept.lab)
     there = copying.usage(tree, chosen.names)
     if (there.entries, there.size) != (chosen.entries, chosen.bytes):
-        raise BadFile(
-            Text("Snapshot {name} is incomplete.", name=chosen.name),
-            details=Text(
-                "Expected {kept} files with {bytes} bytes; found {entries} files with {size} bytes.",
-                entries=there.entries,
-                size=there.size,
-                kept=chosen.entries,
-                bytes=chosen.bytes,
-            ),
-            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
-            code="snapshot.damaged",
+        message = Text("Snapshot {name} is incomplete.", name=chosen.name)
+        details = Text(
+            "Expected {kept} files with {bytes} bytes; found {entries} files with {size} bytes.",
+            entries=there.entries,
+            size=there.size,
+            kept=chosen.entries,
+            bytes=chosen.bytes,
         )
+        raise snapshot.damaged(paths, chosen.name, message, details=details)
     if memory.size(snapshot.folder(paths, chosen.name) / memory.MEMORY) != chosen.memory:
-        raise BadFile(
-            Text(
-                "Snapshot {name} is damaged: the saved RAM contents of its VMs have been modified.",
-                name=chosen.name,
-            ),
-            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
-            code="snapshot.damaged",
+        message = Text(
+            "Snapshot {name} is damaged: the saved RAM contents of its VMs have been modified.",
+            name=chosen.name,
         )
+        raise snapshot.damaged(paths, chosen.name, message)
     _verify_images(paths, chosen, kept.machines)
     return kept
 
@@ -187,17 +178,13 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> No
             code="snapshot.other_nodes",
         )
     if chosen.family != lab.family:
-        raise BadFile(
-            Text("Snapshot {name} is damaged.", name=chosen.name),
-            details=Text(
-                "The snapshot's metadata names the distribution {family}, but its saved lab state names"
-                " {other}.",
-                family=chosen.family,
-                other=lab.family,
-            ),
-            fix=f"labctl snapshot delete {chosen.name} --lab {paths.lab}",
-            code="snapshot.damaged",
+        message = Text("Snapshot {name} is damaged.", name=chosen.name)
+        details = Text(
+            "The snapshot's metadata names the distribution {family}, but its saved lab state names {other}.",
+            family=chosen.family,
+            other=lab.family,
         )
+        raise snapshot.damaged(paths, chosen.name, message, details=details)
     changed = [node.name for node in lab.nodes if chosen.nodes[node.name] not in ("", node.spec_hash(lab))]
     if changed:
         raise UsageError(

@@ -81,7 +81,6 @@ def names(paths: LabPaths) -> list[str]:
 def load(paths: LabPaths, name: str) -> Snapshot:
     """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if it is unreadable."""
     path = require(paths, name) / META
-    delete_command = f"labctl snapshot delete {name} --lab {paths.lab}"
     try:
         raw = json.loads(path.read_text())
         if raw["format"] != FORMAT:
@@ -95,18 +94,20 @@ def load(paths: LabPaths, name: str) -> Snapshot:
                     "labctl {version} cannot restore snapshots of that version.",
                     version=labctl.__version__,
                 ),
-                fix=delete_command,
+                fix=f"labctl snapshot delete {name} --lab {paths.lab}",
                 code="snapshot.other_version",
             )
         raw["images"], raw["names"] = tuple(raw["images"]), tuple(raw["names"])
         return Snapshot(**raw)
     except (OSError, ValueError, TypeError, KeyError) as error:
-        raise BadFile(
-            Text("Snapshot {name} is damaged.", name=name),
-            details=f"{path}: {error!r}",
-            fix=delete_command,
-            code="snapshot.damaged",
-        ) from None
+        message = Text("Snapshot {name} is damaged.", name=name)
+        raise damaged(paths, name, message, details=f"{path}: {error!r}") from None
+
+
+def damaged(paths: LabPaths, name: str, message: str, *, details: str = "") -> BadFile:
+    """The error for a snapshot that can only be deleted."""
+    fix = f"labctl snapshot delete {name} --lab {paths.lab}"
+    return BadFile(message, details=details, fix=fix, code="snapshot.damaged")
 
 
 def require(paths: LabPaths, name: str) -> Path:

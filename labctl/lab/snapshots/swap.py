@@ -8,6 +8,7 @@ written first and names the snapshot to copy after the old content has been dele
 from __future__ import annotations
 
 import json
+import os
 import time
 from collections.abc import Collection, Sequence
 from pathlib import Path
@@ -128,9 +129,9 @@ def finish_interrupted(paths: LabPaths) -> bool:
     old.mkdir(exist_ok=True)
     for name in [*content(paths), *sorted(names)]:
         here = paths.root / name
-        if name in names and not _exists(tree / name):
+        if name in names and not os.path.lexists(tree / name):
             continue  # already moved, or to be kept
-        if _exists(here):
+        if os.path.lexists(here):
             here.rename(old / name)
         if name in names:
             (tree / name).rename(here)
@@ -194,7 +195,3 @@ def _folder(paths: LabPaths) -> Path:
 
 def _marker(paths: LabPaths) -> Path:
     return _folder(paths) / "marker"
-
-
-def _exists(path: Path) -> bool:
-    return path.exists() or path.is_symlink()

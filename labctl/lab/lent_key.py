@@ -5,9 +5,9 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import tempfile
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.paths import LabPaths
 from labctl.nodes.cluster.secrets import ssh_key_file
 
@@ -25,11 +25,9 @@ def lend(paths: LabPaths, user: int) -> Path:
     with contextlib.suppress(FileNotFoundError):
         if path.read_bytes() == key and path.stat().st_uid == user:
             return path
-    number, new = tempfile.mkstemp(dir=folder)  # mode 0600
-    with os.fdopen(number, "wb") as file:
+    with files.replacing(path, mode=0o600) as file:
         file.write(key)
-        os.fchown(number, user, -1)
-    Path(new).replace(path)
+        os.fchown(file.fileno(), user, -1)
     return path
 
 

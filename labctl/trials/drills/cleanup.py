@@ -80,14 +80,20 @@ def end_fault(members: Members, paths: LabPaths) -> list[str]:
     if steps:
         steps.append(members.await_cluster)
     steps += [partial(members.run, *each.argv) for each in undos if not each.node]
+    errors = _run_all(*steps)
+    if record and not errors:
+        replace(record, undo=()).save(paths)
+    return errors
+
+
+def _run_all(*steps: Callable[[], object]) -> list[str]:
+    """Run every step, also after one has failed. Return the error messages."""
     errors: list[str] = []
     for step in steps:
         try:
             step()
         except LabError as error:
             errors.append(error.text)
-    if record and not errors:
-        replace(record, undo=()).save(paths)
     return errors
 
 
@@ -122,17 +128,12 @@ def clear(members: Members, paths: LabPaths) -> bool:
     record = load(paths)
     if record is None:
         return False
-    steps: list[Callable[[], None]] = [
+    errors = end_fault(members, paths)
+    errors += _run_all(
         lambda: service.remove(members),
         lambda: service.wipe(members, record.drill, record.disk),
         lambda: service.uninstall(members),
-    ]
-    errors = end_fault(members, paths)
-    for step in steps:
-        try:
-            step()
-        except LabError as error:
-            errors.append(error.text)
+    )
     if errors:
         raise ActionFailed(
             Text("The cleanup after a drill in lab {lab} is incomplete.", lab=paths.lab),

@@ -94,18 +94,15 @@ class TraceReader:
         self, what: str, condition: Callable[[Sequence[NodeTrace]], bool], *, timeout: float
     ) -> Sequence[NodeTrace] | None:
         """Wait until the traces meet the condition and return them; None on timeout."""
-        last: Sequence[NodeTrace] = ()
 
-        def met() -> bool:
-            nonlocal last
-            last = self.look()
-            return condition(last)
+        def matching() -> Sequence[NodeTrace] | None:
+            traces = self.look()
+            return traces if condition(traces) else None
 
-        try:
-            wait_until(what, met, timeout=Deadline(timeout, self._members.engine), every=POLL_SECONDS)
-        except TimedOut:
-            return None
-        return last
+        deadline = Deadline(timeout, self._members.engine)
+        with contextlib.suppress(TimedOut):
+            return wait_until(what, matching, timeout=deadline, every=POLL_SECONDS)
+        return None
 
     def await_healthy(
         self, running: Sequence[str], *, timeout: float, on_poll: Callable[[], None] = lambda: None

@@ -182,8 +182,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
     """The model of a form without errors."""
     part = form.x_lab
     nodes = []
-    members_first = sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
-    for index, (node, service) in enumerate(members_first, start=1):
+    for index, (node, service) in enumerate(form.members_first(), start=1):
         nics = [
             Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
             for network, nic in service.networks.items()

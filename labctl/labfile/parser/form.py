@@ -175,6 +175,10 @@ class ComposeForm(ComposeSection):
     networks: Mapping[NetworkName, NetworkForm] = Field(default_factory=dict)
     x_lab: LabSections = Field(default_factory=LabSections, alias="x-lab")
 
+    def members_first(self) -> list[tuple[str, ServiceForm]]:
+        """The services in the order that gives the nodes their indexes."""
+        return sorted(self.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
+
 
 class ComposePart(ComposeForm):
     """As much of the file as could be read."""

@@ -9,7 +9,7 @@ from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import Problem
 from labctl.labfile.model import LabSpec
-from labctl.labfile.parser.form import ComposePart, ServiceForm
+from labctl.labfile.parser.form import ComposePart
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
 
@@ -18,7 +18,7 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
     """Duplicate node names and ids, and settings that do not fit x-lab.cluster.cib."""
     cluster = form.x_lab.cluster
     taken: dict[tuple[str, object], str] = {}
-    for position, (name, service) in enumerate(_members_first(form), start=1):
+    for position, (name, service) in enumerate(form.members_first(), start=1):
         own = service.x_lab
         claims: dict[str, object] = {"node_name": (own.node_name or service.hostname).lower()}
         if own.role == "member":
@@ -36,10 +36,6 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
     ):
         found = Text("requires x-lab.cluster.cib, and a node with role qnetd")
         yield ("x-lab", "cluster", "quorum_device"), "quorum-device", found
-
-
-def _members_first(form: ComposePart) -> list[tuple[str, ServiceForm]]:
-    return sorted(form.services.items(), key=lambda pair: pair[1].x_lab.role != "member")
 
 
 def with_cib(lab: LabSpec, folder: Path) -> LabSpec:

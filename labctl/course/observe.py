@@ -21,9 +21,9 @@ def pause(env: ExerciseEnv, seconds: float) -> float:
     return seconds + (env.engine.timeout_factor - 1)
 
 
-def observe(env: ExerciseEnv, exercise: Exercise, nodes: Iterable[str] | None = None) -> ExerciseFacts:
+def observe(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
     """The facts of the exercise's nodes, right now."""
-    facts = gather_facts(env, exercise.nodes if nodes is None else nodes)
+    facts = gather_facts(env, exercise.nodes)
     return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 

@@ -233,8 +233,7 @@ def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str
         check.protocol,
         timeout_factor=observed.timeout_factor,
     )
-    found = why
-    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": found}
+    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": why}
     if state == "untried":
         return [Text("port {port} could not be tested: {found}", **words)]
     if (state == "open") is check.open:

@@ -39,7 +39,6 @@ from labctl.labfile.values import (
 MIN_NODES = 2
 MAX_NODES = 16
 
-MODES = ("container", "vm")
 
 Mode = Annotated[Literal["container", "vm"], AnyCase]
 Role = Annotated[Literal["member", "remote", "qnetd", "arbitrator", "client"], AnyCase]

@@ -9,15 +9,13 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
-from labctl.base.threads import ThreadPool
 from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
-from labctl.course.environment import ExerciseEnv
+from labctl.course.environment import ExerciseEnv, on_each
 from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
 from labctl.diagnose.checks.timeline import sentence
-from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 SIMILAR = 2  # how many events of the missing kind a failure names
@@ -40,9 +38,7 @@ def problems(
             return Text("{node} does not answer: {reason}", node=name, reason=error.message)
         return ""
 
-    nodes = observed.targets(check)
-    with ThreadPool(len(nodes)) as pool:
-        unread = list(filter(None, pool.map(read, nodes)))
+    unread = list(filter(None, on_each(observed.targets(check), read)))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
     patterns = {key: [_filled(env, one) for one in getattr(check, key)] for key in ("happened", "never")}
     found = list(differences(records, resolve=_resolver(env, check, members), **patterns))
@@ -61,8 +57,8 @@ def _filled(env: ExerciseEnv, pattern: EventPattern) -> EventPattern:
 
 def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     """Names by corosync's id: as configured on the node, and for removed nodes as the lab has them."""
-    facts = observed.facts[node]
-    nodelist = facts.corosync.nodelist if isinstance(facts, NodeFacts) and facts.corosync else {}
+    facts = observed.answered.get(node)
+    nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
     configured = {number: name for number, (name, _) in nodelist.items()}
     return {one.node_id or one.index: one.hostname for one in observed.lab.nodes} | configured
 

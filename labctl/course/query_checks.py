@@ -11,7 +11,6 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
 from labctl.course import event_checks
 from labctl.course.check_types import (
     CibCheck,
@@ -24,7 +23,7 @@ from labctl.course.check_types import (
     RestoredCheck,
     SchedulerCheck,
 )
-from labctl.course.environment import ExerciseEnv
+from labctl.course.environment import ExerciseEnv, on_each
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
@@ -32,6 +31,7 @@ from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
 from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
+from labctl.pacemaker.cib.parsing import parse
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -80,11 +80,12 @@ def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[Po
     return _each(observed, check, lambda name: _port(env, observed, check, name))
 
 
-def _each(observed: ExerciseFacts, check: QueryCheck, one: Callable[[str], list[str]]) -> list[PointResult]:
-    names = observed.targets(check)
-    with ThreadPool(len(names)) as pool:
-        problems = pool.map(lambda name: [why] if (why := silent(observed, name)) else one(name), names)
-        return [result(observed, check, name, found) for name, found in zip(names, problems, strict=True)]
+def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list[str]]) -> list[PointResult]:
+    def result_of(node: str) -> PointResult:
+        why = silent(observed, node)
+        return result(observed, check, node, [why] if why else test(node))
+
+    return on_each(observed.targets(check), result_of)
 
 
 def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
@@ -232,8 +233,7 @@ def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str
         check.protocol,
         timeout_factor=observed.timeout_factor,
     )
-    found = why
-    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": found}
+    words = {"protocol": check.protocol.upper(), "port": check.port, "source": source, "found": why}
     if state == "untried":
         return [Text("port {port} could not be tested: {found}", **words)]
     if (state == "open") is check.open:
@@ -312,9 +312,8 @@ def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
 
 def _elements(xml: str) -> list[ET.Element]:
     """Parse cibadmin's output: a single match is printed bare, several inside <xpath-query>."""
-    try:
-        root = ET.fromstring(xml.strip())  # noqa: S314 - our own nodes' Pacemaker
-    except ET.ParseError:
+    root = parse(xml.strip())
+    if root is None:
         return []
     return list(root) if root.tag == "xpath-query" else [root]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import TimedOut
@@ -24,31 +24,45 @@ CLUSTER_STARTS, CHRONY_STARTS, NODE_STARTS = 60.0, 20.0, 40.0
 RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boots
 # How long nodes may take to come back after a proof. Pacemaker 2.1 needs two minutes just to
 # give up a fencing that was interrupted by the end of a split.
-RECOVERY_SECONDS, RECOVERY_MAX_SECONDS = 180.0, 600.0
+RECOVERY_SECONDS = 180.0
+MAX_WAIT_SECONDS = 600.0  # at any timeout factor
 
 
-def recovered(
-    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
+def wait_while(
+    env: ExerciseEnv, what: str, busy: Callable[[], str], say: ProgressCallback, *, limit: float, every: float
 ) -> None:
-    """Wait, for a limited time, until the lab has recovered from the previous proof.
+    """Wait while busy() returns a reason, and report each new one. A timeout is not an error.
 
-    before: the lab before the first proof.  proof: the next one.
+    limit, every: nominal seconds for the whole wait, and between two calls.
     """
     reported = ""
 
     def stable() -> bool:
         nonlocal reported
-        reason = not_ready(before, observe(env, exercise), proof)
+        reason = busy()
         if reason and reason != reported:
             say(Text("waiting: {reason}", reason=reason))
             reported = reason
         return not reason
 
-    deadline = Deadline.fixed(min(scaled(RECOVERY_SECONDS, env.engine), RECOVERY_MAX_SECONDS))
-    with contextlib.suppress(TimedOut):  # the next proof reports the problem
-        wait_until(
-            Text("the lab to recover from the previous test"), stable, timeout=deadline, every=pause(env, 1)
-        )
+    deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
+    with contextlib.suppress(TimedOut):
+        wait_until(what, stable, timeout=deadline, every=pause(env, every))
+
+
+def recovered(
+    env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
+) -> None:
+    """Wait until the lab has recovered from the previous proof. If it does not, the next one reports that.
+
+    before: the lab before the first proof.  proof: the next one.
+    """
+
+    def busy() -> str:
+        return not_ready(before, observe(env, exercise), proof)
+
+    what = Text("the lab to recover from the previous test")
+    wait_while(env, what, busy, say, limit=RECOVERY_SECONDS, every=1)
 
 
 def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:
@@ -65,8 +79,8 @@ def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> s
 
 def _stays_out(observed: ExerciseFacts, name: str) -> bool:
     """Whether the node is up, but Pacemaker has stopped and systemd is not about to start it."""
-    fact = observed.facts.get(name)
-    if not isinstance(fact, NodeFacts) or "pacemaker.service" in fact.jobs:
+    fact = observed.answered.get(name)
+    if fact is None or "pacemaker.service" in fact.jobs:
         return False
     daemon = fact.unit("pacemaker")
     return daemon is not None and daemon.active in ("inactive", "failed")
@@ -82,7 +96,7 @@ def away(before: ExerciseFacts, observed: ExerciseFacts) -> list[str]:
 
 
 def _answers(observed: ExerciseFacts, name: str) -> bool:
-    return isinstance(observed.facts.get(name), NodeFacts)
+    return name in observed.answered
 
 
 def _online(observed: ExerciseFacts, name: str) -> bool:
@@ -98,28 +112,20 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
     """The nodes on which a command of the probe timed out, or that did not answer a check in time."""
     return [
         name
-        for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts)
-        and (name in observed.late or any(TIMED_OUT in why for why in fact.silent.values()))
+        for name, fact in observed.answered.items()
+        if name in observed.late or any(TIMED_OUT in why for why in fact.silent.values())
     ]
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
     """The nodes that were powered on recently and still have systemd jobs."""
-    return [
-        name
-        for name, fact in observed.facts.items()
-        if isinstance(fact, NodeFacts) and fact.uptime < scaled(NODE_STARTS, observed) and fact.jobs
-    ]
+    longest = scaled(NODE_STARTS, observed)
+    return [name for name, fact in observed.answered.items() if fact.uptime < longest and fact.jobs]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """The unresponsive nodes that were recently rebooted by fencing."""
-    names = {
-        node.hostname: node.name
-        for node in observed.lab.nodes
-        if not isinstance(observed.facts.get(node.name), NodeFacts)
-    }
+    names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
     now, longest = time.time(), scaled(RETURN_SECONDS, observed)
     history = [one for view in views(observed.lab, observed.facts).values() for one in view.fencings]
     last = {one.target: one for one in sorted(history, key=lambda one: one.at)}
@@ -136,7 +142,7 @@ def unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Sequence[
     """What is still changing; "" if the lab is stable. out: nodes that are not expected to join."""
     if fenced := coming_back(observed):
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
-    known = {name: fact for name, fact in observed.facts.items() if isinstance(fact, NodeFacts)}
+    known = observed.answered
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
     seen = views(observed.lab, observed.facts)

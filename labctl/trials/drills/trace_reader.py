@@ -13,6 +13,7 @@ from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
+from labctl.lab.parallel import in_parallel
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import TRACE_FILE, UNIT
 from labctl.trials.drills.trace import NodeTrace, is_healthy, parse
@@ -38,7 +39,7 @@ class TraceReader:
     def begin(self, *, timeout: float) -> None:
         """Start a new trace on every node, and wait until all see a healthy cluster. Raises ActionFailed."""
         kill = ["systemctl", "kill", "--signal=USR1", UNIT]
-        self._members.each(self._members.traced, lambda node: self._members.on(node, *kill))
+        in_parallel(lambda node: self._members.on(node, *kill), self._members.traced)
         since = time.time()
         seen = self.await_(
             Text("all nodes to report that the cluster is healthy"),
@@ -93,18 +94,15 @@ class TraceReader:
         self, what: str, condition: Callable[[Sequence[NodeTrace]], bool], *, timeout: float
     ) -> Sequence[NodeTrace] | None:
         """Wait until the traces meet the condition and return them; None on timeout."""
-        last: Sequence[NodeTrace] = ()
 
-        def met() -> bool:
-            nonlocal last
-            last = self.look()
-            return condition(last)
+        def matching() -> Sequence[NodeTrace] | None:
+            traces = self.look()
+            return traces if condition(traces) else None
 
-        try:
-            wait_until(what, met, timeout=Deadline(timeout, self._members.engine), every=POLL_SECONDS)
-        except TimedOut:
-            return None
-        return last
+        deadline = Deadline(timeout, self._members.engine)
+        with contextlib.suppress(TimedOut):
+            return wait_until(what, matching, timeout=deadline, every=POLL_SECONDS)
+        return None
 
     def await_healthy(
         self, running: Sequence[str], *, timeout: float, on_poll: Callable[[], None] = lambda: None

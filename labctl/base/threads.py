@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, ParamSpec, TypeVar
@@ -13,6 +13,8 @@ from labctl.base.context import ACTIVE, Cancellation, cancellation, current
 
 P = ParamSpec("P")
 T = TypeVar("T")
+Item = TypeVar("Item")
+MAX_WORKERS = 16  # as many as a lab can have nodes
 
 
 class ThreadPool(ThreadPoolExecutor):
@@ -52,3 +54,9 @@ class ThreadPool(ThreadPoolExecutor):
         if isinstance(error, KeyboardInterrupt):
             self.cancel()
         self.shutdown()
+
+
+def in_parallel(function: Callable[[Item], T], items: Collection[Item]) -> list[T]:
+    """Call a function for each item in parallel. Raises the first error after all calls have ended."""
+    with ThreadPool(min(len(items), MAX_WORKERS)) as pool:
+        return list(pool.map(function, items))

@@ -10,8 +10,9 @@ from pathlib import Path
 from labctl.base.errors import BadFile, Busy, LabError, UsageError, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import in_parallel
 from labctl.course import journal, progress, record, shell_history
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
 from labctl.course.needs import require
@@ -103,7 +104,7 @@ def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Non
         )
     run_steps(env, exercise, exercise.prepare)
     if exercise.keep:
-        on_each(env.node_names, lambda node: await_boot(env, node))
+        in_parallel(lambda node: await_boot(env, node), env.node_names)
     if exercise.prepare:
         await_pcsd_everywhere(env)
 
@@ -115,7 +116,7 @@ def await_pcsd_everywhere(env: ExerciseEnv) -> None:
         with contextlib.suppress(LabError):  # a node that is off, or a broken pcsd, may be the exercise
             await_pcsd(env.node(node))
 
-    on_each(env.node_names, wait)
+    in_parallel(wait, env.node_names)
 
 
 def _deactivate(paths: LabPaths) -> None:

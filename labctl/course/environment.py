@@ -4,19 +4,17 @@ from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from labctl.base.paths import for_lab
 from labctl.base.text import MappedText, Text
-from labctl.base.threads import ThreadPool
 from labctl.course.variables import fill
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, NodeAccess
 
 LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
-T = TypeVar("T")
 
 
 class LabControl(Protocol):
@@ -95,9 +93,3 @@ class ExerciseEnv:
 def with_lab(text: str, lab: str) -> str:
     """Add --lab to each `labctl ...` command in a text."""
     return LABCTL_COMMAND.sub(lambda match: f"`{for_lab(lab, match[1])}`", text)
-
-
-def on_each(nodes: Sequence[str], action: Callable[[str], T]) -> list[T]:
-    """Call a function for all nodes in parallel. Raises the first error after all calls have ended."""
-    with ThreadPool(len(nodes)) as pool:
-        return list(pool.map(action, nodes))

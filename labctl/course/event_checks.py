@@ -9,9 +9,10 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
+from labctl.base.threads import in_parallel
 from labctl.course import journal
 from labctl.course.check_types import EventPattern, EventsCheck
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
@@ -38,7 +39,7 @@ def problems(
             return Text("{node} does not answer: {reason}", node=name, reason=error.message)
         return ""
 
-    unread = list(filter(None, on_each(observed.targets(check), read)))
+    unread = list(filter(None, in_parallel(read, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
     patterns = {key: [_filled(env, one) for one in getattr(check, key)] for key in ("happened", "never")}
     found = list(differences(records, resolve=_resolver(env, check, members), **patterns))

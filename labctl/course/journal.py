@@ -15,8 +15,9 @@ from dataclasses import dataclass, replace
 from itertools import starmap
 
 from labctl.base.errors import LabError
+from labctl.base.threads import in_parallel
 from labctl.course.check_types import EventsCheck
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.diagnose.checks.resource_state import short
 from labctl.pacemaker.commands import JOURNAL
@@ -93,7 +94,7 @@ def _write(env: ExerciseEnv, exercise: Exercise, line: str) -> None:
         except LabError as error:  # one node's line is enough, and a node may be off
             log.info("cannot write to the journal of %s: %s", name, error)
 
-    on_each(exercise.nodes, write)
+    in_parallel(write, exercise.nodes)
 
 
 def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str]:

@@ -9,9 +9,10 @@ from collections.abc import Callable, Iterable, Sequence
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course.check_types import Check, Proof
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.move_check import move_through_nodes
@@ -58,7 +59,7 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
     """Disturb the nodes in sequence or in parallel. Returns the first problem, or ""."""
     if not check.together:
         return next(filter(None, (_disturb(env, check, node, say) for node in nodes)), "")
-    return next(filter(None, on_each(nodes, lambda node: _disturb(env, check, node, say))), "")
+    return next(filter(None, in_parallel(lambda node: _disturb(env, check, node, say), nodes)), "")
 
 
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:

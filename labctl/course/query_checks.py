@@ -11,6 +11,7 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.course import event_checks
 from labctl.course.check_types import (
     CibCheck,
@@ -23,7 +24,7 @@ from labctl.course.check_types import (
     RestoredCheck,
     SchedulerCheck,
 )
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
@@ -31,7 +32,7 @@ from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
 from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
-from labctl.pacemaker.cib.parsing import parse
+from labctl.pacemaker.cib.elements import xml_or_none
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
@@ -85,7 +86,7 @@ def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list
         why = silent(observed, node)
         return result(observed, check, node, [why] if why else test(node))
 
-    return on_each(observed.targets(check), result_of)
+    return in_parallel(result_of, observed.targets(check))
 
 
 def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
@@ -312,7 +313,7 @@ def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
 
 def _elements(xml: str) -> list[ET.Element]:
     """Parse cibadmin's output: a single match is printed bare, several inside <xpath-query>."""
-    root = parse(xml.strip())
+    root = xml_or_none(xml.strip())
     if root is None:
         return []
     return list(root) if root.tag == "xpath-query" else [root]

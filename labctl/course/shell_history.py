@@ -7,7 +7,8 @@ import datetime as dt
 import re
 
 from labctl.base.errors import LabError
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.base.threads import in_parallel
+from labctl.course.environment import ExerciseEnv
 
 SECONDS = 15.0
 # By default bash writes its history only on exit. With HISTTIMEFORMAT set, even if empty, a timestamp line
@@ -57,4 +58,4 @@ def _everywhere(env: ExerciseEnv, script: str) -> dict[str, str]:
             return env.node(name).run(["sh", "-c", script], timeout=SECONDS, check=False).stdout
         return ""
 
-    return dict(zip(env.node_names, on_each(env.node_names, on), strict=True))
+    return dict(zip(env.node_names, in_parallel(on, env.node_names), strict=True))

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
-from labctl.course.environment import ExerciseEnv, on_each
+from labctl.base.threads import in_parallel
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, ExerciseStep
 from labctl.pacemaker.idle import wait_until_idle
 
@@ -43,7 +44,7 @@ def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[S
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
         return [_on_host(env, exercise, env.fill(step.run))]
-    return on_each(exercise.targets(step.on), lambda node: _on_node(env, exercise, step, node))
+    return in_parallel(lambda node: _on_node(env, exercise, step, node), exercise.targets(step.on))
 
 
 def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.diagnose.checks.roster import Roster, rosters_from
-from labctl.lab.parallel import in_parallel
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.state import Member

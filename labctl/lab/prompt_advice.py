@@ -15,8 +15,8 @@ from typing import NamedTuple
 from labctl.base.context import current
 from labctl.base.errors import LabError
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.guest import scripts
-from labctl.lab.parallel import in_parallel
 from labctl.labfile.family import Family, load_family
 from labctl.nodes.engine.base import File, NodeAccess
 

@@ -11,10 +11,10 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import in_parallel
 from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import machines as machines_of_lab
-from labctl.lab.parallel import in_parallel
 from labctl.lab.snapshots import copying, memory, swap
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state

@@ -16,8 +16,8 @@ from pathlib import Path
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import in_parallel
 from labctl.lab.engine import engine_of
-from labctl.lab.parallel import in_parallel
 from labctl.lab.snapshots import copying
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.libvirt import LibvirtEngine

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field, replace
 from labctl.base.deadline import scaled
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
 from labctl.bubble.faults.registry import KINDS
-from labctl.lab.parallel import in_parallel
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills.cleanup import Undo, undo_on_failure

@@ -12,10 +12,10 @@ from labctl.base.errors import LabError
 from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.observe import current_rosters
-from labctl.lab.parallel import in_parallel
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State

@@ -15,9 +15,9 @@ from xml.etree import ElementTree as ET
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
+from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
-from labctl.lab.parallel import in_parallel
 from labctl.nodes.cluster.removal import removal_command
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts

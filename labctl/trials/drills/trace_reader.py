@@ -11,9 +11,8 @@ from dataclasses import replace
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
+from labctl.base.threads import ThreadPool, in_parallel
 from labctl.base.wait import wait_until
-from labctl.lab.parallel import in_parallel
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import TRACE_FILE, UNIT
 from labctl.trials.drills.trace import NodeTrace, is_healthy, parse

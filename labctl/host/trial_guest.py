@@ -9,13 +9,14 @@ from __future__ import annotations
 import contextlib
 import tempfile
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, Protocol
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import HostLacks, TimedOut
-from labctl.base.run import RunResult, kill_group, run, spawn
+from labctl.base.run import Process, kill_group, run, spawn
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.host import packages, processes
@@ -76,14 +77,23 @@ def version(program: Path) -> str:
     return run([program, "--version"], timeout=20).stdout.partition("\n")[0].strip()
 
 
+def command_prefix(program: Path) -> list[str]:
+    """QEMU without default devices or a display; it is killed when the starting thread exits (setpriv(1))."""
+    bare = ["-no-user-config", "-nodefaults", "-display", "none", "-no-reboot"]
+    return ["setpriv", "--pdeathsig", "KILL", "--", str(program), *bare]
+
+
+def option_value(path: Path) -> str:
+    return str(path).replace(",", ",,")  # qemu(1): a comma in a value is written twice
+
+
 def command(program: Path, kind: Kind, image: Bootable, serial: Path) -> list[str]:
-    """The argv of the test VM, which is killed when the starting thread exits (setpriv(1))."""
+    """The argv of the test VM."""
     # fmt: off
     return [
-        "setpriv", "--pdeathsig", "KILL", "--", str(program),
-        "-no-user-config", "-nodefaults", "-display", "none", "-no-reboot",
+        *command_prefix(program),
         "-machine", "q35", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", "1", "-m", str(MEMORY_MIB),
-        "-chardev", f"file,id=serial,path={str(serial).replace(',', ',,')}", "-serial", "chardev:serial",
+        "-chardev", f"file,id=serial,path={option_value(serial)}", "-serial", "chardev:serial",
         "-kernel", str(image.kernel), "-initrd", str(image.initramfs), "-append", CMDLINE,
     ]
     # fmt: on
@@ -92,29 +102,36 @@ def command(program: Path, kind: Kind, image: Bootable, serial: Path) -> list[st
 def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Trial:
     """Start the guest and wait for its marker, at most limit seconds. Never raises for a guest that fails."""
     with tempfile.TemporaryDirectory(prefix="labctl-trial-") as folder:
-        serial, said = Path(folder, "serial"), Path(folder, "emulator")
-        words = command(program, kind, image, serial)
+        serial, log = Path(folder, "serial"), Path(folder, "emulator")
         start = time.monotonic()
-        process = spawn(words, log_file=said)
-
-        def told() -> str:
-            return "began" if MARKER in _text(serial) else "ended" if process.poll() is not None else ""
-
+        process = spawn(command(program, kind, image, serial), log_file=log)
         try:
-            deadline = Deadline.fixed(limit)
-            if wait_until(Text("the test VM to boot"), told, timeout=deadline, every=0.05) == "began":
+            if boots(lambda: _text(serial), lambda: process.poll() is None, limit):
                 return Trial(min(time.monotonic() - start, processes.cpu_seconds(process.pid)))
         except TimedOut:
             return timed_out(_text(serial), limit)
         finally:
             kill_group(process)
-            with contextlib.suppress(TimedOut):  # the kernel ends it, or nobody can
-                wait_until(
-                    Text("QEMU to exit"),
-                    lambda: process.poll() is not None,
-                    timeout=Deadline.fixed(KILL_SECONDS),
-                )
-        return Trial(None, _ended(RunResult(tuple(words), process.returncode, _text(serial), _text(said))))
+            await_exit(process, KILL_SECONDS)  # the kernel ends it, or nobody can
+        exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=process.returncode)
+        last_line = _last(_text(log)) or _last(_text(serial))
+        return Trial(None, Joined(": ", filter(None, (exited, last_line))))
+
+
+def boots(console: Callable[[], str], is_running: Callable[[], bool], limit: float) -> bool:
+    """Whether the test VM prints its marker before it exits. Raises TimedOut after limit seconds."""
+
+    def outcome() -> str:
+        return "booted" if MARKER in console() else "" if is_running() else "exited"
+
+    deadline = Deadline.fixed(limit)
+    return wait_until(Text("the test VM to boot"), outcome, timeout=deadline, every=0.05) == "booted"
+
+
+def await_exit(process: Process, seconds: float) -> None:
+    """Wait for QEMU to exit. It is no error if it does not."""
+    with contextlib.suppress(TimedOut):
+        wait_until(Text("QEMU to exit"), lambda: process.poll() is not None, timeout=Deadline.fixed(seconds))
 
 
 def timed_out(serial: str, limit: float) -> Trial:
@@ -128,13 +145,6 @@ def timed_out(serial: str, limit: float) -> Trial:
         said=last,
     )
     return Trial(None, why, still_booting=True)
-
-
-def _ended(result: RunResult) -> str:
-    """Describe an unexpected exit, with the last line from QEMU or else from the guest."""
-    last = _last(result.stderr) or _last(result.stdout)
-    exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=result.rc)
-    return Joined(": ", filter(None, (exited, last)))
 
 
 def _last(text: str) -> str:

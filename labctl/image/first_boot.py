@@ -6,7 +6,6 @@ What the guest tells on its serial port, which is a file here, says how far it i
 
 from __future__ import annotations
 
-import contextlib
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -18,7 +17,7 @@ from labctl.base.run import kill_group, spawn
 from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.base.wait import wait_until
 from labctl.host.acceleration import cache_file, remembered, unusable
-from labctl.host.trial_guest import KILL_SECONDS, Kind, emulator
+from labctl.host.trial_guest import KILL_SECONDS, Kind, await_exit, command_prefix, emulator, option_value
 from labctl.image.watchdog import BuildStalled, watching
 
 MEMORY_MIB = 2048
@@ -104,25 +103,20 @@ def remembered_kind() -> Kind | None:
 
 # fmt: off
 def command(program: Path, kind: Kind, *, disk: Path, seed: Path, out: Path, serial: Path) -> list[str]:
-    """The argv of the VM, which is killed when the starting thread exits (setpriv(1))."""
+    """The argv of the VM."""
     argv = [
-        "setpriv", "--pdeathsig", "KILL", "--", str(program),
-        "-no-user-config", "-nodefaults", "-display", "none", "-no-reboot", "-sandbox", "on",
+        *command_prefix(program), "-sandbox", "on",
         "-machine", "pc", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", str(CPUS), "-m", str(MEMORY_MIB),
-        "-chardev", f"file,id=serial,path={_value(serial)}", "-serial", "chardev:serial",
+        "-chardev", f"file,id=serial,path={option_value(serial)}", "-serial", "chardev:serial",
         "-device", "virtio-rng-pci", "-device", "virtio-scsi-pci",
-        "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={_value(disk)}",
+        "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={option_value(disk)}",
         "-device", "scsi-hd,drive=system,serial=root,bootindex=1",
     ]
     for name, file, more in (("seed", seed, ",readonly=on"), ("out", out, "")):
-        argv += ["-drive", f"if=none,id={name},format=raw{more},file={_value(file)}",
+        argv += ["-drive", f"if=none,id={name},format=raw{more},file={option_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
     return [*argv, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
 # fmt: on
-
-
-def _value(path: Path) -> str:
-    return str(path).replace(",", ",,")  # qemu(1): a comma in a value is written twice
 
 
 def boot(
@@ -167,10 +161,7 @@ def boot(
             wait_until(
                 Text("the cloud image to be prepared"), look, timeout=Deadline.fixed(limit.end), every=0.5
             )
-        with contextlib.suppress(TimedOut):  # all is on the disk: the guest has synced
-            wait_until(
-                Text("QEMU to exit"), lambda: process.poll() is not None, timeout=Deadline.fixed(limit.begin)
-            )
+        await_exit(process, limit.begin)  # all is on the disk: the guest has synced
     except BuildStalled:
         raise
     except TimedOut:
@@ -184,10 +175,7 @@ def boot(
         ) from None
     finally:
         kill_group(process)
-        with contextlib.suppress(TimedOut):
-            wait_until(
-                Text("QEMU to exit"), lambda: process.poll() is not None, timeout=Deadline.fixed(KILL_SECONDS)
-            )
+        await_exit(process, KILL_SECONDS)
 
 
 def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:

@@ -18,6 +18,7 @@ from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.host.packages import find_program
+from labctl.host.trial_guest import option_value
 
 if TYPE_CHECKING:
     from qemu.qmp import QMPClient
@@ -33,7 +34,7 @@ Disks = Mapping[str, Mapping[str, Any]]
 
 def command(program: Path, paths: LabPaths) -> list[str]:
     """The argv of the export daemon."""
-    qmp, nbd = (str(path).replace(",", ",,") for path in (paths.remote / "qmp", paths.remote / "nbd"))
+    qmp, nbd = option_value(paths.remote / "qmp"), option_value(paths.remote / "nbd")
     # fmt: off
     return [
         str(program),

@@ -19,13 +19,11 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
-from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import vm_images
 from labctl.base.text import Text
-from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import binding
-from labctl.host.trial_guest import CMDLINE, MARKER, MEMORY_MIB, Bootable, Kind, Trial, timed_out
+from labctl.host.trial_guest import CMDLINE, MEMORY_MIB, Bootable, Kind, Trial, boots, timed_out
 from labctl.nodes.engine.libvirt_host import QemuAccount, confine, forget_log
 from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
@@ -119,23 +117,20 @@ class LibvirtRunner:
         guest: Any = None
         start = time.monotonic()
 
-        def told() -> str:
-            if MARKER in guest_files.said():
-                return "began"
+        def is_running() -> bool:
             try:
-                return "" if guest.isActive() else "ended"
+                return bool(guest.isActive())
             except api.libvirtError as error:
                 if error.get_error_code() != api.VIR_ERR_NO_DOMAIN:
                     raise
-                return "ended"  # a domain that was never defined is forgotten with its guest
+                return False  # a domain that was never defined is forgotten with its guest
 
         try:
             # It goes with our connection, so a killed labctl leaves none.
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
-            deadline = Deadline.fixed(limit)
-            if wait_until(Text("the test VM to boot"), told, timeout=deadline, every=0.05) == "began":
+            if boots(guest_files.said, is_running, limit):
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))

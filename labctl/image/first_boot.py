@@ -18,6 +18,7 @@ from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.base.wait import wait_until
 from labctl.host.acceleration import cache_file, remembered, unusable
 from labctl.host.trial_guest import KILL_SECONDS, Kind, await_exit, command_prefix, emulator, option_value
+from labctl.image.cloud import Work
 from labctl.image.watchdog import BuildStalled, watching
 
 MEMORY_MIB = 2048
@@ -88,61 +89,46 @@ def plain(text: str) -> str:
 
 def kinds() -> Iterator[Kind]:
     """The accelerators to try, in order. KVM is included only if it opens and is not known to fail."""
-    known = remembered_kind()
+    tested = remembered(cache_file())
+    known = tested.kind if tested else None
     if known != "tcg" and not unusable():
         yield "kvm"
     if known != "kvm":
         yield "tcg"
 
 
-def remembered_kind() -> Kind | None:
-    """What the last trial since this host's boot has found."""
-    found = remembered(cache_file())
-    return found.kind if found else None
-
-
 # fmt: off
-def command(program: Path, kind: Kind, *, disk: Path, seed: Path, out: Path, serial: Path) -> list[str]:
+def command(program: Path, kind: Kind, work: Work) -> list[str]:
     """The argv of the VM."""
     argv = [
         *command_prefix(program), "-sandbox", "on",
         "-machine", "pc", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", str(CPUS), "-m", str(MEMORY_MIB),
-        "-chardev", f"file,id=serial,path={option_value(serial)}", "-serial", "chardev:serial",
+        "-chardev", f"file,id=serial,path={option_value(work.serial)}", "-serial", "chardev:serial",
         "-device", "virtio-rng-pci", "-device", "virtio-scsi-pci",
-        "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={option_value(disk)}",
+        "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={option_value(work.disk)}",
         "-device", "scsi-hd,drive=system,serial=root,bootindex=1",
     ]
-    for name, file, more in (("seed", seed, ",readonly=on"), ("out", out, "")):
+    for name, file, more in (("seed", work.seed, ",readonly=on"), ("out", work.out, "")):
         argv += ["-drive", f"if=none,id={name},format=raw{more},file={option_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
     return [*argv, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
 # fmt: on
 
 
-def boot(
-    kind: Kind,
-    *,
-    word: str,
-    disk: Path,
-    seed: Path,
-    out: Path,
-    serial: Path,
-    say: ProgressCallback,
-    limits: Mapping[Kind, Limits] = LIMITS,
-) -> None:
+def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
     """Boot the disk once and wait for the guest's word that it is prepared, and for its end.
 
     say gets the guest's lines from its preparation on.  Raises HostLacks when nothing runs by this kind,
     BadFile when the image is refused, ActionFailed, TimedOut.
     """
-    limit, console = limits[kind], Console(word)
-    said = serial.with_suffix(".qemu")
-    serial.write_text("")
-    words = command(emulator(), kind, disk=disk, seed=seed, out=out, serial=serial)
+    limit, console = LIMITS[kind], Console(word)
+    qemu_log = work.serial.with_suffix(".qemu")
+    work.serial.write_text("")
+    argv = command(emulator(), kind, work)
     began = time.monotonic()
-    process = spawn(words, log_file=said)
+    process = spawn(argv, log_file=qemu_log)
     try:
-        with serial.open(errors="replace", newline="") as file, watching() as watchdog:
+        with work.serial.open(errors="replace", newline="") as file, watching() as watchdog:
 
             def look() -> bool:
                 was_preparing = bool(console.steps)
@@ -155,7 +141,7 @@ def boot(
                         say(line)
                 if process.poll() is not None:
                     console.feed(file.read() + "\n")
-                    return _ended(console, kind, said)
+                    return _ended(console, kind, qemu_log)
                 return _judge(console, kind, limit, time.monotonic() - began)
 
             wait_until(

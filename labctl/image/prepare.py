@@ -82,15 +82,7 @@ def _booted(
             work.seed.write_bytes(seed(archive, bundle, nonce, family))
             if kind == "tcg":
                 say(Text("the VM uses software emulation, so this will be slow"))
-            first_boot.boot(
-                kind,
-                word=word(nonce),
-                disk=work.disk,
-                seed=work.seed,
-                out=work.out,
-                serial=work.serial,
-                say=say,
-            )
+            first_boot.boot(kind, work, word=word(nonce), say=say)
         except HostLacks as error:
             _clear(work)
             say(Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]]))

@@ -266,8 +266,7 @@ def test_a_machine_that_ends_early_is_told(tmp_path: Path) -> None:
 
 
 def test_nothing_of_the_host_is_opened_to_the_guest() -> None:
-    paths = {name: Path(f"/a,b/{name}") for name in ("disk", "seed", "out", "serial")}
-    words = command(Path("/usr/bin/qemu"), "tcg", **paths)
+    words = command(Path("/usr/bin/qemu"), "tcg", cloud.Work(Path("/a,b")))
     assert words[:3] == ["setpriv", "--pdeathsig", "KILL"]
     assert not [each for each in words if "hostfwd" in each or "vnc" in each or "/a,b" in each]
     assert all("format=raw" in each for each in words if each.startswith("if=none"))

@@ -1,64 +1,64 @@
-"""The common part of the node handles for containers and virtual machines."""
+"""The NodeAccess of both containers and virtual machines."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Generic, Protocol, TypeVar
+from dataclasses import dataclass
+from typing import Protocol
 
+from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
 from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.nodes.engine.base import TIMEOUT_CODES, File
 
 
-class Files(Protocol):
-    """The engine methods that a handle uses."""
+class NodeTransport(HasTimeoutFactor, Protocol):
+    """The engine methods that a handle uses. execute() returns exit code, stdout and stderr."""
 
+    def execute(
+        self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
+    ) -> tuple[int, bytes, bytes]: ...
     def put(self, name: str, files: Sequence[File]) -> None: ...
     def get(self, name: str, path: str) -> bytes: ...
 
 
-EngineT = TypeVar("EngineT", bound=Files)
+@dataclass(frozen=True)
+class EngineNode:
+    """Acts inside one machine. grace_seconds: how much longer than a command's timeout the host waits."""
 
-
-class Handle(Generic[EngineT]):
-    """Name and files of one machine; each engine adds its own run()."""
-
-    def __init__(self, engine: EngineT, name: str) -> None:
-        self._engine = engine
-        self._name = name
-
-    @property
-    def name(self) -> str:
-        return self._name
+    engine: NodeTransport
+    name: str
+    grace_seconds: float
 
     def put(self, files: Sequence[File]) -> None:
-        self._engine.put(self._name, files)
+        self.engine.put(self.name, files)
 
     def get(self, path: str) -> bytes:
-        return self._engine.get(self._name, path)
+        return self.engine.get(self.name, path)
 
-    def limited(self, argv: Sequence[str], limit: float) -> list[str]:
-        """The argv wrapped so that the node itself kills the command after `limit` seconds."""
-        return ["timeout", "-k", "2", f"{limit:.1f}", *argv]
-
-    def judged(
-        self, argv: Sequence[str], rc: int, out: str, err: str, *, limit: float, check: bool
+    def run(
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:
-        """The command's result. With check: raises TimedOut at the limit, CommandFailed for a failure."""
-        result = RunResult((f"[{self._name}]", *argv), rc, out, err)
+        """Run a command as root. The node itself enforces the scaled timeout, so nothing stays behind."""
+        limit, data = scaled(timeout, self.engine), (stdin or "").encode(errors="replace")
+        host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
+        limited = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
+        rc, out, err = self.engine.execute(self.name, limited, data, host_limit)
+        texts = (out.decode(errors="replace"), err.decode(errors="replace"))
+        result = RunResult((f"[{self.name}]", *argv), rc, *texts)
         if check and rc in TIMEOUT_CODES:
             raise TimedOut(
                 Text(
                     "{tool} on {node} did not finish within {seconds:.0f} s.",
                     tool=argv[0],
-                    node=self._name,
+                    node=self.name,
                     seconds=limit,
                 ),
                 details=result.describe(),
             )
         if check and rc != 0:
             raise CommandFailed(
-                Text("{tool} failed on {node}.", tool=argv[0], node=self._name), details=result.describe()
+                Text("{tool} failed on {node}.", tool=argv[0], node=self.name), details=result.describe()
             )
         return result

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import RunResult, run
+from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import agent_binding, binding
@@ -32,7 +32,7 @@ from labctl.nodes.engine.guest_files import (
     peer_files,
     timeout_files,
 )
-from labctl.nodes.engine.handle import Handle
+from labctl.nodes.engine.handle import EngineNode
 from labctl.nodes.engine.hypervisor import Hypervisor, undefine
 from labctl.nodes.engine.libvirt_link import LibvirtConnection
 
@@ -42,20 +42,6 @@ if TYPE_CHECKING:
 AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
 DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
 CONSOLE_LINES = 30
-
-
-class LibvirtNode(Handle["LibvirtEngine"]):
-    """Acts inside one virtual machine."""
-
-    def run(
-        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> RunResult:
-        """Run a command as root. The machine itself enforces the scaled timeout."""
-        limit = scaled(timeout, self._engine)
-        data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
-        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), data, host_limit)
-        texts = (out.decode(errors="replace"), err.decode(errors="replace"))
-        return self.judged(argv, rc, *texts, limit=limit, check=check)
 
 
 class LibvirtEngine(LibvirtConnection):
@@ -238,8 +224,8 @@ class LibvirtEngine(LibvirtConnection):
 
     # -- inside ---------------------------------------------------------------------------
 
-    def node(self, name: str) -> LibvirtNode:
-        return LibvirtNode(self, name)
+    def node(self, name: str) -> EngineNode:
+        return EngineNode(self, name, grace_seconds=10)
 
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float

@@ -16,16 +16,15 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.base.deadline import WallSeconds, scaled
+from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.nodes.engine import container
 from labctl.nodes.engine.archive import first_file, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
-from labctl.nodes.engine.handle import Handle
+from labctl.nodes.engine.handle import EngineNode
 from labctl.nodes.engine.podman_api import Api, reason_of, timed_out
 from labctl.nodes.engine.podman_exec import (
     DETACH_KEYS,
@@ -43,19 +42,6 @@ MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
-
-
-class PodmanNode(Handle["PodmanEngine"]):
-    """Acts inside one container."""
-
-    def run(
-        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> RunResult:
-        """Run a command as root. The node itself enforces the timeout, so nothing stays behind."""
-        limit, data = scaled(timeout, self._engine), (stdin or "").encode(errors="replace")
-        host_limit = WallSeconds(limit + scaled(5, self._engine))
-        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), host_limit, data)
-        return self.judged(argv, rc, out, err, limit=limit, check=check)
 
 
 class PodmanEngine:
@@ -207,7 +193,7 @@ class PodmanEngine:
         """Start a node that comes back by itself: the cluster is there, its pcsd need not wait for it."""
         self.start(name)
         with contextlib.suppress(LabError):  # it waits for half a minute, then
-            self.execute(name, ["sh", "-c", RELEASE_PCSD], timeout=10)
+            self.execute(name, ["sh", "-c", RELEASE_PCSD], b"", timeout=10)
 
     def freeze(self, name: str) -> None:
         self._api.call("POST", f"/containers/{name}/pause")
@@ -217,8 +203,8 @@ class PodmanEngine:
 
     # -- inside ---------------------------------------------------------------------------
 
-    def node(self, name: str) -> PodmanNode:
-        return PodmanNode(self, name)
+    def node(self, name: str) -> EngineNode:
+        return EngineNode(self, name, grace_seconds=5)
 
     def put(self, name: str, files: Sequence[File]) -> None:
         self._api.call(
@@ -238,8 +224,8 @@ class PodmanEngine:
         return content
 
     def execute(
-        self, name: str, argv: Sequence[str], timeout: float, stdin: bytes = b""
-    ) -> tuple[int, str, str]:
+        self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
+    ) -> tuple[int, bytes, bytes]:
         """One exec: exit code, stdout, stderr."""
         document = {
             "AttachStdin": bool(stdin),
@@ -265,7 +251,7 @@ class PodmanEngine:
             frames = self._api.call("POST", start, document=options, timeout=timeout, what=argv).content
         out, err = Frames().split(frames)
         code = self._api.call("GET", f"/exec/{session}/json").json()["ExitCode"]
-        return int(code), out.decode(errors="replace"), err.decode(errors="replace")
+        return int(code), out, err
 
     def writable_layer(self, name: str) -> Path | None:
         """GraphDriver of podman-container-inspect(1); only the overlay driver has an UpperDir."""

@@ -11,8 +11,8 @@ import pytest
 from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import TimedOut
 from labctl.base.wait import wait_until
-from labctl.nodes.engine.libvirt import LibvirtNode
-from labctl.nodes.engine.podman import PodmanNode
+from labctl.nodes.engine.libvirt import LibvirtEngine
+from labctl.nodes.engine.podman import PodmanEngine
 
 SLOW_LAB = SimpleNamespace(timeout_factor=20.0)
 
@@ -56,16 +56,17 @@ def test_scaled_seconds_reach_other_programs_as_numbers():
 def test_a_node_scales_only_nominal_timeouts(timeout, limit):
     calls = []
 
-    def in_container(name, argv, timeout, stdin):
+    def in_container(name, argv, stdin, timeout):
         calls.append((float(argv[3]), scaled(timeout, SLOW_LAB)))  # as the podman API does
-        return 0, "", ""
+        return 0, b"", b""
 
     def in_machine(name, argv, stdin, timeout):
         calls.append((float(argv[3]), timeout))
         return 0, b"", b""
 
-    for node, execute in ((PodmanNode, in_container), (LibvirtNode, in_machine)):
-        node(SimpleNamespace(timeout_factor=20.0, execute=execute), "node1").run(["true"], timeout=timeout)
+    for kind, execute in ((PodmanEngine, in_container), (LibvirtEngine, in_machine)):
+        engine = SimpleNamespace(timeout_factor=20.0, execute=execute)
+        kind.node(engine, "node1").run(["true"], timeout=timeout)
     assert calls == [(limit, limit + 100), (limit, limit + 200)]
 
 

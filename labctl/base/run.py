@@ -19,7 +19,7 @@ import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import IO
+from typing import IO, Any
 
 from labctl.base.context import cancellation, current
 from labctl.base.errors import CommandFailed, HostLacks, TimedOut
@@ -197,15 +197,7 @@ def attach(
     with contextlib.ExitStack() as stack:
         if threading.current_thread() is threading.main_thread():  # no other thread may set a handler
             stack.callback(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, interrupted))
-        try:
-            process = subprocess.Popen(
-                args,
-                env=_environment(env, clean=False),
-                stdin=subprocess.PIPE if silent else None,
-                text=True,
-            )
-        except FileNotFoundError:
-            raise _no_program(args[0]) from None
+        process = _popen(args, env=_environment(env, clean=False), stdin=subprocess.PIPE if silent else None)
         if process.stdin:
             stack.callback(process.stdin.close)
         try:
@@ -229,13 +221,7 @@ def shell_code(returncode: int) -> int:
 def within(argv: Sequence[str | Path], terminal: int, *, env: Mapping[str, str] | None = None) -> Process:
     """Start a command in a session of its own, whose terminal is this one."""
     args = ("setsid", "--ctty", *_strings(argv))  # setsid(1): it becomes the command
-    environment = _environment(env, clean=False)
-    try:
-        return subprocess.Popen(
-            args, stdin=terminal, stdout=terminal, stderr=terminal, env=environment, text=True
-        )
-    except FileNotFoundError:
-        raise _no_program(args[0]) from None
+    return _popen(args, stdin=terminal, stdout=terminal, stderr=terminal, env=_environment(env, clean=False))
 
 
 def hung_up(process: Process) -> int:
@@ -281,20 +267,16 @@ def spawn(
     args = _strings(argv)
     log.debug("spawn: %s", shlex.join(args))
     with log_file.open("a") as out:
-        try:
-            return subprocess.Popen(
-                args,
-                stdin=stdin,
-                stdout=out,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-                env=_environment(env),
-                pass_fds=tuple(pass_fds),
-                cwd="/",
-                text=True,
-            )
-        except FileNotFoundError:
-            raise _no_program(args[0]) from None
+        return _popen(
+            args,
+            stdin=stdin,
+            stdout=out,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+            env=_environment(env),
+            pass_fds=tuple(pass_fds),
+            cwd="/",
+        )
 
 
 def converse(argv: Sequence[str | Path], socket: int, *, env: Mapping[str, str] | None = None) -> Process:
@@ -374,12 +356,16 @@ def _environment(env: Mapping[str, str] | None, *, clean: bool = True) -> dict[s
     return {**os.environ, **state, **(CLEAN_LOCALE if clean else {}), **(env or {})}
 
 
-def _no_program(name: str) -> HostLacks:
-    return HostLacks(
-        Text("The program {program} is not installed.", program=name),
-        fix="labctl doctor --fix",
-        code="host.program_missing",
-    )
+def _popen(args: tuple[str, ...], **options: Any) -> Process:
+    """subprocess.Popen in text mode. Raises HostLacks if there is no such program."""
+    try:
+        return subprocess.Popen(args, text=True, **options)
+    except FileNotFoundError:
+        raise HostLacks(
+            Text("The program {program} is not installed.", program=args[0]),
+            fix="labctl doctor --fix",
+            code="host.program_missing",
+        ) from None
 
 
 def _start(
@@ -392,18 +378,14 @@ def _start(
     pass_fds: Sequence[int] = (),
     merge: bool = False,
 ) -> subprocess.Popen[str]:
-    try:
-        return subprocess.Popen(
-            args,
-            stdin=stdin,
-            stdout=stdout,
-            stderr=subprocess.STDOUT if merge else subprocess.PIPE,
-            env=_environment(env),
-            cwd=cwd,
-            pass_fds=tuple(pass_fds),
-            start_new_session=True,
-            text=True,
-            errors="replace",
-        )
-    except FileNotFoundError:
-        raise _no_program(args[0]) from None
+    return _popen(
+        args,
+        stdin=stdin,
+        stdout=stdout,
+        stderr=subprocess.STDOUT if merge else subprocess.PIPE,
+        env=_environment(env),
+        cwd=cwd,
+        pass_fds=tuple(pass_fds),
+        start_new_session=True,
+        errors="replace",
+    )

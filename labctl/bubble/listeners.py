@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import socket
-import threading
 from collections.abc import Sequence
 
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.bubble import kernel
 from labctl.bubble.settings import BubbleForward
 
@@ -71,18 +71,10 @@ def fitting(
 
 def _on_host(host: int, wanted: BubbleForward) -> socket.socket:
     """A new listener, made by a thread that enters the host's network for it."""
-    made: list[socket.socket | Exception] = []
 
-    def make() -> None:
-        try:
-            kernel.setns(f"/proc/self/fd/{host}", kernel.CLONE_NEWNET)
-            made.append(listen(wanted.first, wanted.last))
-        except Exception as error:  # noqa: BLE001 (raised again by the thread that waits)
-            made.append(error)
+    def enter_and_listen() -> socket.socket:
+        kernel.setns(f"/proc/self/fd/{host}", kernel.CLONE_NEWNET)
+        return listen(wanted.first, wanted.last)
 
-    thread = threading.Thread(target=make)
-    thread.start()
-    thread.join()
-    if isinstance(made[0], Exception):
-        raise made[0]
-    return made[0]
+    with ThreadPool(1) as pool:
+        return pool.submit(enter_and_listen).result()

@@ -92,6 +92,14 @@ def write(path: Path, text: str, *, mode: int = 0o644) -> None:
         file.write(text.encode())
 
 
+def read(path: Path) -> str:
+    """A file's text without surrounding white space; empty if it is missing or cannot be read."""
+    try:
+        return path.read_text(errors="replace").strip()
+    except OSError:
+        return ""
+
+
 def tail(path: Path, max_bytes: int) -> str:
     """The lines that begin within the last bytes of a log; empty if it cannot be read."""
     try:

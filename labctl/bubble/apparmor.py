@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
+from labctl.base import files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
@@ -87,10 +88,7 @@ def _namespace(paths: LabPaths) -> Path:
 
 
 def _has_harmful_profiles() -> bool:
-    try:
-        return not HARMFUL.isdisjoint((APPARMOR / "profiles").read_text().splitlines())
-    except OSError:  # no AppArmor
-        return False
+    return not HARMFUL.isdisjoint(files.read(APPARMOR / "profiles").splitlines())
 
 
 def _server_pid(path: Path) -> int:

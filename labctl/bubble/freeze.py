@@ -14,6 +14,7 @@ from pathlib import Path
 from types import TracebackType
 
 import labctl
+from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import LabPaths
@@ -160,8 +161,8 @@ def is_still(top: Path, *, patient: bool = False) -> bool:
 def moving(top: Path) -> list[str]:
     """The threads below this cgroup that are neither frozen nor stuck in the kernel: "name (id)"."""
     found = []
-    for folder, _, files in os.walk(top):
-        if "cgroup.events" not in files:
+    for folder, _, names in os.walk(top):
+        if "cgroup.events" not in names:
             continue
         with contextlib.suppress(OSError):
             if "frozen 1" in Path(folder, "cgroup.events").read_text().splitlines():
@@ -184,10 +185,7 @@ def _threads(pid: str) -> list[str]:
 
 
 def _frozen(top: Path) -> bool:
-    try:
-        return (top / "cgroup.freeze").read_text().strip() == "1"
-    except OSError:
-        return False
+    return files.read(top / "cgroup.freeze") == "1"
 
 
 def _write(top: Path, value: str) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from labctl.base import files
 from labctl.host.packages import find_program
 
 # The bubble's network namespace by name, in mounts that only outbound networking sees. AppArmor's profile for
@@ -41,6 +42,6 @@ def command() -> list[str]:
     if program := find_program("slirp4netns"):
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):
-        enforcing = SELINUX_ENFORCE.exists() and SELINUX_ENFORCE.read_text().strip() == "1"
+        enforcing = files.read(SELINUX_ENFORCE) == "1"
         return [*(AS_COPY if enforcing else ()), str(program), *PASTA]
     return []

@@ -17,6 +17,7 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.errors import HostLacks, LabError
 from labctl.base.run import run, stream
 from labctl.base.text import ProgressCallback, Text
@@ -228,7 +229,7 @@ def _resources(state: Path, nodes: int) -> Iterator[RequirementFinding]:
     yield needs.judge_memory(available_memory(), nodes)
     yield needs.judge_nofile(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
     for name in needs.INOTIFY_GOOD:
-        value = _read(Path("/proc/sys/fs/inotify") / name)
+        value = files.read(Path("/proc/sys/fs/inotify") / name)
         if value:
             yield needs.judge_inotify(name, int(value))
 
@@ -237,14 +238,14 @@ def _surroundings() -> Iterator[RequirementFinding]:
     if _runs_here("corosync"):
         other = Text("corosync is running on this host; labs do not affect it")
         yield RequirementFinding("host-cluster", None, other, required=False)
-    if _read(Path("/sys/fs/selinux/enforce")) == "1":
+    if files.read(Path("/sys/fs/selinux/enforce")) == "1":
         yield RequirementFinding(
             "selinux",
             True,
             Text("SELinux is enforcing; builds and nodes run with SELinux container labelling disabled"),
             required=False,
         )
-    if _read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
+    if files.read(Path("/sys/module/apparmor/parameters/enabled")) == "Y":
         yield RequirementFinding(
             "apparmor",
             True,
@@ -273,13 +274,6 @@ def _load(modules: str) -> Text:
         " start that container with --privileged",
         modules=modules,
     )
-
-
-def _read(path: Path) -> str:
-    try:
-        return path.read_text().strip()
-    except OSError:
-        return ""
 
 
 def _runs_here(program: str) -> bool:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.context import current
 from labctl.base.deadline import Deadline
 from labctl.base.errors import HostLacks
@@ -259,10 +260,7 @@ def _unmet(groups: Collection[str]) -> list[Need]:
 
 def _distribution(os_release: Path) -> set[str]:
     """The words of ID and ID_LIKE (os-release(5)), opensuse-leap and its like cut to opensuse."""
-    try:
-        lines = os_release.read_text().splitlines()
-    except OSError:
-        return set()
+    lines = files.read(os_release).splitlines()
     values = dict(line.split("=", 1) for line in lines if "=" in line)
     words = " ".join(values.get(key, "").strip("\"'") for key in ("ID", "ID_LIKE")).split()
     return {"opensuse" if word.startswith("opensuse") else word for word in words}

@@ -10,15 +10,14 @@ import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from labctl.base import files
+
 PROC = Path("/proc")
 
 
 def named(program: str, proc: Path = PROC) -> Iterator[Path]:
     """The /proc directories of all processes of a program, including those in child PID namespaces."""
-    for directory in proc.glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # the process has exited
-            if (directory / "comm").read_text().strip() == program:
-                yield directory
+    return (directory for directory in proc.glob("[0-9]*") if files.read(directory / "comm") == program)
 
 
 def owned() -> Iterator[tuple[int, Sequence[str]]]:
@@ -55,10 +54,7 @@ def is_nested(pid: int) -> bool:
 
 def _status(pid: int) -> dict[str, str]:
     """The fields of proc_pid_status(5); none if the process has exited."""
-    try:
-        status = (PROC / f"{pid}/status").read_text()
-    except OSError:
-        return {}
+    status = files.read(PROC / f"{pid}/status")
     return dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
 
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, Protocol
 
+from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.run import Process, kill_group, run, spawn
@@ -106,15 +107,15 @@ def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Tria
         start = time.monotonic()
         process = spawn(command(program, kind, image, serial), log_file=log)
         try:
-            if boots(lambda: _text(serial), lambda: process.poll() is None, limit):
+            if boots(lambda: files.read(serial), lambda: process.poll() is None, limit):
                 return Trial(min(time.monotonic() - start, processes.cpu_seconds(process.pid)))
         except TimedOut:
-            return timed_out(_text(serial), limit)
+            return timed_out(files.read(serial), limit)
         finally:
             kill_group(process)
             await_exit(process, KILL_SECONDS)  # the kernel ends it, or nobody can
         exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=process.returncode)
-        last_line = _last(_text(log)) or _last(_text(serial))
+        last_line = _last(files.read(log)) or _last(files.read(serial))
         return Trial(None, Joined(": ", filter(None, (exited, last_line))))
 
 
@@ -150,10 +151,3 @@ def timed_out(serial: str, limit: float) -> Trial:
 def _last(text: str) -> str:
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     return lines[-1] if lines else ""
-
-
-def _text(path: Path) -> str:
-    try:
-        return path.read_text(errors="replace")
-    except FileNotFoundError:
-        return ""

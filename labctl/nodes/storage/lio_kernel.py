@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 
@@ -63,10 +64,10 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
             found.append(
                 IscsiSession(
                     sid=int(entry.name.removeprefix("session")),
-                    iface=_read(entry / "ifacename"),
-                    initiator=_read(entry / "initiatorname"),
-                    target=_read(entry / "targetname"),
-                    state=_read(entry / "state"),
+                    iface=files.read(entry / "ifacename"),
+                    initiator=files.read(entry / "initiatorname"),
+                    target=files.read(entry / "targetname"),
+                    state=files.read(entry / "state"),
                     luns=tuple(_luns(entry)),
                 )
             )
@@ -80,19 +81,19 @@ def _luns(session: Path) -> Iterator[SessionLun]:
             continue
         disk = _block(blocks[0])
         partitions = [
-            _block(entry, int(_read(entry / "partition")))
+            _block(entry, int(files.read(entry / "partition")))
             for entry in _entries(blocks[0])
             if (entry / "partition").is_file()
         ]
-        wwid = NAA_WWID.fullmatch(_read(device / "wwid"))
+        wwid = NAA_WWID.fullmatch(files.read(device / "wwid"))
         yield SessionLun(
             lun=int(device.name.rpartition(":")[2]),
             disk=disk,
             partitions=tuple(sorted(partitions, key=lambda part: part.partition)),
-            size=int(_read(blocks[0] / "size") or 0) * 512,  # sysfs counts in sectors of 512 bytes
+            size=int(files.read(blocks[0] / "size") or 0) * 512,  # sysfs counts in sectors of 512 bytes
             naa=wwid[1] if wwid else "",
             serial=_serial(device / "vpd_pg80"),
-            state=_read(device / "state"),
+            state=files.read(device / "state"),
         )
 
 
@@ -109,7 +110,7 @@ def _devices(session: Path) -> list[Path]:
 
 
 def _block(entry: Path, partition: int = 0) -> BlockDevice:
-    major, _, minor = _read(entry / "dev").partition(":")
+    major, _, minor = files.read(entry / "dev").partition(":")
     return BlockDevice(entry.name, (int(major), int(minor)), partition)
 
 
@@ -135,7 +136,7 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
             state.write_text("offline\n")
         except OSError as error:
             problem = error.strerror or str(error)
-        now = _read(state)
+        now = files.read(state)
         if now and now not in ("offline", "transport-offline", "cancel", "deleted"):
             raise ActionFailed(
                 Text(
@@ -164,7 +165,7 @@ def target_folder(target: str, sys: Path = SYS) -> Path:
 def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
     """Whether the target has a session of this initiator; its commands are over when it has none."""
     for group in _groups(target, sys):
-        info = _read(group / "acls" / initiator / "info")
+        info = files.read(group / "acls" / initiator / "info")
         if info and not info.startswith("No active iSCSI Session"):
             return True
     return False
@@ -173,13 +174,13 @@ def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
 def is_serving(target: str, sys: Path = SYS) -> bool:
     """Whether the target is there and lets initiators in."""
     groups = _groups(target, sys)
-    return bool(groups) and all(_read(group / "enable") == "1" for group in groups)
+    return bool(groups) and all(files.read(group / "enable") == "1" for group in groups)
 
 
 def set_serving(target: str, sys: Path = SYS, *, enabled: bool) -> None:
     """Enable or disable the target; disabling it closes all its connections. Raises OSError."""
     for group in _groups(target, sys):
-        if _read(group / "enable") != str(int(enabled)):
+        if files.read(group / "enable") != str(int(enabled)):
             (group / "enable").write_text(f"{int(enabled)}\n")
 
 
@@ -210,7 +211,7 @@ def has_acl(target: str, initiator: str, sys: Path = SYS) -> bool:
 
 def unit_serial(store: Path) -> str:
     """From "T10 VPD Unit Serial Number: …"."""
-    return _read(store / "wwn/vpd_unit_serial").partition(": ")[2].strip()
+    return files.read(store / "wwn/vpd_unit_serial").partition(": ")[2].strip()
 
 
 def remove_target(target: str, sys: Path = SYS) -> list[str]:
@@ -292,11 +293,3 @@ def _entries(folder: Path) -> list[Path]:
         return sorted(folder.iterdir())
     except OSError:
         return []
-
-
-def _read(path: Path) -> str:
-    """An attribute's text; "" where it is absent or unreadable."""
-    try:
-        return path.read_text(errors="replace").strip()
-    except OSError:
-        return ""

@@ -7,25 +7,21 @@ from __future__ import annotations
 
 import logging
 from pathlib import Path
-from typing import Final, Protocol
+from typing import TYPE_CHECKING, Final
 
 from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 
+if TYPE_CHECKING:
+    from labctl.bubble.power import PowerSupply
+
 log = logging.getLogger("labctl.power")
 ANSWER_SECONDS: Final = 120.0  # first everything that the node has under way to a disk is cut off
 
 
-class Supply(Protocol):
-    """The part of labctl.bubble.power.PowerSupply that this server uses."""
-
-    def power_off(self, name: str) -> None: ...
-    def power_on(self, name: str) -> None: ...
-
-
-def serve(path: Path, supply: Supply) -> None:
+def serve(path: Path, supply: PowerSupply) -> None:
     """Serve power requests until the process exits."""
 
     def switched(line: str) -> str:

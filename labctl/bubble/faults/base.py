@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
@@ -13,7 +13,9 @@ from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import Engine, State
 
 if TYPE_CHECKING:
+    from labctl.bubble.power import PowerSupply
     from labctl.labfile.model import LabSpec, NodeSpec
+    from labctl.nodes.storage.lio_daemon import LioKeeper
 
 
 @dataclass(frozen=True)
@@ -41,38 +43,16 @@ class Unsupported:
     fix: str
 
 
-class PowerControl(Protocol):
-    """Controls the nodes' power (labctl.bubble.power.PowerSupply)."""
-
-    def power_off(self, name: str) -> None: ...
-    def power_on(self, name: str) -> None: ...
-
-    def hold(self, name: str) -> None:
-        """Prevent the node from booting, even if it is powered on."""
-        ...
-
-    def release(self, name: str) -> None:
-        """Allow the node to boot again."""
-        ...
-
-
-class Sessions(Protocol):
-    """Controls the iSCSI sessions that the host keeps for the nodes with the lio driver."""
-
-    def take_away(self) -> None:
-        """Disconnect all sessions so that their I/O blocks, and refuse new ones. Raises OSError."""
-        ...
-
-    def give_back(self) -> None: ...
-
-
 @dataclass(frozen=True)
 class DaemonAccess:
-    """The controls available to the lab's daemon, inside the lab's namespaces."""
+    """The controls available to the lab's daemon, inside the lab's namespaces.
+
+    sessions: the iSCSI sessions that the host keeps for the nodes with the lio driver.
+    """
 
     engine: Engine
-    power: PowerControl
-    sessions: Sessions | None = None
+    power: PowerSupply
+    sessions: LioKeeper | None = None
 
     def is_running(self, node: str) -> bool:
         machine = self.engine.observe().get(node)

@@ -1,4 +1,4 @@
-"""From an image in the store to a virtual machine's disk: a layer with a kernel, then a packed file system.
+"""From an image in the store to a virtual machine's disk: its file system, packed into one file.
 
 No loop device and no mount of the disk: mke2fs(8) -d writes a directory's content into the file itself.
 The machine boots directly from the kernel and initramfs that are copied out next to the disk.
@@ -8,12 +8,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl.base.errors import ActionFailed
-from labctl.base.text import ProgressCallback, Text
 from labctl.image import watchdog
 from labctl.image.store import ImageStore
 
-BUILD_SECONDS = 1800.0
 PACK_SECONDS = 1800.0
 
 # $1 the image, $2 a directory of additions, $3 the output directory, $4 the size in MiB, the rest: podman
@@ -36,31 +33,6 @@ mke2fs -q -F -t ext4 -L root -m 0 -d "$whole" "$out/disk.img" "${size}M"
 umount "$whole"
 rmdir "$whole"
 """
-
-
-def add_layer(
-    store: ImageStore,
-    base: str,
-    tag: str,
-    steps: str,
-    *,
-    on_line: ProgressCallback,
-    context: Path | None = None,
-) -> None:
-    """Build `tag` from the image `base` and Containerfile steps (what follows FROM); layers are cached.
-
-    The caller holds the store's lock. Raises ActionFailed, TimedOut.
-    """
-    result = store.build(
-        tag, f"FROM {base}\n{steps}", timeout=BUILD_SECONDS, on_line=on_line, context=context
-    )
-    if not result.ok:
-        raise ActionFailed(
-            Text("Cannot build the image {tag} on top of {base}.", tag=tag, base=base),
-            details=result.describe(),
-            fix=Text("see the output above, and check that this host can reach the distribution's mirror"),
-            code="image.build_failed",
-        )
 
 
 def pack(store: ImageStore, reference: str, folder: Path, *, size_mib: int, extra: Path) -> None:

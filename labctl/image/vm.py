@@ -15,17 +15,18 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import paths
-from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, TimedOut
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks
 from labctl.base.text import ProgressCallback, Text
 from labctl.image import store as images
 from labctl.image.build import BuiltImage
 from labctl.image.build_log import BuildLog
-from labctl.image.disk import add_layer, pack
+from labctl.image.disk import pack
 from labctl.image.inputs import below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
 from labctl.labfile.family import load_family, sources
 
+BUILD_SECONDS = 1800.0
 DISK_MIB = 16384
 # Layer and disk; both are mostly what the packages unpack to.
 NEEDS = 5 * 1024**3
@@ -141,17 +142,23 @@ def image_id(node_image: str, source: Path, family: str) -> str:
 
 def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: ProgressCallback) -> None:
     own = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
-    steps = "COPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
+    text = f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
+    tag, log = vm_tag(image.family), BuildLog(on_line)
     store.prepare()
     with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
         stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), Path(folder))
-        log = BuildLog(on_line)
-        try:
-            add_layer(store, image.id, vm_tag(image.family), steps, on_line=log.line, context=Path(folder))
-        except ActionFailed as error:
-            if isinstance(error, TimedOut) or not log.tells_why:
-                raise
-            raise log.error(image.family, store.root, error.details, fix=error.fix) from None
+        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=Path(folder))
+    if result.ok:
+        return
+    fix = Text("see the output above, and check that this host can reach the distribution's mirror")
+    if log.tells_why:
+        raise log.error(image.family, store.root, result.describe(), fix=fix)
+    raise ActionFailed(
+        Text("Cannot build the image {tag} on top of {base}.", tag=tag, base=image.id),
+        details=result.describe(),
+        fix=fix,
+        code="image.build_failed",
+    )
 
 
 def masked(source: Path) -> list[str]:

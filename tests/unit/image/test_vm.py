@@ -226,7 +226,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ImageStore:
 
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     monkeypatch.setattr(vm, "require_free_space", lambda _: None)
-    monkeypatch.setattr(vm, "add_layer", lambda *_, **__: None)
+    monkeypatch.setattr(ImageStore, "build", lambda *_, **__: RunResult(("podman",), 0, "", ""))
     monkeypatch.setattr(vm, "pack", pack)
     monkeypatch.setattr(shutil, "which", lambda _: "/sbin/mke2fs")
     made = ImageStore(tmp_path / "images")
@@ -250,12 +250,12 @@ APT = (
 
 
 def test_up_shows_the_kernels_installation_as_stages_and_keeps_a_log(store, monkeypatch):
-    def add_layer(*_, on_line, **__):
+    def build(*_, on_line, **__):
         for line in APT:
             on_line(line)
-        raise ActionFailed("failed")
+        return RunResult(("podman",), 1, "", "")
 
-    monkeypatch.setattr(vm, "add_layer", add_layer)
+    monkeypatch.setattr(ImageStore, "build", build)
     said = []
     with raises_code("image.build_failed", ActionFailed, naming="qemu.deb") as caught:
         machines.choose(None, None, image(), store=store, say=said.append)

@@ -5,7 +5,7 @@ Checks use the full facts of labctl.probe instead; member_of() converts those.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from labctl.base.deadline import scaled
@@ -154,22 +154,22 @@ def require_responsive_node(engine: Engine, names: Iterable[str], *, fix: str) -
 
 def member_of(facts: NodeFacts) -> Member:
     """The Member that ask() would return, from a node's probed facts."""
+    units = {name: unit.active for name, unit in facts.units.items()}
+    daemons = _daemons(units, facts.boot, set(facts.jobs))
+    return replace(daemons, conf=facts.conf, view=facts.cluster, rest=facts.answers, details=facts.membership)
+
+
+def _daemons(units: Mapping[str, str], boot: str, jobs: set[str]) -> Member:
+    """The part of a Member that systemd knows. units: their active states.  jobs: the units being started."""
     return Member(
-        conf=facts.conf,
-        booted=_has_booted(facts.boot, set(facts.jobs)),
-        corosync=_is(facts, "corosync", "active"),
-        pacemaker=_is(facts, "pacemaker", "active"),
-        pcsd=_is(facts, "pcsd", "active", "activating") or "pcsd.service" in facts.jobs,
-        pcsd_ready=_is(facts, "pcsd", "active"),
-        qnetd=_is(facts, "corosync-qnetd", "active"),
-        view=facts.cluster,
-        rest=facts.answers,
-        details=facts.membership,
+        booted=_has_booted(boot, jobs),
+        corosync=units.get("corosync") == "active",
+        pacemaker=units.get("pacemaker") == "active",
+        # Its start waits for that of pcsd-ruby.
+        pcsd=units.get("pcsd") in ("active", "activating") or "pcsd.service" in jobs,
+        pcsd_ready=units.get("pcsd") == "active",
+        qnetd=units.get("corosync-qnetd") == "active",
     )
-
-
-def _is(facts: NodeFacts, unit: str, *states: str) -> bool:
-    return unit in facts.units and facts.units[unit].active in states
 
 
 def _has_booted(boot: str, jobs: set[str]) -> bool:
@@ -219,15 +219,9 @@ def parse(text: str) -> Member:
             hosts.append(rest)
         elif line:
             others.append(line)
-    return Member(
+    return replace(
+        _daemons(units, boot, jobs),
         conf="\n".join(conf) + "\n" if conf else "",
-        booted=_has_booted(boot, jobs),
-        corosync=units.get("corosync") == "active",
-        pacemaker=units.get("pacemaker") == "active",
-        # Its start waits for that of pcsd-ruby.
-        pcsd=units.get("pcsd") in ("active", "activating") or "pcsd.service" in jobs,
-        pcsd_ready=units.get("pcsd") == "active",
-        qnetd=units.get("corosync-qnetd") == "active",
         view=parse_crm_mon(xml.strip()),
         rest=tuple(others),
         details=Membership(hosts=parse_hosts("\n".join(hosts)), connections=parse_connections(cib)),

@@ -81,7 +81,7 @@ class FaultType(ABC):
         return None
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
-        """Return the JSON data that inject() and heal() need. Raises UsageError."""
+        """Return the JSON data for inject() and heal(). Raises UsageError, whose default fix is example."""
         return {}
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:

@@ -142,31 +142,27 @@ def ensure_healed(
 
 def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Fault:
     """Validate the fault and normalize its node names. Raises UsageError, HostLacks."""
-    lab, command = connection.lab, connection.command(f"inject {kind.example}")
+    lab = connection.lab
     given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
     for name in sorted(given - kind.options):
         raise UsageError(
             Text("Fault {kind} does not accept {option}.", kind=kind.name, option=OPTIONS[name]),
-            fix=command,
             code="fault.option_not_accepted",
         )
     if fault.nodes and fault.between:
         raise UsageError(
             Text("{option} cannot be combined with node names.", option=OPTIONS["between"]),
-            fix=command,
             code="fault.conflicting_options",
         )
     if fault.seconds is not None and not kind.lasts:
         raise UsageError(
             Text("Fault {kind} is a single event and does not accept --for.", kind=kind.name),
-            fix=command,
             code="fault.option_not_accepted",
         )
     nodes = [lab.node(name) for name in fault.nodes]
     if not nodes and kind.options >= {"nodes"} and not fault.between:
         raise UsageError(
             Text("Fault {kind} requires a node name.", kind=kind.name),
-            fix=command,
             code="fault.node_required",
         )
     if kind.needs_running:

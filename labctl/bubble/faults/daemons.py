@@ -38,7 +38,6 @@ class KillDaemon(FaultType):
                     "Any process name is accepted, e.g. {names}",
                     names=", ".join((*DAEMONS, "pcsd")),
                 ),
-                fix=connection.command(f"inject {self.example}"),
                 code="fault.daemon_required",
             )
         units = {}

@@ -33,13 +33,7 @@ class DiskGone(FaultType):
         _require_target(connection)
         names = [disk.name for disk in connection.lab.storage.disks]
         if fault.disk not in names:
-            raise unknown(
-                Text("shared disk"),
-                fault.disk,
-                names,
-                fix=connection.command(f"inject {self.example}"),
-                code="fault.unknown_disk",
-            )
+            raise unknown(Text("shared disk"), fault.disk, names, code="fault.unknown_disk")
         return {}
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:

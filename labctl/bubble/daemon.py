@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import os
 import signal
-from typing import Any
 
+from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
@@ -26,21 +25,14 @@ def renew(paths: LabPaths, settings: BubbleSettings) -> None:
     for forward in settings.forwards:
         if forward not in had:
             listen(forward.first, forward.last).close()
-    before = _since(paths)
+    before = files.read_object(paths.ready).get("since")
     settings.save(path)
     for pid, argv in processes.owned():
         if MODULE in argv and str(path) in argv:
             os.kill(pid, signal.SIGHUP)
     wait_until(
         Text("the lab daemon to reload its settings"),
-        lambda: _since(paths) != before,
+        lambda: files.read_object(paths.ready).get("since") != before,
         timeout=Deadline(SECONDS, settings.pace),
         every=0.05,
     )
-
-
-def _since(paths: LabPaths) -> Any:
-    try:
-        return json.loads(paths.ready.read_text()).get("since")
-    except (OSError, ValueError):
-        return None

@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import LabPaths
@@ -213,10 +214,8 @@ def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
 
 def ssh_ports(paths: LabPaths) -> dict[str, int]:
     """The port on the host's 127.0.0.1 that leads to each node's ssh server."""
-    try:
-        return {str(name): int(port) for name, port in json.loads(paths.ready.read_text())["ssh"].items()}
-    except (OSError, ValueError, KeyError):  # an older labctl's
-        return {}
+    ports = files.read_object(paths.ready).get("ssh", {})  # an older labctl's has none
+    return {str(name): int(port) for name, port in ports.items()}
 
 
 def callers_of(paths: LabPaths) -> list[int]:

@@ -24,7 +24,7 @@ def current(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> bool:
 
     on_host: the disks are files in the lab's directory (Driver.disks_on_host), here and below.
     """
-    known = _configuration(paths)
+    known = files.read_object(paths.target / CONFIG_NAME)
     _check(lab, paths, known, on_host=on_host)
     return known == saveconfig.document(lab)
 
@@ -35,8 +35,8 @@ def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
     A file that was there before and is gone, or shorter, is not made again: its data would be
     lost silently.  Raises ActionFailed for such a one, HostLacks when the disk is full.
     """
-    images = _images(lab, paths) if on_host else {}
-    _check(lab, paths, _configuration(paths), on_host=on_host)
+    images = _images(saveconfig.document(lab), paths) if on_host else {}
+    _check(lab, paths, files.read_object(paths.target / CONFIG_NAME), on_host=on_host)
     try:
         for folder in (paths.disks, paths.target):
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -76,29 +76,26 @@ def changing(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
 def leaving(lab: LabSpec, paths: LabPaths) -> list[str]:
     """The names of exported disks that the lab file no longer has. Their backing files are kept."""
     wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
-    had = (_configuration(paths) or {}).get("storage_objects", ())
+    had = files.read_object(paths.target / CONFIG_NAME).get("storage_objects", ())
     return [entry["name"] for entry in had if entry["name"] not in wanted]
 
 
-def _images(lab: LabSpec, paths: LabPaths) -> dict[Path, int]:
+def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
     """Host path of every disk's file → its size in bytes."""
     return {
         paths.disks / Path(entry["dev"]).name: int(entry["size"])
-        for entry in saveconfig.document(lab)["storage_objects"]
+        for entry in configuration.get("storage_objects", ())
     }
 
 
-def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any] | None, *, on_host: bool) -> None:
+def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any], *, on_host: bool) -> None:
     """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
     Of disks in the target's own machine only the size can be checked from here.
     """
-    before = {
-        paths.disks / Path(entry["dev"]).name: int(entry["size"])
-        for entry in (known or {}).get("storage_objects", ())
-    }
+    before = _images(known, paths)
     problems = []
-    for path, size in _images(lab, paths).items():
+    for path, size in _images(saveconfig.document(lab), paths).items():
         had = before.get(path)
         if on_host and had is not None and not path.exists():
             problems.append(Text("{path} is missing", path=path))
@@ -134,11 +131,3 @@ def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any] | None, *, on_ho
             ),
             code="storage.disk_damaged",
         )
-
-
-def _configuration(paths: LabPaths) -> dict[str, Any] | None:
-    try:
-        found = json.loads((paths.target / CONFIG_NAME).read_text())
-    except (OSError, ValueError):
-        return None
-    return found if isinstance(found, dict) else None

@@ -282,10 +282,8 @@ class Claim(Frozen):
 
     def drop(self, claims: Path = CLAIMS) -> None:
         (claims / f"{self.lab}.json").unlink(missing_ok=True)
-        try:
+        with contextlib.suppress(OSError):  # another lab's claim is in it
             claims.rmdir()
-        except OSError:
-            return  # another lab's claim is in it
 
 
 def read_claims(claims: Path = CLAIMS) -> Sequence[Claim]:

@@ -75,7 +75,7 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
 
 
 def _luns(session: Path) -> Iterator[SessionLun]:
-    for device in sorted(_devices(session)):
+    for device in _devices(session):
         blocks = _entries(device / "block")
         if not blocks:  # not probed yet, or no disk
             continue
@@ -98,15 +98,14 @@ def _luns(session: Path) -> Iterator[SessionLun]:
 
 
 def _devices(session: Path) -> list[Path]:
-    """SCSI devices H:C:T:L below a session, by LUN."""
-    found = [
+    """SCSI devices H:C:T:L below a session."""
+    return [
         device
         for target in _entries(session / "device")
         if target.name.startswith("target")
         for device in _entries(target)
         if re.fullmatch(r"\d+:\d+:\d+:\d+", device.name)
     ]
-    return sorted(found, key=lambda device: int(device.name.rpartition(":")[2]))
 
 
 def _block(entry: Path, partition: int = 0) -> BlockDevice:

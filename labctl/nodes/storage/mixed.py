@@ -29,9 +29,6 @@ class Mixed(VmLio):
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         self._driver_for(node).log_in(engine, lab, node)
 
-    def in_use(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> list[str]:
-        return self._driver_for(node).in_use(engine, lab, node)
-
     def login_units(self, lab: LabSpec) -> str:
         # A container gives up after two minutes, as open-iscsi does; its target may still be booting then.
         return f"{super().login_units(lab)} 'labctl-iscsi-session@*'"

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import IO, Any
 
 from labctl.base.context import cancellation, current
-from labctl.base.errors import CommandFailed, HostLacks, TimedOut
+from labctl.base.errors import CommandFailed, HostLacks, LabError, TimedOut
 from labctl.base.text import ProgressCallback, Text
 
 log = logging.getLogger(__name__)
@@ -110,6 +110,14 @@ def run(
         raise
     result = RunResult(args, process.returncode, out, err)
     return result.required() if check else result
+
+
+def succeeds(argv: Sequence[str | Path], *, timeout: float) -> bool:
+    """Run a command that may fail. False also if the program is missing or does not finish in time."""
+    try:
+        return run(argv, timeout=timeout, check=False).ok
+    except LabError:
+        return False
 
 
 def stream(

@@ -27,7 +27,7 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
-from labctl.base.run import python_module, run, spawn
+from labctl.base.run import python_module, run, spawn, succeeds
 from labctl.bubble import apparmor, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
@@ -126,8 +126,7 @@ def load_configfs() -> None:
     Otherwise it would appear, unmasked, in running nodes when the host loads the module.
     """
     if not Path("/sys/kernel/config").is_dir():
-        with contextlib.suppress(LabError):  # a kernel without configfs has no targets
-            run(["modprobe", "configfs"], timeout=10)
+        succeeds(["modprobe", "configfs"], timeout=10)  # a kernel without configfs has no targets
 
 
 def private_run_and_dev(settings: BubbleSettings) -> None:

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 from pathlib import Path
 
-from labctl.base.errors import LabError
-from labctl.base.run import run
+from labctl.base.run import succeeds
 from labctl.base.text import Text
 from labctl.host.needs import RequirementFinding
 
@@ -46,6 +44,4 @@ def _is_registered(name: str) -> bool:
 
 
 def _modprobe(*arguments: str) -> bool:
-    with contextlib.suppress(LabError):  # no modprobe, as in a container
-        return run(["modprobe", *arguments], timeout=20, check=False).ok
-    return False
+    return succeeds(["modprobe", *arguments], timeout=20)  # a container has no modprobe

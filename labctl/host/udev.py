@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 from pathlib import Path
 
-from labctl.base.errors import LabError
-from labctl.base.run import run
+from labctl.base.run import succeeds
 
 RULES = Path("/run/udev/rules.d")
 
@@ -19,8 +17,7 @@ def add_rule(name: str, text: str, rules: Path = RULES) -> None:
     (rules / name).write_text(text)
     # udevd notices a new file by itself, but up to three seconds late.
     if (rules.parent / "control").exists():
-        with contextlib.suppress(LabError):
-            run(["udevadm", "control", "--reload"], timeout=30)
+        succeeds(["udevadm", "control", "--reload"], timeout=30)
 
 
 def remove_rule(name: str, rules: Path = RULES) -> None:

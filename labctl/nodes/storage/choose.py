@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
-from labctl.base.errors import HostLacks, LabError, UsageError
-from labctl.base.run import run
+from labctl.base.errors import HostLacks, UsageError
+from labctl.base.run import succeeds
 from labctl.base.text import Joined, Text
 from labctl.host.needs import RequirementFinding
 from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, USERSPACE, DriverChoice
@@ -115,8 +114,7 @@ def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
     """Why the user-space driver cannot run on this host; "" when it can."""
     for device, module in (("fuse", "fuse"), ("loop-control", "loop")):
         if not (dev / device).exists():
-            with contextlib.suppress(LabError):  # a module may be there, not loaded yet
-                run(["modprobe", module], timeout=20, check=False)
+            succeeds(["modprobe", module], timeout=20)  # a module may be there, not loaded yet
             if not (dev / device).exists():
                 return Text(
                     "{device} does not exist (run modprobe {module})", device=dev / device, module=module

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import files, run
-from labctl.base.errors import HostLacks, LabError
+from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.host import packages, processes, udev
 from labctl.labfile.sections import Frozen
@@ -165,11 +165,8 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
 def _module(name: str, sys: Path) -> bool:
     if (sys / "module" / name).is_dir():
         return True
-    try:
-        # Succeeds for what is built in, too.
-        return run.run(["modprobe", "--dry-run", "--quiet", name], timeout=30, check=False).ok
-    except LabError:
-        return False
+    # Succeeds for what is built in, too.
+    return run.succeeds(["modprobe", "--dry-run", "--quiet", name], timeout=30)
 
 
 def load_modules(*, sys: Path = lio_kernel.SYS) -> None:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import platform
 import sys
-import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -181,8 +180,7 @@ def from_packages(
     """
     on_line(Text("Building the {title} base image from packages.", title=family.title))
     tag = bare_tag(family) if bare else packages_tag(family)
-    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as name:
-        folder = Path(name)
+    with store.temporary_directory() as folder:
         archive = folder / "base.tar"
         _make(store, family, suite, archive, on_line, bare=bare)
         on_line(Text("Importing the base image into the image store."))

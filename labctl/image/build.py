@@ -11,7 +11,6 @@ import contextlib
 import itertools
 import json
 import shutil
-import tempfile
 import time
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -149,8 +148,7 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
     log = BuildLog(on_line)
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
     files, inputs = input_files(sources(), family), inputs_hash(sources(), family)
-    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
-        context = Path(folder)
+    with store.temporary_directory() as context:
         stage(files, context)
         options = [
             *(["--no-cache"] if force else []), *ulimit_options(container_limits()),

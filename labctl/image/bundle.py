@@ -6,9 +6,6 @@ its files, so only a build needs it.
 
 from __future__ import annotations
 
-import tempfile
-from pathlib import Path
-
 import pydantic
 
 from labctl.base import run
@@ -56,12 +53,10 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
     log = BuildLog(on_line)
     # Without layers, the stage that installs the packages is neither stored nor taken from a cache.
     options = ["--layers=false", *ulimit_options(container_limits()), "--build-arg", f"BASE={base.reference}"]
-    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
-        stage(files, Path(folder))
+    with store.temporary_directory() as folder:
+        stage(files, folder)
         text = files["Containerfile"].decode()
-        result = store.build(
-            tag, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=Path(folder)
-        )
+        result = store.build(tag, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=folder)
     if not result.ok:
         raise log.error(family, store.root, result.describe())
     if former := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:
@@ -73,8 +68,8 @@ def bundle_archive(store: ImageStore, tag: str) -> bytes:
     """The bundle as a tar archive to unpack in /usr/lib/labctl, for a node that is not made from an image."""
     script = """set -e; tag=$1 out=$2; shift 2; top=$("$@" mount "$tag")
         trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
-    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
-        archive = Path(folder, "iscsi.tar")
+    with store.temporary_directory() as folder:
+        archive = folder / "iscsi.tar"
         argv = store.isolated("sh", "-c", script, "sh", tag, str(archive), *store.podman_argv("image"))
         run.run(argv, timeout=300, env=store.environment)
         return archive.read_bytes()

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 import shutil
 import tempfile
-from contextlib import AbstractContextManager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal
@@ -95,6 +96,12 @@ class ImageStore:
         argv = self.isolated(*self.podman_argv("pull", "--quiet", source))
         return watchdog.capture(argv, timeout=timeout, env=self.environment).required().stdout.split()[-1]
 
+    @contextmanager
+    def temporary_directory(self) -> Iterator[Path]:
+        """A directory for one build step. If labctl is killed, clear_leftovers() removes it."""
+        with tempfile.TemporaryDirectory(dir=self.run_root, prefix="context-") as name:
+            yield Path(name)
+
     def build(
         self,
         tag: str,
@@ -108,8 +115,8 @@ class ImageStore:
 
         context: the directory that COPY takes files from.  The caller must hold the store's lock.
         """
-        with tempfile.TemporaryDirectory(dir=self.run_root, prefix="context-") as own:
-            file = Path(own, "Containerfile")
+        with self.temporary_directory() as own:
+            file = own / "Containerfile"
             file.write_text(text, encoding="utf-8")
             fixed = ("--isolation=chroot", "--network=host", "--layers", "--force-rm", *NO_LABELS)
             arguments = ("build", *fixed, *options, "--file", str(file), "--tag", tag, str(context or own))

@@ -10,7 +10,6 @@ import contextlib
 import json
 import os
 import shutil
-import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -145,9 +144,9 @@ def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: Pro
     text = f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
     tag, log = vm_tag(image.family), BuildLog(on_line)
     store.prepare()
-    with tempfile.TemporaryDirectory(dir=store.run_root, prefix="context-") as folder:
-        stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), Path(folder))
-        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=Path(folder))
+    with store.temporary_directory() as folder:
+        stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), folder)
+        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=folder)
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
@@ -162,12 +162,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
     host = Initiator(sys=sys)
     problems: list[str] = []
     for iface in host.ifaces(lab):
-        for session in lio_kernel.sessions(sys):
-            if session.iface == iface:
-                try:
-                    host.end(session)
-                except LabError as error:
-                    problems.append(str(error))
+        problems += host.end_all(iface)
         host.forget(iface)
     if claim is not None:
         for target in claim.targets:

@@ -160,25 +160,14 @@ class DiskAccess:
             self._cut(node)
 
     def _cut(self, node: str) -> None:
-        iface, initiator, target = (
-            iface_name(self.plan.lab, node),
-            self.plan.initiators[node],
-            self.plan.target,
-        )
-        sys = self.host.sys
-        problems: list[str] = []
-        for session in lio_kernel.sessions(sys):
-            if session.iface != iface:
-                continue
-            try:
-                self.host.end(session)
-            except LabError as error:
-                # iscsid may be gone; the target itself can still shut this initiator out.
-                log.warning("%s: %s", node, error)
-                problems.append(str(error))
+        initiator = self.plan.initiators[node]
+        problems = self.host.end_all(iface_name(self.plan.lab, node))
+        for problem in problems:
+            log.warning("%s: %s", node, problem)
         if problems or not self._idle(initiator):
+            # iscsid may be gone; the target itself can still shut this initiator out.
             with contextlib.suppress(OSError):
-                lio_kernel.deny(target, initiator, sys)
+                lio_kernel.deny(self.plan.target, initiator, self.host.sys)
         try:
             wait_until(
                 Text("the iSCSI target to close the session of initiator {initiator}", initiator=initiator),

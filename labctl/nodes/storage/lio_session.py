@@ -120,6 +120,17 @@ class Initiator:
             log.info("%s", error)
         self.log_out(session)
 
+    def end_all(self, iface: str) -> list[str]:
+        """Cut every session of an iface. Returns the errors."""
+        problems = []
+        for session in lio_kernel.sessions(self.sys):
+            if session.iface == iface:
+                try:
+                    self.end(session)
+                except LabError as error:
+                    problems.append(str(error))
+        return problems
+
     def log_out(self, session: IscsiSession) -> None:
         """End a session; its record stays. Raises ActionFailed when it is still there after the deadline."""
         result = None

@@ -21,7 +21,7 @@ import psutil
 
 from ci.benchmarks import bench_table
 from ci.testing.checkouts import Checkout, check_out
-from labctl.bubble.start import cgroup2_mounts
+from labctl.host.cgroups import cgroup2_mounts
 
 REPEATS = 3
 SETTLE_SECONDS = 3.0  # for the fence devices' first monitor

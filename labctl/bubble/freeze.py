@@ -21,7 +21,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import kill_group, python_module, spawn
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.bubble.start import cgroup2_mounts
+from labctl.host.cgroups import cgroup2_mounts
 
 GUARD = "labctl.bubble.guard"
 # After a longer freeze corosync considers nodes dead: docs/adr/0012-snapshots.md has figures.

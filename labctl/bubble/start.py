@@ -25,6 +25,7 @@ from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
+from labctl.host.cgroups import cgroup2_mounts
 from labctl.host.namespaces import PRIVATE, unshare
 
 MODULE = "labctl.bubble.init"
@@ -267,13 +268,3 @@ def remove_cgroups(paths: LabPaths) -> None:
         with contextlib.suppress(OSError):
             ours.parent.rmdir()
             ours.parent.parent.rmdir()
-
-
-def cgroup2_mounts() -> list[Path]:
-    """Where the host has a cgroup v2 tree mounted, from mountinfo (proc(5))."""
-    found = []
-    for line in Path("/proc/self/mountinfo").read_text().splitlines():
-        left, _, right = line.partition(" - ")
-        if right.split()[0] == "cgroup2":
-            found.append(Path(left.split()[4]))
-    return found

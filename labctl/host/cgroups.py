@@ -11,6 +11,7 @@ from __future__ import annotations
 from pathlib import Path
 
 CGROUP_ROOT = "/sys/fs/cgroup"
+MOUNTINFO = Path("/proc/self/mountinfo")
 
 # An argv prefix for a command that is in a mount namespace of its own, with CAP_SYS_ADMIN: it sees version 2
 # alone. What is mounted there goes first, or a host with pure version 2 says that it is mounted already.
@@ -25,24 +26,28 @@ REMOUNTED = ("sh", "-c", _REMOUNT, "sh")
 
 
 def is_pure_v2(mountinfo: str) -> bool:
-    """Whether the topmost mount at /sys/fs/cgroup is cgroup2, and nothing hangs below it.
-
-    mountinfo: the text of /proc/self/mountinfo (proc_pid_mountinfo(5)): field 5 is the mount
-    point, the word after the "-" the file system's type; a later line covers an earlier one.
-    """
-    kind = ""
+    """Whether the topmost mount at /sys/fs/cgroup is cgroup2, and nothing hangs below it."""
+    top = ""
     below = False
-    for line in mountinfo.splitlines():
-        words = line.split()
-        if "-" not in words or len(words) < 5:
-            continue
-        if words[4] == CGROUP_ROOT:
-            kind, below = words[words.index("-") + 1], False
-        elif words[4].startswith(CGROUP_ROOT + "/") and words[words.index("-") + 1].startswith("cgroup"):
+    for point, kind in _mounts(mountinfo):
+        if point == CGROUP_ROOT:
+            top, below = kind, False
+        elif point.startswith(CGROUP_ROOT + "/") and kind.startswith("cgroup"):
             below = True
-    return kind == "cgroup2" and not below
+    return top == "cgroup2" and not below
+
+
+def cgroup2_mounts() -> list[Path]:
+    """Where the host has a cgroup v2 tree mounted."""
+    return [Path(point) for point, kind in _mounts(MOUNTINFO.read_text()) if kind == "cgroup2"]
+
+
+def _mounts(mountinfo: str) -> list[tuple[str, str]]:
+    """Mount point and file system type of each line of proc_pid_mountinfo(5), the topmost mount last."""
+    lines = map(str.split, mountinfo.splitlines())
+    return [(words[4], words[words.index("-") + 1]) for words in lines if "-" in words and len(words) >= 5]
 
 
 def private_cgroup2_prefix() -> list[str]:
     """REMOUNTED, or nothing where a command sees a pure version-2 hierarchy anyway."""
-    return [] if is_pure_v2(Path("/proc/self/mountinfo").read_text()) else list(REMOUNTED)
+    return [] if is_pure_v2(MOUNTINFO.read_text()) else list(REMOUNTED)

@@ -17,7 +17,6 @@ from __future__ import annotations
 import base64
 import contextlib
 import gzip
-import json
 import secrets
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -55,11 +54,6 @@ set -o pipefail
 CREATE_PRIVATE = 'umask 077; : >"$0"'  # the agent would create it with mode 666
 
 Ask = Callable[[dict[str, Any]], Any]
-
-
-def asked(answer: str) -> Any:
-    """The return value in a response of the guest agent."""
-    return json.loads(answer)["return"]
 
 
 def execute(

@@ -53,12 +53,7 @@ class LibvirtEngine(LibvirtConnection):
         """hardware: required to create VMs. timeout_factor: applies if there is no hardware."""
         super().__init__(hypervisor)
         self._hardware = hardware
-        self._timeout_factor = hardware.pace if hardware else timeout_factor
-
-    @property
-    def timeout_factor(self) -> float:
-        """How many times longer than under KVM everything in a machine takes; 1 or more."""
-        return self._timeout_factor
+        self.timeout_factor = hardware.pace if hardware else timeout_factor
 
     # -- machines -------------------------------------------------------------------------
 
@@ -236,7 +231,7 @@ class LibvirtEngine(LibvirtConnection):
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
-                return agent.asked(send(found, json.dumps(command), agent_timeout, 0))
+                return json.loads(send(found, json.dumps(command), agent_timeout, 0))["return"]
 
         return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 

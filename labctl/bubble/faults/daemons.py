@@ -28,6 +28,7 @@ class KillDaemon(FaultType):
     description = Text("Kill a process on the node (SIGKILL).")
     example = "kill-daemon node2 --daemon corosync"
     options = frozenset({"nodes", "daemon"})
+    signal_number = signal.SIGKILL
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
         """Find the units to restart: the daemon's own, and those that systemd stops with it."""
@@ -62,7 +63,7 @@ class KillDaemon(FaultType):
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:
-            _signal(lab.engine.node(name), signal.SIGKILL, fault.fault.daemon)
+            _signal(lab.engine.node(name), self.signal_number, fault.fault.daemon)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name, units in fault.plan["units"].items():
@@ -74,10 +75,7 @@ class HangDaemon(KillDaemon):
     name = "hang-daemon"
     description = Text("Suspend a process on the node (SIGSTOP).")
     example = "hang-daemon node2 --daemon corosync"
-
-    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for name in fault.fault.nodes:
-            _signal(lab.engine.node(name), signal.SIGSTOP, fault.fault.daemon)
+    signal_number = signal.SIGSTOP
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.fault.nodes:

@@ -72,7 +72,7 @@ def test_a_lock_is_held_by_one_at_a_time(tmp_path: Path, name: str) -> None:
 
 def test_a_lock_ends_with_its_holder(tmp_path: Path) -> None:
     hold = (
-        "import sys; from pathlib import Path; from labctl import files\n"
+        "import sys; from pathlib import Path; from labctl.base import files\n"
         "with files.locked(Path(sys.argv[1]), 'it', timeout=0): print(flush=True); sys.stdin.read()"
     )
     holder = subprocess.Popen(

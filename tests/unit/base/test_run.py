@@ -67,7 +67,7 @@ def test_what_follows_a_journal_may_end_by_itself() -> None:
 
 LEASHED = """
 import os, sys, time
-from labctl import run
+from labctl.base import run
 with run.cleanup_on_exit(["sh", "-c", 'echo "$1" >"$2"', "sh", "it's over", sys.argv[1]]) as cleanup:
     cleanup.requested = "requested" in sys.argv
     if "raises" in sys.argv: raise SystemExit(3)
@@ -130,7 +130,7 @@ def test_lines_of_both_streams_come_apart() -> None:
 
 CLIENT = """
 import sys
-from labctl import run
+from labctl.base import run
 with run.cleanup_on_exit(["touch", sys.argv[1]]) as cleanup:
     sys.exit(run.attach(["sh", "-c", sys.argv[2]], cleanup=cleanup))
 """

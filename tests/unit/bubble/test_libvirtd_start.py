@@ -22,8 +22,8 @@ BUBBLE = """
 import sys
 from pathlib import Path
 from labctl.bubble import init
-from labctl.run import run
-settings = init.Settings.load(Path(sys.argv[1]))
+from labctl.base.run import run
+settings = init.BubbleSettings.load(Path(sys.argv[1]))
 init.private_dev(init.DEVICES)
 for directory in ("/dev/hugepages", f"{settings.root}/gigantic"):
     Path(directory).mkdir()

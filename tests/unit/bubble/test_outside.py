@@ -20,7 +20,7 @@ FIRST = """
 import os, sys
 from pathlib import Path
 from labctl.bubble import init
-settings = init.Settings.load(Path(sys.argv[1]))
+settings = init.BubbleSettings.load(Path(sys.argv[1]))
 mounts = init.own_mounts()
 init.private_run(settings)
 network = os.open("/proc/self/ns/net", os.O_RDONLY)
@@ -96,8 +96,8 @@ SECOND = """
 import json, os, socket, sys
 from pathlib import Path
 from labctl.bubble import init, network
-from labctl.wait import wait_until
-settings = init.Settings.load(Path(sys.argv[1]))
+from labctl.base.wait import wait_until
+settings = init.BubbleSettings.load(Path(sys.argv[1]))
 mounts = init.own_mounts()
 host = os.open("/proc/self/ns/net", os.O_RDONLY)
 network.own_network([])

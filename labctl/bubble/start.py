@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import LabPaths
@@ -24,6 +25,7 @@ from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
+from labctl.host.cgroups import cgroup2_mounts
 from labctl.host.namespaces import PRIVATE, unshare
 
 MODULE = "labctl.bubble.init"
@@ -213,10 +215,8 @@ def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
 
 def ssh_ports(paths: LabPaths) -> dict[str, int]:
     """The port on the host's 127.0.0.1 that leads to each node's ssh server."""
-    try:
-        return {str(name): int(port) for name, port in json.loads(paths.ready.read_text())["ssh"].items()}
-    except (OSError, ValueError, KeyError):  # an older labctl's
-        return {}
+    ports = files.read_object(paths.ready).get("ssh", {})  # an older labctl's has none
+    return {str(name): int(port) for name, port in ports.items()}
 
 
 def callers_of(paths: LabPaths) -> list[int]:
@@ -268,13 +268,3 @@ def remove_cgroups(paths: LabPaths) -> None:
         with contextlib.suppress(OSError):
             ours.parent.rmdir()
             ours.parent.parent.rmdir()
-
-
-def cgroup2_mounts() -> list[Path]:
-    """Where the host has a cgroup v2 tree mounted, from mountinfo (proc(5))."""
-    found = []
-    for line in Path("/proc/self/mountinfo").read_text().splitlines():
-        left, _, right = line.partition(" - ")
-        if right.split()[0] == "cgroup2":
-            found.append(Path(left.split()[4]))
-    return found

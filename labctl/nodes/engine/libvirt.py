@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, TimedOut
-from labctl.base.run import RunResult, run
+from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import agent_binding, binding
@@ -32,7 +32,7 @@ from labctl.nodes.engine.guest_files import (
     peer_files,
     timeout_files,
 )
-from labctl.nodes.engine.handle import Handle
+from labctl.nodes.engine.handle import EngineNode
 from labctl.nodes.engine.hypervisor import Hypervisor, undefine
 from labctl.nodes.engine.libvirt_link import LibvirtConnection
 
@@ -44,20 +44,6 @@ DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
 CONSOLE_LINES = 30
 
 
-class LibvirtNode(Handle["LibvirtEngine"]):
-    """Acts inside one virtual machine."""
-
-    def run(
-        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
-    ) -> RunResult:
-        """Run a command as root. The machine itself enforces the scaled timeout."""
-        limit = scaled(timeout, self._engine)
-        data, host_limit = (stdin or "").encode(), limit + scaled(10, self._engine)
-        rc, out, err = self._engine.execute(self._name, self.limited(argv, limit), data, host_limit)
-        texts = (out.decode(errors="replace"), err.decode(errors="replace"))
-        return self.judged(argv, rc, *texts, limit=limit, check=check)
-
-
 class LibvirtEngine(LibvirtConnection):
     """One lab's virtual machines. Safe to use from several threads."""
 
@@ -67,12 +53,7 @@ class LibvirtEngine(LibvirtConnection):
         """hardware: required to create VMs. timeout_factor: applies if there is no hardware."""
         super().__init__(hypervisor)
         self._hardware = hardware
-        self._timeout_factor = hardware.pace if hardware else timeout_factor
-
-    @property
-    def timeout_factor(self) -> float:
-        """How many times longer than under KVM everything in a machine takes; 1 or more."""
-        return self._timeout_factor
+        self.timeout_factor = hardware.pace if hardware else timeout_factor
 
     # -- machines -------------------------------------------------------------------------
 
@@ -238,8 +219,8 @@ class LibvirtEngine(LibvirtConnection):
 
     # -- inside ---------------------------------------------------------------------------
 
-    def node(self, name: str) -> LibvirtNode:
-        return LibvirtNode(self, name)
+    def node(self, name: str) -> EngineNode:
+        return EngineNode(self, name, grace_seconds=10)
 
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
@@ -250,7 +231,7 @@ class LibvirtEngine(LibvirtConnection):
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):
-                return agent.asked(send(found, json.dumps(command), agent_timeout, 0))
+                return json.loads(send(found, json.dumps(command), agent_timeout, 0))["return"]
 
         return agent.execute(ask, argv, stdin, timeout, timeout_factor=self.timeout_factor)
 

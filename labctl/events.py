@@ -1,5 +1,3 @@
 """The public import path of the progress events."""
 
-from labctl.base.events import Event, Note, Progress, StageStarted, Warned
-
-__all__ = ["Event", "Note", "Progress", "StageStarted", "Warned"]
+from labctl.base.events import *  # noqa: F403

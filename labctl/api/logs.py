@@ -9,7 +9,7 @@ from labctl.api.result import Message, Result
 from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
+from labctl.base.threads import in_parallel
 from labctl.lab.transport import Transport
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
@@ -62,8 +62,8 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
             for file in sorted(lab.paths.logs.glob("*.log"))
         ]
     journalctl = _journalctl(unit, lines) if has_journal else None
-    with lab.engine() as engine, ThreadPool(len(names)) as pool:
-        sections += pool.map(lambda name: _read(engine, name, journalctl, lines), names)
+    with lab.engine() as engine:
+        sections += in_parallel(lambda name: _read(engine, name, journalctl, lines), names)
     return Logs(lab=lab.name, logs=sections)
 
 

@@ -15,11 +15,10 @@ from labctl.base.text import Text
 from labctl.host import packages
 from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
-from labctl.lab.outcome import UpOutcome
 from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
-from labctl.lab.up import bring_up
+from labctl.lab.up import UpOutcome, bring_up
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.hypervisors import hypervisor_of
 

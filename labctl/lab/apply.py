@@ -14,7 +14,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.base.threads import ThreadPool
+from labctl.base.threads import MAX_WORKERS, ThreadPool
 from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
 from labctl.diagnose.checks.roster import rosters_from
@@ -348,7 +348,7 @@ def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, livi
 
 def together(items: Collection[T], work: Callable[[T], None]) -> None:
     """Do the work for all items at the same time; wait for every one; raise what went wrong as one error."""
-    with ThreadPool(max_workers=max(1, min(len(items), 16))) as pool:
+    with ThreadPool(min(len(items), MAX_WORKERS)) as pool:
         futures = [pool.submit(work, item) for item in items]
         wait(futures)
     errors = [error for future in futures if (error := future.exception())]

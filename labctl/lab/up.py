@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base.errors import LabError
@@ -22,7 +24,6 @@ from labctl.lab.examine import Examined, examine
 from labctl.lab.heal import heal, repairs, unrepaired
 from labctl.lab.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.options import settled
-from labctl.lab.outcome import UpOutcome
 from labctl.lab.plan import Do, PlanAction, Until, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
@@ -35,6 +36,27 @@ from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.storage.base import NONE
+
+
+@dataclass(frozen=True)
+class UpOutcome:
+    """actions is empty if the lab needed no change.
+
+    disks_refused: shared disks were requested, but this host cannot provide them.
+    wrong: failed checks that were not repaired.  fencing: whether it is enabled; None without a cluster.
+    held: changed keys of the lab file that require recreating the lab.  clusters: their own names.
+    """
+
+    lab: LabSpec
+    seconds: float
+    stages: Mapping[str, float]
+    actions: tuple[PlanAction, ...]
+    forwards: tuple[tuple[int, int, str, int], ...]
+    disks_refused: bool = False
+    held: tuple[str, ...] = ()
+    wrong: tuple[CheckResult, ...] = ()
+    fencing: bool | None = None
+    clusters: tuple[str, ...] = ()
 
 
 def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:

@@ -18,7 +18,7 @@ from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, pa
 from labctl.pacemaker.corosync_status import Corosync, parse_corosync
 from labctl.pacemaker.idle import controller_state, is_busy_state
 from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
-from labctl.pacemaker.scheduler.scores import Scores, parse_scores
+from labctl.pacemaker.scheduler.simulation import Scores, parse_scores
 from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 FORMAT = 1

@@ -1,4 +1,4 @@
-"""The commands that print the state of a node's cluster, for every collector.
+"""Commands of the cluster software that several packages run in a node, most of them to collect its state.
 
 Scripts in labctl.guest cannot import this module, so they get the commands in their argument.
 """
@@ -22,3 +22,15 @@ JOURNAL = (
 )  # fmt: skip
 # The part of its argument that a script in labctl.guest takes them from.
 FOR_GUEST = {"crm_mon": CRM_MON, "corosync_tools": COROSYNC_TOOLS, "journalctl": JOURNAL}
+
+
+def removal_command(*ids: str) -> list[str]:
+    """The command that deletes these resources, their groups or clones, and the constraints that name them.
+
+    Pacemaker then stops them. pcs has no option for this that all versions share: 0.12.2 deprecates
+    `resource delete --force` in favour of `--no-stop`, which older versions lack (pcs, CHANGELOG.md).
+    """
+    named = " or ".join(f".='{name}'" for name in ids)
+    sections = (f"constraints/*[.//@*[{named}]]", f"resources/*[.//@id[{named}]]")
+    xpath = " | ".join(f"/cib/configuration/{section}" for section in sections)
+    return ["cibadmin", "--delete-all", "--force", "--xpath", xpath]

@@ -38,7 +38,7 @@ TAKES_NOTHING = f"""\
 import socket, struct, sys, time
 sys.path.insert(0, "/usr/local/lib")
 from labctl.guest.initiator import protocol
-peer = protocol.Connection("{ADDRESS["node1"]}", 3260, initiator="{NODE2}", target="{BLOCKS}")
+peer = protocol.IscsiConnection("{ADDRESS["node1"]}", 3260, initiator="{NODE2}", target="{BLOCKS}")
 peer._socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
 for at in range(30):
     cdb = struct.pack(">BBIBHB6x", 0x28, 0, at * 2048, 0, 2048, 0)

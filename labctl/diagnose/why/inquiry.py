@@ -15,7 +15,7 @@ from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Change, Decision, placements
 from labctl.pacemaker.scheduler.placement import Placement
-from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
 
 BATCH_BYTES = 8_000_000  # of the copies that one command gets; they are stored in the node's small /run

@@ -15,7 +15,7 @@ from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.cib.policy import configuration_of
-from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import Resource
 
 MOST_PREFERENCES = 6

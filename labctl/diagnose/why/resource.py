@@ -29,7 +29,7 @@ from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import decide
-from labctl.pacemaker.scheduler.scores import Scores
+from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
 
 MOST_NODES = 3  # for which a move or a missing instance is examined

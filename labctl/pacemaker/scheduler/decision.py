@@ -13,7 +13,7 @@ from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, CommandRunner
 from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.placement import Placement
-from labctl.pacemaker.scheduler.scores import Scores, parse_scores
+from labctl.pacemaker.scheduler.simulation import Scores, parse_scores
 from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 SECONDS = 120.0

@@ -1,6 +1,7 @@
-"""Simulates a transition action by action (crm_simulate --simulate).
+"""Simulates a transition action by action (crm_simulate --simulate), and reads the scores.
 
 Each action copies the CIB, so this suits small transitions; labctl.pacemaker.scheduler.decision is faster.
+The schema of the output is xml/api/crm_simulate-2.*.rng in Pacemaker's source.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import PROMOTED, parse_xml
+from labctl.pacemaker.cib.elements import PROMOTED, parse_xml, score, xml_or_none
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.status import STARTED
 
@@ -24,6 +25,8 @@ cib=$(mktemp) && trap 'rm -f "$cib"' EXIT &&
 crm_simulate --xml-pipe --quiet --save-input "$cib" "$@" >/dev/null && cat "$cib"
 """
 SECONDS = 20.0
+
+Scores = Mapping[str, Mapping[str, int]]
 
 
 @dataclass(frozen=True)
@@ -105,3 +108,17 @@ def _active_nodes(element: ET.Element, where: dict[str, set[str]]) -> set[str]:
         nodes = set().union(*inner)
     where.setdefault(_plain(element), set()).update(nodes)
     return nodes
+
+
+def parse_scores(text: str) -> Scores:
+    """Resource → host name → its score, of the last step, in which the primitive gets its node."""
+    root = xml_or_none(text)
+    scores: dict[str, dict[str, int]] = {}
+    for item in root.iterfind("allocations/node_weight") if root is not None else ():
+        # pcmk__primitive_assign, once pcmk__native_allocate; groups and clones have steps of their own.
+        if "primitive" in item.get("function", "") or "native" in item.get("function", ""):
+            name, _, instance = item.get("id", "").partition(":")
+            own, host = scores.setdefault(name, {}), item.get("node", "")
+            value = score(item.get("score", "0"))
+            own[host] = max(value, own[host]) if instance and host in own else value
+    return scores

@@ -12,8 +12,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.nodes.cluster.removal import removal_command
-from labctl.pacemaker.commands import COROSYNC_TOOLS
+from labctl.pacemaker.commands import COROSYNC_TOOLS, removal_command
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import ActionFailure
 from labctl.trials.agents.agent import AgentUnderTest

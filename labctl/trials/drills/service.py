@@ -18,14 +18,13 @@ from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
-from labctl.nodes.cluster.removal import removal_command
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.nodes.storage import saveconfig
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.building import option_set, primitive, rule_location
 from labctl.pacemaker.cib.elements import ResourceAgent
-from labctl.pacemaker.commands import CRM_MON
+from labctl.pacemaker.commands import CRM_MON, removal_command
 from labctl.trials.drills.ledger import Run
 from labctl.trials.drills.members import STOP_SECONDS, Members
 

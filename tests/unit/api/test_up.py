@@ -17,9 +17,9 @@ from labctl.course import progress
 from labctl.host import packages
 from labctl.lab import down, lock, resolved, up
 from labctl.lab.options import LabOptions, UpKeywords, UpOptions
-from labctl.lab.outcome import UpOutcome
 from labctl.lab.plan import Until
 from labctl.lab.request import UpRequest, asked_for
+from labctl.lab.up import UpOutcome
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 

@@ -17,7 +17,7 @@ from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent, history
-from labctl.pacemaker.scheduler.scores import parse_scores
+from labctl.pacemaker.scheduler.simulation import parse_scores
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, part, view
 

@@ -117,7 +117,7 @@ def host(tmp_path, monkeypatch):
     ],
 )
 def test_a_command_installs_what_it_needs_once(host, capsys, monkeypatch, command, calls):
-    monkeypatch.setattr("labctl.api.course.tester.removed_on_exit", lambda _: Context().active())
+    monkeypatch.setattr("labctl.api.temporary.removed_on_exit", lambda _: Context().active())
     for _ in range(2):
         refuses(capsys, command.split(), FAILED, REACHED)
     assert host.calls == calls

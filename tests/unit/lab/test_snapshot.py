@@ -494,7 +494,7 @@ def made_anew(monkeypatch: pytest.MonkeyPatch, paths: LabPaths) -> list[UpReques
 
 def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew: list[UpRequest]) -> None:
     assert starts.go_to(paths, "nodes", UpProgress(say=quiet))
-    assert [(request.until, request.options) for request in made_anew] == [(Until.NODES, None)]
+    assert [(request.until, request.reread) for request in made_anew] == [(Until.NODES, False)]
     assert swap.last(paths)[0] == ""
     assert (paths.logs / "podman.log").exists()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import pkgutil
 import re
 import sys
 from collections.abc import Iterator
@@ -165,12 +166,12 @@ def test_every_key_of_a_lab_file_is_described() -> None:
     ours = (
         "NodeForm",
         "LabSections",
-        "Cluster",
+        "ClusterSpec",
         "Credentials",
-        "Fencing",
+        "FencingSpec",
         "Vips",
         "Storage",
-        "Chap",
+        "ChapSpec",
         "Scale",
     )
     keys = {key for name in ours for key in schema["$defs"][name]["properties"]}
@@ -196,8 +197,8 @@ def test_links_lead_somewhere(page: Path) -> None:
 
 
 FOLDERS = sorted(path.parent.name for path in ROOT.glob("labctl/*/__init__.py"))
-FILE = re.compile(rf"(?<![\w/.-])(?:(?:labctl|tests|ci)/(?:\w+/)*|(?:{'|'.join(FOLDERS)})/)\w+\.py\b")
-MODULE = re.compile(rf"\blabctl\.(?:{'|'.join(FOLDERS)})\.[a-z_]+")
+FILE = re.compile(rf"(?<![\w/.-])(?:labctl|tests|ci|{'|'.join(FOLDERS)})/(?:\w+/)*\w+\.py\b")
+MODULE = re.compile(rf"\blabctl\.(?:{'|'.join(FOLDERS)})(?:\.[a-z_][a-z_0-9]*)+")
 
 
 def gone(text: str) -> Iterator[str]:
@@ -206,9 +207,9 @@ def gone(text: str) -> Iterator[str]:
         if not any((folder / name).exists() for folder in (ROOT, ROOT / "labctl")):
             yield name
     for name in MODULE.findall(text):
-        module = ROOT.joinpath(*name.split("."))
-        inside = (module.parent / "__init__.py").read_text(encoding="utf-8")
-        if not (module.is_dir() or module.with_suffix(".py").exists() or module.name in inside):
+        try:
+            pkgutil.resolve_name(name)
+        except (ImportError, AttributeError):
             yield name
 
 
@@ -217,9 +218,8 @@ def test_files_and_modules_that_are_named_are_there() -> None:
     files = (*PAGES, *ROOT.glob("ci/**/*.py"), *ROOT.glob("labctl/**/*.py"))
     found = {path: list(gone(path.read_text(encoding="utf-8"))) for path in files}
     assert {path: names for path, names in found.items() if names} == {}
-    assert (
-        len(list(gone("labctl.nodes.engine.nowhere, engine/nowhere.py, labctl/nodes/engine/podman.py"))) == 2
-    )
+    missing = ["nodes/engine/nowhere.py", "labctl.nodes.engine.nowhere"]
+    assert list(gone(", ".join([*missing, "labctl/nodes/engine/podman.py"]))) == missing
 
 
 def test_pages_that_the_source_names_are_there() -> None:

@@ -45,11 +45,12 @@ def test_changed_checks_discard_a_failure_but_not_a_pass(passed):
 
 def test_only_the_code_that_judges_a_lab_is_in_the_digest(tmp_path):
     digests = [verdicts.judge_digest(tmp_path)]
-    for name in ("cli", "checks", "acceptance"):
-        (tmp_path / name).mkdir()
+    for name in ("cli", "diagnose/checks", "trials/acceptance"):
+        (tmp_path / name).mkdir(parents=True)
         (tmp_path / name / "changed.py").write_text("pass")
         digests.append(verdicts.judge_digest(tmp_path))
     assert digests[0] == digests[1] != digests[2] != digests[3]
+    assert verdicts.judge_digest() != digests[0]
 
 
 @pytest.mark.parametrize("damage", [lambda text: text[:40], lambda text: text.replace('": 1', '": 2')])

@@ -121,8 +121,11 @@ def cluster(request, image, tmp_path_factory):
     lab, cib = Driver("t-scale"), tmp_path_factory.mktemp("scale") / "cib.xml"
     lab.timeout = SECONDS
     xml, running = configuration(request.param)
+    # While 900 probes load a slow host, a fence device's monitor can fail, which no test here is about.
+    override = cib.with_name("override.yaml")
+    override.write_text("x-lab: {fencing: {monitor: 1h}}")
     try:
-        lab.up("--nodes", str(len(NODES)), "--storage", "none", "--no-snapshot")
+        lab.up("--nodes", str(len(NODES)), "--storage", "none", "--no-snapshot", "--override", str(override))
         set_racks(lab, 0)
         load = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
         lab.engine.node("node1").run(load, stdin=xml, timeout=SECONDS)
@@ -148,7 +151,7 @@ def test_status(cluster):
     assert {each["id"] for each in resources if not each["nodes"]} == {*FAILING, EXCLUDED}
     assert [(each["id"], each["promoted"]) for each in status["clones"]] == [("db-clone", [f"node2{FQDN}"])]
     failures = sorted((each["resource"], each["task"], short(each["node"])) for each in status["failures"])
-    assert failures == [("broken", "start", node) for node in NODES]
+    assert failures == [("broken", "start", node) for node in NODES], status["failures"]
     assert names <= set(cluster.lab("status", check=False).stdout.replace(",", " ").split())
 
 

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from labctl.api import (
         agents,
         down,
+        families,
         faults,
         forward,
         logs,
@@ -27,8 +28,8 @@ if TYPE_CHECKING:
 
 # The modules that Lab and the command line reach as attributes, e.g. api.logs.
 __all__ = [
-    "agents", "down", "faults", "forward", "logs", "node", "power", "snapshots", "ssh_access", "status",
-    "terminal", "validate", "waits", "why",
+    "agents", "down", "families", "faults", "forward", "logs", "node", "power", "snapshots", "ssh_access",
+    "status", "terminal", "validate", "waits", "why",
 ]  # fmt: skip
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name

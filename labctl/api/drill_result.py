@@ -87,8 +87,10 @@ class DrillFault(Result):
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),
             twice=[
-                ResourceOverlap(resource=one.resource, nodes=list(one.nodes), seconds=round(one.seconds, 2))
-                for one in measured.overlaps
+                ResourceOverlap(
+                    resource=overlap.resource, nodes=list(overlap.nodes), seconds=round(overlap.seconds, 2)
+                )
+                for overlap in measured.overlaps
             ],
             overpromoted=_with_rounded_seconds(measured.excesses),
             missing=list(measured.missing),

@@ -7,10 +7,7 @@ import typer
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    JsonOption,
-    cli_context,
-)
+from labctl.cli.options import JsonOption, cli_context
 
 
 def register(app: typer.Typer) -> None:

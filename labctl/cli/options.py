@@ -10,6 +10,7 @@ from typing import Annotated, Literal
 
 import typer
 
+from labctl import api
 from labctl.api import handle
 from labctl.api.lab import Lab
 from labctl.base.context import Context
@@ -20,17 +21,11 @@ PASS_ON = {"allow_extra_args": True, "ignore_unknown_options": True}
 
 
 def _family_name(value: str | None) -> str | None:
-    if value is None:
-        return None
-    from labctl.api.families import valid_family
-
-    return valid_family(value)
+    return None if value is None else api.families.valid_family(value)
 
 
 def _family_names() -> list[str]:
-    from labctl.api.families import family_names
-
-    return family_names()
+    return api.families.family_names()
 
 
 FamilyOption = Annotated[

@@ -29,12 +29,12 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
     """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
         cib = live_cib(node)
-        found = list(_Evaluation(observed, check, node, cib).answers())
+        problems = list(_Evaluation(observed, check, node, cib).answers())
     except LabError as error:
         return [Text("the scheduler simulation failed: {found}", found=error.message)]
-    if not found:
+    if not problems:
         return []
-    said = [check.found.text] if check.found is not None else list(dict.fromkeys(found))
+    said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
     return [*said, *ineffective_constraints(cib)]
 
 
@@ -70,7 +70,7 @@ class _Evaluation:
         self._check = check
         self._node = node
         self._cib = copy.deepcopy(cib)
-        self._hosts = {one.name: one.hostname for one in observed.lab.nodes}
+        self._hosts = {spec.name: spec.hostname for spec in observed.lab.nodes}
 
     def answers(self) -> Iterator[str]:
         """Simulate each situation that the check describes, and yield the problems."""
@@ -186,16 +186,16 @@ class _Evaluation:
         for resource, nodes in self._check.scores.items():
             scores = then.scores.get(resource_of(self._cib, resource), {})
             for node, score in nodes.items():
-                found = scores.get(self._hosts[node], "")
-                if elements.score(found) != elements.score(str(score)):
-                    words = {"resource": resource, "node": node, "right": score, "found": found or 0}
+                actual = scores.get(self._hosts[node], "")
+                if elements.score(actual) != elements.score(str(score)):
+                    words = {"resource": resource, "node": node, "right": score, "found": actual or 0}
                     yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
         if self._check.steps:
             steps = [step for step in then.steps if step in self._check.steps]
             if steps != list(self._check.steps):
-                found, right = ", ".join(steps) or Text("nothing"), ", ".join(self._check.steps)
+                actual, right = ", ".join(steps) or Text("nothing"), ", ".join(self._check.steps)
                 yield Text(
-                    "the cluster's actions would be: {found} (instead of: {right})", found=found, right=right
+                    "the cluster's actions would be: {found} (instead of: {right})", found=actual, right=right
                 )
 
     def _placed(self, then: Simulation, resource: str, right: str) -> Iterator[str]:
@@ -214,6 +214,6 @@ class _Evaluation:
             yield Text("{resource} would run on {found}, and {right} would not", **words, right=right)
 
 
-def _prefixed(case: list[str], found: Iterable[str]) -> Iterator[str]:
-    for problem in found:
+def _prefixed(case: list[str], problems: Iterable[str]) -> Iterator[str]:
+    for problem in problems:
         yield Joined(": ", [Joined(", ", case), problem]) if case else problem

@@ -66,7 +66,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     awaited = context.lab.nodes if nodes is None else nodes
     booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
 
-    def one(node: NodeSpec) -> None:
+    def await_node(node: NodeSpec) -> None:
         member = Member()
         restart: Deadline | None = None
 
@@ -108,7 +108,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
             fix = f"labctl logs {node.name} --lab {context.lab.name}"
             raise _with(error, recent_log(context.engine, node.name), fix=fix) from None
 
-    together(awaited, one)
+    together(awaited, await_node)
 
 
 def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
@@ -127,8 +127,8 @@ def stuck_at(console: str) -> str:
     """The line of a console by which its last boot has come to a stop; "" while it may still continue."""
     output = console.rpartition(SWITCHED_ON)[2]
     lines = [line.strip() for line in output.splitlines() if line.strip()]
-    found = [match[0] for line in lines[-STUCK_LINES:] if (match := STUCK.search(line))]
-    return found[-1].removeprefix("end ") if found else ""
+    stuck = [match[0] for line in lines[-STUCK_LINES:] if (match := STUCK.search(line))]
+    return stuck[-1].removeprefix("end ") if stuck else ""
 
 
 def recent_log(engine: Engine, name: str) -> str:
@@ -172,13 +172,13 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
             if roster is None or roster.view is None or roster.reference != node.name:
                 continue
             view, missing = roster.view, missing_members(roster)
-            late[:] = [one.machine for one in missing]
+            late[:] = [entry.machine for entry in missing]
             last = Text(
                 "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started:"
                 " {stopped}",
                 dc=view.dc or Text("not elected"),
                 quorum=Text("quorate") if view.quorate else Text("no quorum"),
-                offline=", ".join(one.name for one in missing) or Text("none"),
+                offline=", ".join(entry.name for entry in missing) or Text("none"),
                 stopped=", ".join(view.stopped_devices) or Text("none"),
             )
             if is_fencing(view):
@@ -188,7 +188,8 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
                 formed.update(roster.machines)
             else:
                 pending.report(last)
-        done = all(node.name in formed for one in rosters_from(context.lab, known) for node in one.lab.nodes)
+        rosters = rosters_from(context.lab, known)
+        done = all(node.name in formed for roster in rosters for node in roster.lab.nodes)
         if not done:
             pending.report(last)
         return done
@@ -235,7 +236,7 @@ def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None
 def missing_members(roster: Roster) -> list[ClusterMember]:
     """The members that are machines of the lab and not online."""
     healthy = roster.view.healthy if roster.view else frozenset()
-    return [one for one in roster.members if one.machine and one.name not in healthy]
+    return [member for member in roster.members if member.machine and member.name not in healthy]
 
 
 def is_formed(roster: Roster) -> bool:
@@ -243,13 +244,13 @@ def is_formed(roster: Roster) -> bool:
     view = roster.view
     if view is None or not view.dc or missing_members(roster):
         return False
-    return view.quorate or not all(one.machine for one in roster.members)
+    return view.quorate or not all(member.machine for member in roster.members)
 
 
 def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_new: bool) -> bool:
     """Whether a fence device is stopped that the cluster may still start."""
-    failures = [one for one in view.failures if one.resource in view.stopped_devices]
-    awaited = set(view.stopped_devices) - (set() if is_new else {one.resource for one in failures})
+    failures = [failure for failure in view.failures if failure.resource in view.stopped_devices]
+    awaited = set(view.stopped_devices) - (set() if is_new else {failure.resource for failure in failures})
     if not (context.fencing and awaited):
         return False
     try:
@@ -260,7 +261,7 @@ def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_n
     if is_new and failures:
         raise ActionFailed(
             Text("These fence devices failed to start: {devices}.", devices=", ".join(sorted(awaited))),
-            details="\n".join(f"{one.resource}, {one.node}: {one.reason or one.status}" for one in failures),
+            details="\n".join(f"{op.resource}, {op.node}: {op.reason or op.status}" for op in failures),
             fix=f"labctl validate --lab {context.lab.name}",
             code="cluster.not_formed",
         )
@@ -292,7 +293,7 @@ def await_storage(context: UpContext) -> None:
     wanted = {disk.name for disk in context.lab.storage.disks}
     question, pending = driver.question(context.lab), Pending(context)
 
-    def one(node: NodeSpec) -> None:
+    def await_node(node: NodeSpec) -> None:
         missing = set(wanted)
 
         def there() -> bool:
@@ -322,4 +323,4 @@ def await_storage(context: UpContext) -> None:
             output = driver.recent_log(context.engine, node.name)
             raise _with(error, output, fix=f"labctl validate --lab {context.lab.name}") from None
 
-    together(context.lab.members, one)
+    together(context.lab.members, await_node)

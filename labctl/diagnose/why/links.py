@@ -70,15 +70,19 @@ class DependencyGraph:
         for name in names:
             for link in self._from.get(name, ()):
                 yield from (
-                    DependencyStep(link, name, one, primitive) for one in link.primaries if one not in names
+                    DependencyStep(link, name, primary, primitive)
+                    for primary in link.primaries
+                    if primary not in names
                 )
 
     def dependents(self, primitive: str) -> Iterator[DependencyStep]:
         names = self._cluster.names(primitive)
         for name in names:
             for link in self._to.get(name, ()):
-                others = (one for one in link.dependents if one not in names)
-                yield from (DependencyStep(link, one, name, primitive, forward=False) for one in others)
+                others = (dependent for dependent in link.dependents if dependent not in names)
+                yield from (
+                    DependencyStep(link, dependent, name, primitive, forward=False) for dependent in others
+                )
 
     def providers(self, primitive: str, only: str = "") -> Iterator[DependencyStep]:
         """The steps to the resources behind the remote and guest nodes that might run a primitive."""
@@ -97,15 +101,15 @@ class Reach:
 
     def __init__(self, cluster: ExplainedCluster, start: Iterable[str]) -> None:
         self._cluster = cluster
-        self.found: dict[str, DependencyStep | None] = dict.fromkeys(start)
+        self.steps: dict[str, DependencyStep | None] = dict.fromkeys(start)
         self.promoted: set[str] = set()  # those that another one needs to be promoted
 
     def extend(self, steps: Callable[[str], Iterable[DependencyStep]]) -> None:
-        cluster, waiting = self._cluster, deque(self.found)
+        cluster, waiting = self._cluster, deque(self.steps)
         while waiting:
             current = waiting.popleft()
             reached: dict[str, DependencyStep | None] = dict.fromkeys(
-                cluster.inseparable(current), self.found[current]
+                cluster.inseparable(current), self.steps[current]
             )
             for step in steps(current):
                 members = cluster.members(step.target)
@@ -113,18 +117,18 @@ class Reach:
                 if step.forward and step.link.promoted:
                     self.promoted.update(members)
             for name, via in reached.items():
-                if name not in self.found:
-                    self.found[name] = via
+                if name not in self.steps:
+                    self.steps[name] = via
                     waiting.append(name)
 
     def path(self, name: str) -> tuple[DependencyStep, ...]:
         """The shortest way to a resource; empty if it is one of the first, or was not reached."""
         members = set(self._cluster.members(name))
-        step = next((via for one, via in self.found.items() if one in members), None)
+        step = next((via for name, via in self.steps.items() if name in members), None)
         steps = []
         while step:
             steps.append(step)
-            step = self.found[step.source]
+            step = self.steps[step.source]
         return tuple(reversed(steps))
 
 

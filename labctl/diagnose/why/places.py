@@ -125,7 +125,7 @@ class Places:
         if guest := cluster.guests.get(self._primitive):
             yield "with", Text("the connection to a guest node runs where {name} does", name=guest)
             return
-        for one in self._suspects.of(name for name in self._dependents.found if name != self._primitive):
+        for one in self._suspects.of(name for name in self._dependents.steps if name != self._primitive):
             if one.bars and node in one.nodes:
                 yield (
                     "dependent",
@@ -186,7 +186,7 @@ class Places:
         reach = Reach(cluster, [self._primitive])
         reach.extend(companions)
         own = cluster.names(self._primitive)
-        names = {name for primitive in reach.found for name in cluster.names(primitive)}
+        names = {name for primitive in reach.steps for name in cluster.names(primitive)}
         for location in self._suspects.locations:
             wanted = [node for node, score in location.scores.items() if score > 0]
             concerned = [name for name in location.resources if name in names]

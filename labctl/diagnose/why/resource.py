@@ -241,7 +241,7 @@ class Story:
                 and not cluster.where(step.dependent)
             )
         )
-        if names := list(dict.fromkeys(step.dependent for step in reach.found.values() if step)):
+        if names := list(dict.fromkeys(step.dependent for step in reach.steps.values() if step)):
             yield AnswerLine(
                 Text("These resources depend on it and do not run either: {names}.", names=listed(names, 10))
             )

@@ -83,7 +83,7 @@ class Search:
         suspects, reach = self._suspects, self._reach
         cluster, links = suspects.cluster, suspects.links
         if self._goal.promoted:
-            reach.promoted.update(reach.found)
+            reach.promoted.update(reach.steps)
 
         def needs(name: str) -> Iterator[DependencyStep]:
             steps = (one for one in links.primaries(name) if one.link.is_needed)
@@ -94,7 +94,7 @@ class Search:
 
         def candidates(rank: Rank) -> list[Suspect]:
             promoted = set(suspects.of(reach.promoted))
-            own = [one for one in suspects.of(reach.found) if not one.promotion or one in promoted]
+            own = [one for one in suspects.of(reach.steps) if not one.promotion or one in promoted]
             found = dict.fromkeys([*own, *suspects.general])
             # The last ones are dropped first, and the farthest link is the nearest to the cause.
             ranked = [[one for one in found if one.rank == each] for each in Rank if each <= rank]
@@ -184,7 +184,7 @@ class Search:
     def _cause(self, suspect: Suspect, remedy: Trial) -> ConfirmedCause:
         cluster = self._suspects.cluster
         reached = (
-            name for one in self._reach.found for name in cluster.names(one) if name in suspect.resources
+            name for one in self._reach.steps for name in cluster.names(one) if name in suspect.resources
         )
         resource = next(chain(reached, suspect.resources), "")
         return ConfirmedCause(suspect, remedy, resource, self._reach.path(resource))

@@ -196,20 +196,20 @@ def nameserver_answers(timeout: float, path: str = "/etc/resolv.conf", port: int
 
 def resolve(names: Sequence[str]) -> dict[str, list[str]]:
     """The IPv4 addresses of each name, as the node's programs get them; resolves all together."""
-    found: dict[str, list[str]] = {name: [] for name in names}
+    addresses: dict[str, list[str]] = {name: [] for name in names}
 
-    def one(name: str) -> None:
+    def resolve_name(name: str) -> None:
         with contextlib.suppress(OSError):  # bytes, because a str would load the IDNA codec
             answers = socket.getaddrinfo(name.encode(), None, socket.AF_INET, socket.SOCK_STREAM)
-            found[name] = sorted({str(answer[4][0]) for answer in answers})
+            addresses[name] = sorted({str(answer[4][0]) for answer in answers})
 
     # An unknown name takes as long as the name server needs.
-    threads = [threading.Thread(target=one, args=(name,)) for name in names]
+    threads = [threading.Thread(target=resolve_name, args=(name,)) for name in names]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    return found
+    return addresses
 
 
 def pcs_hosts(path: str = "/var/lib/pcsd/known-hosts") -> list[str] | None:
@@ -230,14 +230,14 @@ def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-
 
     try:
         known = json.loads("\n".join(_lines(path)))["known_hosts"]
-        asked = {host: one for host, one in known.items() if host in hosts or _address(one) in hosts}
+        asked = {host: entry for host, entry in known.items() if host in hosts or _address(entry) in hosts}
     except (ValueError, KeyError, TypeError, AttributeError):
         return {}
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # each pcsd signs its own certificate
-    found = dict.fromkeys(asked, f"no answer within {timeout:.0f} s")
+    problems = dict.fromkeys(asked, f"no answer within {timeout:.0f} s")
 
-    def one(host: str) -> None:
+    def ask(host: str) -> None:
         try:
             peer, cookie = asked[host]["dest_list"][0], f"Cookie: token={asked[host]['token']}"
             words = "\r\n".join(("GET /remote/check_auth HTTP/1.0", f"Host: {host}", cookie, "", ""))
@@ -246,19 +246,19 @@ def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-
                 secure.sendall(words.encode())
                 status = secure.recv(64).decode("latin-1").split()
             code = status[1] if len(status) > 1 else "missing"
-            found[host] = {"200": "", "401": "token"}.get(code, f"HTTP status {code}")
+            problems[host] = {"200": "", "401": "token"}.get(code, f"HTTP status {code}")
         except ConnectionRefusedError:
-            found[host] = "address"
+            problems[host] = "address"
         except (OSError, ValueError, KeyError, TypeError, IndexError, AttributeError) as error:
-            found[host] = getattr(error, "strerror", None) or str(error) or type(error).__name__
+            problems[host] = getattr(error, "strerror", None) or str(error) or type(error).__name__
 
-    threads = [threading.Thread(target=one, args=(host,), daemon=True) for host in asked]
+    threads = [threading.Thread(target=ask, args=(host,), daemon=True) for host in asked]
     for thread in threads:
         thread.start()
     deadline = time.monotonic() + timeout
     for thread in threads:
         thread.join(max(0.0, deadline - time.monotonic()))
-    return dict(found)
+    return dict(problems)
 
 
 def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
@@ -282,12 +282,12 @@ def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
 
 def at_boot(folder: str = "/etc/systemd/system") -> list[str]:
     """The units that a target starts by itself, from their links: systemd needs seconds to list them."""
-    found = set()
+    units = set()
     with contextlib.suppress(OSError):
         for target in os.listdir(folder):  # noqa: PTH208
             if target.endswith(".target.wants"):
-                found.update(os.listdir(f"{folder}/{target}"))  # noqa: PTH208
-    return sorted(found)
+                units.update(os.listdir(f"{folder}/{target}"))  # noqa: PTH208
+    return sorted(units)
 
 
 def disks(names: Sequence[str]) -> list[dict[str, Any]]:
@@ -298,7 +298,7 @@ def disks(names: Sequence[str]) -> list[dict[str, Any]]:
             if entry.startswith("wwn-") and "-part" not in entry:
                 leads_to = os.path.realpath(f"/dev/disk/by-id/{entry}")
                 links[os.path.basename(leads_to)] = entry  # noqa: PTH119
-    found = []
+    existing = []
     for name in names:
         with contextlib.suppress(OSError):
             descriptor = os.open(f"/dev/{name}", os.O_RDONLY | os.O_NONBLOCK)
@@ -306,8 +306,8 @@ def disks(names: Sequence[str]) -> list[dict[str, Any]]:
                 size = os.lseek(descriptor, 0, os.SEEK_END)
             finally:
                 os.close(descriptor)
-            found.append({"name": name, "size": size, "wwn": links.get(name, "")})
-    return found
+            existing.append({"name": name, "size": size, "wwn": links.get(name, "")})
+    return existing
 
 
 def collect(request: Mapping[str, Any]) -> dict[str, Any]:
@@ -378,13 +378,13 @@ def _age_of_pid1() -> float:
 
 def full(mounts: Collection[str]) -> list[str]:
     """Those of WRITTEN with less than a hundredth free."""
-    found = []
+    paths = []
     for path in WRITTEN:
         if path in mounts:
             seen = os.statvfs(path)
             if seen.f_bavail * 100 < seen.f_blocks:
-                found.append(path)
-    return found
+                paths.append(path)
+    return paths
 
 
 def _echo(mark: bytes) -> bytes:

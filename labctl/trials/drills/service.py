@@ -190,7 +190,7 @@ def _runs(members: Members) -> bool:
     """Whether the service is active. crm_mon lists deleted resources until they stop (pe_output.c)."""
     with contextlib.suppress(LabError):
         view = members.view()
-        return view is None or any(one.id in (ADDRESS, LOG) for one in view.resources)
+        return view is None or any(resource.id in (ADDRESS, LOG) for resource in view.resources)
     return True
 
 

@@ -13,11 +13,11 @@ from collections.abc import Iterator
 
 import psutil
 
-import labctl
 from labctl.base import run
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
 from labctl.base.paths import class_flag
+from labctl.base.revision import version_line
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
@@ -32,7 +32,7 @@ class Running(Model):
     created: float
     settings: GatewaySettings
     incus: IncusSettings | None = None
-    version: str = "0.1.0"  # which did not write this key
+    version: str = "0.1.0"  # which did not write this key; 0.2.0 wrote no commit
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -109,7 +109,7 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
             created=_created(os.getpid()),
             settings=record.gateway,
             incus=record.incus,
-            version=labctl.__version__,
+            version=version_line(),
         )
         os.ftruncate(file, 0)
         os.write(file, me.model_dump_json().encode())
@@ -130,13 +130,13 @@ def find(store: Store) -> Running | None:
 
 
 def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
-    """Start the gateway unless this version runs with these settings.
+    """Start the gateway unless this version and commit run with these settings.
 
     Raises HostLacks, ActionFailed, TimedOut.
     """
     from labctl.web.server import libraries
 
-    wanted = (record.gateway, record.incus, labctl.__version__)
+    wanted = (record.gateway, record.incus, version_line())
     if (running := find(store)) and (running.settings, running.incus, running.version) == wanted:
         return
     stop(store)

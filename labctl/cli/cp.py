@@ -10,10 +10,7 @@ from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    LabOption,
-    open_lab,
-)
+from labctl.cli.options import LabOption, open_lab
 
 
 def register(app: typer.Typer) -> None:

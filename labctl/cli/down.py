@@ -10,13 +10,7 @@ from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    JsonOption,
-    LabOption,
-    WaitOption,
-    open_lab,
-    showing_progress,
-)
+from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
 
 
 def register(app: typer.Typer) -> None:

@@ -7,12 +7,7 @@ import typer
 from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli.help import add
-from labctl.cli.options import (
-    PASS_ON,
-    LabOption,
-    NodeArgument,
-    open_lab,
-)
+from labctl.cli.options import PASS_ON, LabOption, NodeArgument, open_lab
 
 
 def register(app: typer.Typer) -> None:

@@ -10,12 +10,7 @@ from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    PASS_ON,
-    LabOption,
-    NodeArgument,
-    open_lab,
-)
+from labctl.cli.options import PASS_ON, LabOption, NodeArgument, open_lab
 
 CommandArgument = Annotated[
     list[str] | None, typer.Argument(metavar="[-- COMMAND [ARG]…]", help="Command to run. Default: a shell.")

@@ -14,10 +14,7 @@ from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    LabOption,
-    open_lab,
-)
+from labctl.cli.options import LabOption, open_lab
 
 FORWARD = re.compile(r"(?:(?P<host>\d{1,5}):)?(?P<address>[^:\s]+):(?P<port>\d{1,5})")
 

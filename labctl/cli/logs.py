@@ -12,11 +12,7 @@ from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import (
-    JsonOption,
-    LabOption,
-    open_lab,
-)
+from labctl.cli.options import JsonOption, LabOption, open_lab
 
 
 def register(app: typer.Typer) -> None:

@@ -12,12 +12,7 @@ from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
-from labctl.cli.options import (
-    JsonOption,
-    JunitOption,
-    LabOption,
-    open_lab,
-)
+from labctl.cli.options import JsonOption, JunitOption, LabOption, open_lab
 
 
 def register(app: typer.Typer) -> None:

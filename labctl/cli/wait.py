@@ -9,12 +9,7 @@ import typer
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add, add_group
-from labctl.cli.options import (
-    JsonOption,
-    LabOption,
-    NodeArgument,
-    open_lab,
-)
+from labctl.cli.options import JsonOption, LabOption, NodeArgument, open_lab
 
 if TYPE_CHECKING:
     from labctl.api.waits import Waited

@@ -40,6 +40,17 @@ UNIT_PROPERTIES = "Id,LoadState,ActiveState,SubState,UnitFileState,ActiveEnterTi
 WRITTEN = (
     "/run", "/var", "/var/lib", "/var/lib/corosync", "/var/lib/pacemaker", "/var/lib/pcsd", "/var/log",
 )  # fmt: skip
+# What a server of labctl 0.2.0 or older omits. If its clone is updated while it runs, it sends this file.
+OMITTED = {
+    "crm_mon": ("crm_mon", "--output-as=xml", "--inactive"),
+    "corosync_tools": {
+        "links": ("corosync-cfgtool", "-s"),
+        "quorum": ("corosync-quorumtool", "-s"),
+        "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),
+    },
+    "journalctl": ("journalctl", "-q", "-o", "short-unix", "-t", "corosync", "-t", "pacemaker-controld"),
+    "markers": ("",),
+}
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
 OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
 
@@ -416,7 +427,7 @@ def _read(descriptor: int) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(json.dumps(collect(json.loads(sys.argv[1]))))
+    sys.stdout.write(json.dumps(collect(OMITTED | json.loads(sys.argv[1]))))
     sys.stdout.flush()
     # Do not wait for threads that have no answer yet.
     os._exit(0)

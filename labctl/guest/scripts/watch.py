@@ -34,6 +34,17 @@ IN_MODIFY = 2  # inotify(7)
 # Every CIB update logs its diff (cib_perform_op() in lib/cib/cib_utils.c). Fencing history is not in the CIB.
 CHANGE = re.compile(rb"Diff: |pacemaker-fenced.*(?:notice|warning|error):")
 DAEMON_SOCKET = re.compile(r"[@/](cmap|cib_ro)\b")
+# What a server of labctl 0.2.0 or older omits. If its clone is updated while it runs, it sends this file.
+OMITTED = {
+    "crm_mon": ("crm_mon", "--output-as=xml", "--inactive"),
+    "corosync_tools": {
+        "links": ("corosync-cfgtool", "-s"),
+        "quorum": ("corosync-quorumtool", "-s"),
+        "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),
+    },
+    "journalctl": ("journalctl", "-q", "-o", "short-unix", "-t", "corosync", "-t", "pacemaker-controld"),
+    "markers": ("",),
+}
 CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they differ in every call
 ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 MAX_JOURNAL_LINES = 500
@@ -263,4 +274,4 @@ def _read(path: str) -> str:
 
 if __name__ == "__main__":
     with contextlib.suppress(BrokenPipeError):
-        main(json.loads(sys.argv[1]))
+        main(OMITTED | json.loads(sys.argv[1]))

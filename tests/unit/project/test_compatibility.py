@@ -13,8 +13,10 @@ from labctl.bubble.faults.registry import KINDS
 from labctl.cli.main import run
 from labctl.course import catalog
 from labctl.diagnose.checks.lab_checks import validate
+from labctl.guest.scripts import probe, watch
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
+from labctl.pacemaker.commands import FOR_GUEST
 from tests.fakes import recorded
 
 RECORDED = Path(__file__).parents[1] / "recorded"
@@ -103,3 +105,10 @@ def test_findings_that_are_no_longer_needed_keep_their_ids(tmp_path):
     findings = {finding.id: finding for finding in doctor.examine(tmp_path)}
     for name in ("iptables", "program-iptables"):
         assert (findings[name].ok, findings[name].required) == (True, False)
+
+
+@pytest.mark.parametrize("script", [probe, watch])
+def test_a_script_has_the_commands_that_an_older_server_does_not_send(script):
+    assert script.OMITTED.keys() == {*FOR_GUEST, "markers"}
+    for key in ("crm_mon", "corosync_tools"):
+        assert script.OMITTED[key] == FOR_GUEST[key]

@@ -16,9 +16,9 @@ from labctl.pytest_plugin.provider import OwnLab
 
 
 @pytest.fixture
-def host(tmp_path, monkeypatch):
+def host(tmp_path_factory, monkeypatch):
     """calls: the options of each start, and "down".  fix: if set, a start fails with it."""
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))  # short enough for a socket
     state = SimpleNamespace(calls=[], fix="")
 
     def up(lab, **options):

@@ -18,6 +18,12 @@ from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
 
 
+@pytest.fixture
+def tmp_path(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """pytest's own has the test's name in it, which leaves too little room for the path of a lab's socket."""
+    return tmp_path_factory.mktemp("t")
+
+
 @pytest.fixture(autouse=True)
 def anybody(monkeypatch: pytest.MonkeyPatch) -> None:
     """labctl's commands want to be root's; unit tests make no lab, so whoever runs them will do."""

@@ -16,9 +16,9 @@ from labctl.pytest_plugin.provider import OwnLab
 
 
 @pytest.fixture
-def host(tmp_path_factory, monkeypatch):
+def host(tmp_path, monkeypatch):
     """calls: the options of each start, and "down".  fix: if set, a start fails with it."""
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))  # short enough for a socket
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     state = SimpleNamespace(calls=[], fix="")
 
     def up(lab, **options):

@@ -13,14 +13,13 @@ from labctl.host import processes
 
 
 @pytest.fixture
-def paths(tmp_path_factory, monkeypatch):
-    top = tmp_path_factory.mktemp("aa")  # short enough for a socket
-    (top / "policy/namespaces").mkdir(parents=True)
-    (top / "profiles").write_text("lsblk (enforce)\n")
-    monkeypatch.setattr(apparmor, "APPARMOR", top)
-    monkeypatch.setattr(apparmor, "ON_EXEC", top / "exec")
-    monkeypatch.setattr(processes, "PROC", top / "proc")
-    return LabPaths("a", top / "a")
+def paths(tmp_path, monkeypatch):
+    (tmp_path / "policy/namespaces").mkdir(parents=True)
+    (tmp_path / "profiles").write_text("lsblk (enforce)\n")
+    monkeypatch.setattr(apparmor, "APPARMOR", tmp_path)
+    monkeypatch.setattr(apparmor, "ON_EXEC", tmp_path / "exec")
+    monkeypatch.setattr(processes, "PROC", tmp_path / "proc")
+    return LabPaths("a", tmp_path / "a")
 
 
 def test_the_change_is_requested_before_the_start_by_a_thread_that_starts_nothing_else(paths):

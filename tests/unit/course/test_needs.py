@@ -73,8 +73,8 @@ def test_students_on_one_host_are_never_offered_the_same_lab():
     assert len(set(names)) == len(homes)
 
 
-def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path_factory):
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
+def test_a_damaged_lab_keeps_its_name(monkeypatch, tmp_path):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     assert candidates(LabHandle(), "kim") == {}
     good, damaged = lab_paths("good"), lab_paths("damaged")
     for paths in (good, damaged):

@@ -24,8 +24,8 @@ SSH = "day1/ssh"
 
 
 @pytest.fixture(autouse=True)
-def state(tmp_path_factory, monkeypatch):
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
+def state(tmp_path, monkeypatch):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     monkeypatch.delenv("LABCTL_LAB", raising=False)
 
 

@@ -2,7 +2,6 @@
 
 import os
 import signal
-import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -64,12 +63,12 @@ def no_installation():
 @pytest.fixture(autouse=True)
 def host(tmp_path, monkeypatch):
     """A host that lacks one program of every group. Commands end right after the installation."""
-    state = tempfile.TemporaryDirectory()  # tmp_path is too long for the sockets of a temporary lab
-    host = StandInHost(tmp_path, Path(state.name, "packages.log"))
+    host = StandInHost(tmp_path, tmp_path / "state" / "packages.log")
     rows = [f"{group} {tmp_path / group} {f'for-{group} ' * 4} container engine" for group in packages.GROUPS]
     monkeypatch.setattr(packages, "TABLE", Path(host.write("table", "\n".join(rows))))
     for name in ("apt-get", "dnf", "zypper", "pacman"):
         Path(host.write(name, MANAGER)).chmod(0o755)
+    (tmp_path / "state").mkdir()
     host.write("lists", "")
     host.write("roster.csv", "name\nKim\n")
     host.write("incus.yaml", "roster: roster.csv\nincus:\n  remote: school\n")
@@ -77,7 +76,7 @@ def host(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(packages, "manager", lambda: "apt")
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    monkeypatch.setenv("LABCTL_STATE", state.name)
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path / "state"))
     for name in ("LABCTL_NO_INSTALL", "LABCTL_MODE", "LABCTL_LAB", "LABCTL_INVOKED_AS"):
         monkeypatch.delenv(name, raising=False)
 
@@ -89,8 +88,7 @@ def host(tmp_path, monkeypatch):
         (doctor, "_findings"), (lifecycle, "place_of"),
     ):  # fmt: skip
         monkeypatch.setattr(module, name, reached)
-    with state:
-        yield host
+    yield host
     console.set_language(ENGLISH)
 
 

@@ -24,8 +24,8 @@ x-lab:
 
 
 @pytest.fixture(autouse=True)
-def state(tmp_path_factory, monkeypatch):
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
+def state(tmp_path, monkeypatch):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
 
 
 @pytest.mark.parametrize("key", Combination.model_fields)

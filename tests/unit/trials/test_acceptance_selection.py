@@ -19,7 +19,7 @@ from labctl.trials.acceptance import selection, units
 
 
 @pytest.fixture(autouse=True)
-def stored(tmp_path_factory, monkeypatch):
+def stored(tmp_path, monkeypatch):
     """The images in the store. Building CentOS fails."""
     images = {}
 
@@ -29,7 +29,7 @@ def stored(tmp_path_factory, monkeypatch):
         images[family.name] = BuiltImage("tag", "id", family.name, "", "", {}, "", 0, 0.0, True)
         return images[family.name]
 
-    monkeypatch.setenv("LABCTL_STATE", str(tmp_path_factory.mktemp("s")))
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     monkeypatch.setenv("LABCTL_ACCEPTANCE", "skip")
     monkeypatch.delenv("LABCTL_IMAGE_REPOSITORY", raising=False)
     monkeypatch.setattr(build, "_run_steps", steps)

@@ -19,7 +19,7 @@ from labctl.pacemaker.scheduler.simulation import live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import FAILURES, forget
 from labctl.pacemaker.status import parse_crm_mon
 
-SECONDS = 15.0
+SECONDS, MOVE_SECONDS = 15.0, 120.0
 # The standby lasts only until the next boot, in case labctl is killed. The loop waits for the scheduler to
 # act on it.
 LEAVE = """
@@ -77,9 +77,7 @@ def _leave(env: ExerciseEnv, node: NodeAccess, resource: str, at: str) -> None:
     script = LEAVE
     for name, word in words.items():
         script = script.replace(f"{{{name}}}", word)
-    done = wait_until_idle(
-        node, timeout_factor=env.engine.timeout_factor, timeout=_move_timeout(env), first=script
-    )
+    done = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=MOVE_SECONDS, first=script)
     if not done.ok:
         raise ActionFailed(done.stderr.strip())
 
@@ -91,11 +89,7 @@ def _return(env: ExerciseEnv, node: NodeAccess, left: list[str]) -> None:
             argv = ["crm_standby", "--node", name, "--lifetime", "reboot", "--delete"]
             node.run(argv, timeout=SECONDS, check=False)
         if left:
-            wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=_move_timeout(env))
-
-
-def _move_timeout(env: ExerciseEnv) -> float:
-    return 2 * float(env.variables.get("pace.operation", 60))
+            wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=MOVE_SECONDS)
 
 
 def _wanted(node: NodeAccess, resource: str) -> bool:

@@ -178,17 +178,16 @@ class _Evaluation:
             down = {self._hosts[name] for name in self._check.down}  # they keep their scores
             scores = then.scores.get(resource_of(self._cib, resource), {})
             left = {name: score for name, score in scores.items() if name not in down}
-            best = [
-                name for name in left if elements.score(left[name]) == max(map(elements.score, left.values()))
-            ]
+            best = [name for name in left if left[name] == max(left.values())]
             if best != [self._hosts[node]]:
                 yield Text("{resource} does not prefer {node}", resource=resource, node=node)
         for resource, nodes in self._check.scores.items():
             scores = then.scores.get(resource_of(self._cib, resource), {})
             for node, score in nodes.items():
-                actual = scores.get(self._hosts[node], "")
-                if elements.score(actual) != elements.score(str(score)):
-                    words = {"resource": resource, "node": node, "right": score, "found": actual or 0}
+                actual = scores.get(self._hosts[node], 0)
+                if actual != elements.score(str(score)):
+                    shown = elements.score_text(actual)
+                    words = {"resource": resource, "node": node, "right": score, "found": shown}
                     yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
         if self._check.steps:
             steps = [step for step in then.steps if step in self._check.steps]

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from xml.etree import ElementTree as ET
 
-from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED, xml_or_none
+from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED, score, xml_or_none
 
 STARTED = frozenset({"Started", *PROMOTED, *UNPROMOTED})
 # In a role's place while such an action is under way (Pacemaker, lib/pengine/native.c, native_pending_state).
@@ -286,8 +286,8 @@ def _resource(item: ET.Element, parents: tuple[str, ...]) -> Resource:
 def _counts(root: ET.Element) -> Iterator[FailCount]:
     for node in root.findall("node_history/node"):
         for item in node.findall("resource_history"):
-            if count := _number(item.get("fail-count", "0")):
-                threshold = _number(item.get("migration-threshold", "0"))
+            if count := score(item.get("fail-count", "0")):
+                threshold = score(item.get("migration-threshold", "0"))
                 yield FailCount(item.get("id", ""), node.get("name", ""), count, threshold)
 
 
@@ -319,11 +319,6 @@ def _failure(item: ET.Element) -> ActionFailure:
 
 def _flag(element: ET.Element, name: str) -> bool:
     return element.get(name) == "true"
-
-
-def _number(text: str) -> int:
-    """INFINITY is a million (Pacemaker Explained, scores); 0 for what is no number."""
-    return 1_000_000 if text == "INFINITY" else int(text) if text.isdecimal() else 0
 
 
 def _when(text: str) -> float:

@@ -247,7 +247,7 @@ def _by_rule(config: ClusterPolicy, names: Sequence[str], host: str) -> Iterator
     for rule in config.locations:
         if rule.resource not in names or rule.node != host or rule.score > -INFINITY:
             continue
-        if rule.promoted or rule.limited:  # it may run there, or may do so by now
+        if rule.promoted or rule.conditional:  # it may run there
             continue
         if rule.by_command:
             argv = ("pcs", "resource", "clear", rule.resource)

@@ -12,6 +12,7 @@ from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CLONES, META, PARAMETERS, CibConfiguration, CibOptions, CibPair
 from labctl.pacemaker.cib.elements import is_true, score
+from labctl.pacemaker.cib.rules import RuleContext
 from labctl.pacemaker.cib.status import NodeRecord, node_records, rule_attributes
 from labctl.pacemaker.scheduler.placement import Placement
 from labctl.pacemaker.status import ClusterView, Resource
@@ -66,7 +67,8 @@ class ExplainedCluster:
         return all(map(self.after.nodes, self.members(name)))
 
     def locations(self) -> Iterator[constraints.LocationScores]:
-        nodes = {node: self.attributes(node) for node in self.nodes}
+        """Dates are left open: the scheduler has the last word."""
+        nodes = {node: RuleContext(attributes=self.attributes(node)) for node in self.nodes}
         tops = tuple(dict.fromkeys(map(self.top, self.parents)))
         return constraints.locations(self.configuration, nodes, tops)
 

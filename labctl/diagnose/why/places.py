@@ -10,10 +10,10 @@ from labctl.diagnose.checks.placement import by_utilization
 from labctl.diagnose.why.answer import AnswerLine, GoalFinding, NodeScore, reason
 from labctl.diagnose.why.links import DependencyStep, Reach, describe_link
 from labctl.diagnose.why.suspects import Suspects
-from labctl.diagnose.why.suspects_constraints import describe, listed, points
+from labctl.diagnose.why.suspects_constraints import describe, listed
 from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.elements import INFINITY, score_text
 from labctl.pacemaker.cib.policy import configuration_of
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import Resource
@@ -47,7 +47,7 @@ class Places:
         return NodeScore(
             node=node,
             runs=node in self._now,
-            score=points(self._scores[node]) if node in self._scores else None,
+            score=score_text(self._scores[node]) if node in self._scores else None,
             codes=list(dict.fromkeys(code for code, _ in obstacles)),
             message=text,
             label=self._cluster.short(node),
@@ -159,7 +159,9 @@ class Places:
         elif len(able) == len(mine):
             met = [AnswerLine(Text("No other node is currently allowed to run this resource."))]
         elif stickiness > 0 and mine <= set(self._now):
-            met = [reason(Text("resource-stickiness={value} keeps it on its node", value=points(stickiness)))]
+            met = [
+                reason(Text("resource-stickiness={value} keeps it on its node", value=score_text(stickiness)))
+            ]
         elif len({self._scores.get(node) for node in able}) > 1:
             met = [
                 AnswerLine(Text("Of the nodes that can run the resource, this one has the highest score."))
@@ -226,7 +228,7 @@ class Places:
         cluster = self._cluster
         scores = {node: promotion_score(cluster, self._top, node) for node in self._after}
         if known := [
-            f"{cluster.short(node)}={points(one)}" for node, one in scores.items() if one is not None
+            f"{cluster.short(node)}={score_text(one)}" for node, one in scores.items() if one is not None
         ]:
             yield AnswerLine(Text("The agent's promotion scores are {scores}.", scores=listed(known, 8)))
         for location in self._suspects.locations:

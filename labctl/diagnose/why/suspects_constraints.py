@@ -10,14 +10,9 @@ from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import describe_link
 from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
 from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
-from labctl.pacemaker.cib.elements import INFINITY, is_true
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score_text
 
 MOST_NAMES = 5
-
-
-def points(score: int) -> str:
-    """A score as Pacemaker writes it."""
-    return "INFINITY" if score >= INFINITY else "-INFINITY" if score <= -INFINITY else str(score)
 
 
 def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
@@ -79,7 +74,7 @@ def describe(cluster: ExplainedCluster, location: LocationScores, nodes: list[st
         "id": location.id,
         "name": listed(location.resources),
         "where": listed([cluster.short(node) for node in nodes], 8),
-        "score": "/".join(map(points, dict.fromkeys(scores))),
+        "score": "/".join(map(score_text, dict.fromkeys(scores))),
         "rule": condition(cluster, location, nodes),
     }
     if location.role == "promoted":

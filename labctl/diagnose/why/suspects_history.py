@@ -13,7 +13,7 @@ from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Edit, Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CibPair
-from labctl.pacemaker.cib.elements import INFINITY, is_true, score
+from labctl.pacemaker.cib.elements import INFINITY, is_true, score, score_text
 from labctl.pacemaker.cib.status import PENDING, OperationRecord, ResourceRecord
 
 FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#:]+)")
@@ -91,8 +91,8 @@ def _failure(
     if not response and 0 < threshold <= count:
         response = Text(
             "its fail count {count} has reached migration-threshold={threshold}",
-            count="INFINITY" if count >= INFINITY else count,
-            threshold="INFINITY" if threshold >= INFINITY else threshold,
+            count=score_text(count),
+            threshold=score_text(threshold),
         )
     return Joined("; ", filter(None, (what, response))), bool(response)
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.run import run
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool
+from labctl.base.threads import in_parallel
 from labctl.host import processes
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage.base import PROGRAM, TARGET
@@ -32,9 +32,7 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
     servers = targets(proc)
     if not servers or not addresses:
         return
-    with ThreadPool(len(servers)) as pool:
-        problems = [problem for problem in pool.map(lambda pid: _ask(pid, addresses), servers) if problem]
-    if problems:
+    if problems := list(filter(None, in_parallel(lambda pid: _ask(pid, addresses), servers))):
         raise _unconfirmed(addresses, "\n".join(problems))
 
 

@@ -86,12 +86,9 @@ def named_nodes(item: ET.Element) -> list[str]:
 
 
 def locations(
-    cib: CibConfiguration, nodes: Mapping[str, Mapping[str, str]], tops: tuple[str, ...]
+    cib: CibConfiguration, nodes: Mapping[str, RuleContext], tops: tuple[str, ...]
 ) -> Iterator[LocationScores]:
-    """nodes: their attributes by name.  tops: the outermost resources, which a pattern can match.
-
-    Dates are left open: the scheduler has the last word.
-    """
+    """nodes: their attributes by name.  tops: the outermost resources, which a pattern can match."""
     names = {node.lower(): node for node in nodes}
     for item in cib.constraints("rsc_location"):
         pattern = item.get("rsc-pattern")
@@ -104,14 +101,17 @@ def locations(
             yield LocationScores(item, item, resources, scores, is_certain, _role(role))
         rules = cib.rules(item)
         for own, rule in zip(item.iterfind("rule"), rules, strict=True):
-            verdicts = {node: rule.holds(RuleContext(attributes=nodes[node])) for node in nodes}
+            verdicts = {node: rule.holds(context) for node, context in nodes.items()}
+            weights = {
+                node: _weight(rule.element, nodes[node]) for node in nodes if verdicts[node] is not False
+            }
             read = [*rule.attributes(), *filter(None, [rule.element.get("score-attribute")])]
             yield LocationScores(
                 item,
                 own if rules[1:] else item,
                 resources,
-                {node: _weight(rule.element, nodes[node]) for node in nodes if verdicts[node] is not False},
-                is_certain and None not in verdicts.values(),
+                {node: weight or 0 for node, weight in weights.items()},
+                is_certain and None not in (*verdicts.values(), *weights.values()),
                 _role(rule.element.get("role") or role),
                 str(rule),
                 tuple(name for name in dict.fromkeys(read) if not name.startswith("#")),
@@ -122,12 +122,12 @@ def _role(name: str | None) -> str:
     return "promoted" if name in PROMOTED else "unpromoted" if name in UNPROMOTED else ""
 
 
-def _weight(rule: ET.Element, attributes: Mapping[str, str]) -> int:
+def _weight(rule: ET.Element, context: RuleContext) -> int | None:
     """A score-attribute that is not set bans the resource (get_node_score() in pcmk_sched_location.c)."""
-    if "score" in rule.attrib:
-        return score(rule.attrib["score"])
-    value = attributes.get(rule.get("score-attribute", ""))
-    return -INFINITY if value is None else score(value)
+    value = rule.get("score") or (context.attributes or {}).get(rule.get("score-attribute", ""))
+    if value is None:
+        return None if context.is_partial else -INFINITY
+    return score(value)
 
 
 def _matching(pattern: str, tops: tuple[str, ...]) -> tuple[tuple[str, ...], bool]:

@@ -86,6 +86,11 @@ def score(text: str) -> int:
         return 0
 
 
+def score_text(value: int) -> str:
+    """A score as Pacemaker writes it."""
+    return "INFINITY" if value >= INFINITY else "-INFINITY" if value <= -INFINITY else str(value)
+
+
 def parse_xml(text: str) -> ET.Element:
     """The root of a document that Pacemaker wrote or cibfile.read() has checked. Raises ActionFailed."""
     try:

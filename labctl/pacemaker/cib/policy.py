@@ -13,14 +13,16 @@ from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, read_configuration
-from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, is_true, score
+from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, REMOTE_AGENT, is_true, score
+from labctl.pacemaker.cib.rules import RuleContext
 
 
 @dataclass(frozen=True)
 class LocationScore:
-    """How much a resource wants to be on a node.  node: "" where a rule chooses the nodes.
+    """One resource's score on one node, from a location constraint.
 
-    promoted: it only says where the resource is promoted.  limited: it ends at some time, or has ended.
+    promoted: it only says where the resource is promoted.
+    conditional: whether it applies depends on the time, or on a node attribute.
     """
 
     id: str
@@ -28,7 +30,7 @@ class LocationScore:
     node: str
     score: int
     promoted: bool = False
-    limited: bool = False
+    conditional: bool = False
 
     @property
     def by_command(self) -> bool:
@@ -124,8 +126,7 @@ class ClusterPolicy:
     def allows(self, names: Collection[str], node: str = "") -> bool:
         """Whether a constraint may allow one of these resources on a node, on any when none is named."""
         return any(
-            rule.resource in names and rule.score >= 0 and (rule.node == node or not (rule.node and node))
-            for rule in self.locations
+            rule.resource in names and rule.score >= 0 and node in ("", rule.node) for rule in self.locations
         )
 
 
@@ -137,7 +138,7 @@ def parse_cib(text: str) -> FenceSetup | None:
     properties = cib.properties()
     banned: dict[str, list[str]] = {}
     for rule in _locations(cib):
-        if rule.score <= -INFINITY:
+        if rule.score <= -INFINITY and not rule.conditional:
             banned.setdefault(rule.resource, []).append(rule.node)
     devices = [
         FenceDevice(
@@ -197,25 +198,16 @@ def is_fencing_on(properties: Mapping[str, str]) -> bool:
 
 
 def _locations(cib: CibConfiguration) -> Iterator[LocationScore]:
-    for item in cib.constraints("rsc_location"):
-        rule = next(map(cib.resolved, item.iterfind("rule")), None)
-        weight = item.get("score") or (rule.get("score", "0") if rule is not None else "0")
-        role = item.get("role") or (rule.get("role") if rule is not None else None)
-        node = item.get("node") or _node(rule)
-        limited = any(
-            cib.resolved(each).find("date_expression") is not None for each in item.iterfind("rule")
-        )
-        for resource in constraints.constrained(cib, item):
-            yield LocationScore(item.get("id", ""), resource, node, score(weight), role in PROMOTED, limited)
-
-
-def _node(rule: ET.Element | None) -> str:
-    """The node that a rule names: alone, or until a time, as of `crm_resource --ban --lifetime`."""
-    parts = [] if rule is None else list(rule)
-    named = [part.get("value", "") for part in parts
-             if (part.get("attribute"), part.get("operation")) == ("#uname", "eq")]  # fmt: skip
-    others = [part for part in parts if part.tag != "date_expression"]
-    return named[0] if len(named) == len(others) == 1 else ""
+    """Of a node's attributes only the name is known: the status section can override the others."""
+    named = (name for item in cib.constraints("rsc_location") for name in constraints.named_nodes(item))
+    remote = (item.get("id", "") for item in cib.primitives() if cib.agent(item) == REMOTE_AGENT)
+    names = {name.lower(): name for name in (*named, *remote, *cib.nodes())}.values()
+    nodes = {name: RuleContext(attributes={"#uname": name}, is_partial=True) for name in names}
+    tops = tuple(resource.get("id", "") for resource in cib.section("resources"))
+    for location in constraints.locations(cib, nodes, tops):
+        promoted = location.role == "promoted"
+        for resource, (node, weight) in product(location.resources, location.scores.items()):
+            yield LocationScore(location.id, resource, node, weight, promoted, not location.is_certain)
 
 
 def _dependencies(links: Iterable[constraints.ResourceLink], kind: str) -> tuple[Dependency, ...]:

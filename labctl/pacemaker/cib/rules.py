@@ -40,6 +40,7 @@ class RuleContext:
     now: None if it is unknown. A date without a time zone is in the zone of this time.
     attributes: the node's, or None for an unknown node. Empty where Pacemaker evaluates a rule without a
     node, as for properties and meta-attributes: every test of an attribute then fails.
+    is_partial: the node may have further attributes.
     agent: the resource's.  operation: its name, and its interval in milliseconds.
     """
 
@@ -47,6 +48,7 @@ class RuleContext:
     attributes: Mapping[str, str] | None = None
     agent: ResourceAgent | None = None
     operation: tuple[str, int] | None = None
+    is_partial: bool = False
 
 
 @dataclass(frozen=True)
@@ -77,7 +79,8 @@ class CibRule:
         if element.tag == "rule":
             return combined((part.holds(context) for part in self.parts), self._joint)
         if element.tag == "expression":
-            return _attribute_holds(element, context.attributes)
+            is_unknown = context.is_partial and element.get("attribute") not in (context.attributes or ())
+            return None if is_unknown else _attribute_holds(element, context.attributes)
         if element.tag == "date_expression":
             try:
                 return _date_holds(element, context.now) if context.now else None

@@ -13,7 +13,7 @@ from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, CommandRunner
 from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.placement import Placement
-from labctl.pacemaker.scheduler.simulation import Scores, parse_scores
+from labctl.pacemaker.scheduler.simulation import Scores, read_scores
 from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 SECONDS = 120.0
@@ -24,6 +24,7 @@ directory=$(mktemp -d -p /run 2>/dev/null || mktemp -d) && trap 'rm -rf "$direct
 cd "$directory" && export CIB_shadow_dir="$directory" || exit
 """
 _RUN = "crm_simulate --run --output-as=xml"
+LIVE = f"{_RUN} --live-check"  # for parse_changes()
 # Without --simulate, the output is the upgraded input. --save-input would add the implicit resources.
 ONE = rf"""{_ENTER}
 cat >cib || exit
@@ -72,8 +73,7 @@ def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
             details="\n".join(lines[:10])[:2000],
             code="scheduler.failed",
         )
-    scores = parse_scores(result.stdout.partition(SEPARATOR)[0])
-    return Decision(upgraded, view, scores, placement.after(view, graph), parse_changes(output))
+    return Decision(upgraded, view, read_scores(output), placement.after(view, graph), parse_changes(output))
 
 
 def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placement | None]:

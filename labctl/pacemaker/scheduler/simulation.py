@@ -40,7 +40,7 @@ class Simulation:
 
     where: Mapping[str, frozenset[str]]
     steps: tuple[str, ...]
-    scores: Mapping[str, Mapping[str, str]]
+    scores: Scores
     monitors: Mapping[str, set[float]] = field(default_factory=dict)
 
 
@@ -65,9 +65,6 @@ def parsed(xml: str) -> Simulation:
     where: dict[str, set[str]] = {}
     for element in root.iterfind("revised_cluster_status/resources/*"):
         _active_nodes(element, where)
-    scores: dict[str, dict[str, str]] = {}
-    for weight in root.iterfind("allocations/node_weight"):
-        scores.setdefault(_plain(weight), {})[weight.get("node", "")] = weight.get("score", "")
     done = root.findall("transition/rsc_action")
     monitors: dict[str, set[float]] = {}
     for action in done:
@@ -77,7 +74,7 @@ def parsed(xml: str) -> Simulation:
     return Simulation(
         {name: frozenset(nodes) for name, nodes in where.items()},
         tuple(f"{_plain(action, 'resource')} {_action(action)}" for action in done),
-        scores,
+        read_scores(root),
         monitors,
     )
 
@@ -111,14 +108,23 @@ def _active_nodes(element: ET.Element, where: dict[str, set[str]]) -> set[str]:
 
 
 def parse_scores(text: str) -> Scores:
-    """Resource → host name → its score, of the last step, in which the primitive gets its node."""
+    """The scores in the output of `crm_simulate --show-scores`; none if it has failed."""
     root = xml_or_none(text)
-    scores: dict[str, dict[str, int]] = {}
-    for item in root.iterfind("allocations/node_weight") if root is not None else ():
-        # pcmk__primitive_assign, once pcmk__native_allocate; groups and clones have steps of their own.
-        if "primitive" in item.get("function", "") or "native" in item.get("function", ""):
-            name, _, instance = item.get("id", "").partition(":")
-            own, host = scores.setdefault(name, {}), item.get("node", "")
-            value = score(item.get("score", "0"))
-            own[host] = max(value, own[host]) if instance and host in own else value
-    return scores
+    return {} if root is None else read_scores(root)
+
+
+def read_scores(output: ET.Element) -> Scores:
+    """By resource and node. Of a clone's instances, the highest score counts.
+
+    The step that assigns a group or clone also lists its members, with scores that are not final.
+    """
+    collectives: dict[str, dict[str, int]] = {}
+    primitives: dict[str, dict[str, int]] = {}
+    for item in output.iterfind("allocations/node_weight"):
+        # pcmk__primitive_assign, or pcmk__native_allocate in older versions.
+        is_final = "primitive" in item.get("function", "") or "native" in item.get("function", "")
+        name, _, instance = item.get("id", "").partition(":")
+        scores, node = (primitives if is_final else collectives).setdefault(name, {}), item.get("node", "")
+        value = score(item.get("score", "0"))
+        scores[node] = max(value, scores.get(node, value)) if instance else value
+    return collectives | primitives

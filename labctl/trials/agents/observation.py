@@ -18,7 +18,7 @@ from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfig
 from labctl.pacemaker.cib.elements import PROMOTED, xml_or_none
 from labctl.pacemaker.cib.status import OperationRecord, node_records
 from labctl.pacemaker.commands import CRM_MON_SHELL
-from labctl.pacemaker.scheduler.decision import parse_changes
+from labctl.pacemaker.scheduler.decision import LIVE, parse_changes
 from labctl.pacemaker.status import ActionFailure, ClusterView, Resource, parse_crm_mon
 from labctl.trials.agents.metadata import RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.trials.agents.resource import CLONE_ID, ID, ResourceSetup, is_ours
@@ -29,7 +29,7 @@ SEPARATOR: Final = "<!-- CIB -->"
 QUERY: Final = f"{CRM_MON_SHELL} && echo '{SEPARATOR}' && cibadmin --query"
 SCHEDULE_SEPARATOR: Final = "<!-- status -->"
 # First, so that the status is not older than the scheduler's verdict.
-SCHEDULE: Final = f"crm_simulate --live-check --run --output-as=xml && echo '{SCHEDULE_SEPARATOR}' && "
+SCHEDULE: Final = f"{LIVE} && echo '{SCHEDULE_SEPARATOR}' && "
 
 
 @dataclass(frozen=True, order=True)

@@ -92,6 +92,16 @@ def test_scores_are_those_of_the_last_step() -> None:
     assert parse_scores("no XML") == {}
 
 
+def test_a_clone_has_the_final_scores_of_its_best_instance() -> None:
+    steps = [("clone", "c", 1), ("primitive", "r:0", 5), ("primitive", "r:1", -3), ("clone", "r:2", 9)]
+    weights = "".join(
+        '<node_weight function="pcmk__{}_assign" id="{}" node="a" score="{}"/>'.format(*step)
+        for step in steps
+    )
+    scores = parse_scores(f"<r><allocations>{weights}</allocations></r>")
+    assert scores == {"c": {"a": 1}, "r": {"a": 5}}
+
+
 def test_nobody_knows_what_runs_on_a_lost_node(lab) -> None:
     own = recorded.facts("healthy")["node1"]
     nodes = tuple(

@@ -45,5 +45,5 @@ def try_port(
         return "untried", error.message
     if answer.rc in TIMEOUT_CODES:
         return "untried", SLOW
-    said = recognised(answer.stdout.strip() or answer.stderr.strip(), SOCKETS)
-    return ("open", "") if said == "open" else ("closed", said)
+    outcome = recognised(answer.stdout.strip() or answer.stderr.strip(), SOCKETS)
+    return ("open", "") if outcome == "open" else ("closed", outcome)

@@ -104,7 +104,7 @@ def _online(observed: ExerciseFacts, name: str) -> bool:
     node = observed.lab.node(name)
     seen = best_view(observed.lab.cluster_of(node), observed.facts)
     return seen is not None and any(
-        one.name == node.hostname and one.online and not one.unclean for one in seen.nodes
+        entry.name == node.hostname and entry.online and not entry.unclean for entry in seen.nodes
     )
 
 
@@ -127,14 +127,14 @@ def coming_back(observed: ExerciseFacts) -> list[str]:
     """The unresponsive nodes that were recently rebooted by fencing."""
     names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
     now, longest = time.time(), scaled(RETURN_SECONDS, observed)
-    history = [one for view in views(observed.lab, observed.facts).values() for one in view.fencings]
-    last = {one.target: one for one in sorted(history, key=lambda one: one.at)}
+    history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
+    last = {event.target: event for event in sorted(history, key=lambda event: event.at)}
     return [
         name
         for host, name in names.items()
-        if (one := last.get(host))
-        and abs(now - one.at) < longest
-        and (one.action, one.status) == ("reboot", "success")
+        if (event := last.get(host))
+        and abs(now - event.at) < longest
+        and (event.action, event.status) == ("reboot", "success")
     ]
 
 

@@ -62,9 +62,9 @@ class Trial:
 
 def emulator() -> Path:
     """QEMU's program. Raises HostLacks with the command that installs it."""
-    found = next((path for path in map(packages.find_program, EMULATORS) if path), None)
-    if found is not None:
-        return found
+    emulator = next((path for path in map(packages.find_program, EMULATORS) if path), None)
+    if emulator is not None:
+        return emulator
     needs = [need for need in packages.table() if need.group == "vm" and EMULATORS[0] in need.programs]
     raise HostLacks(
         Text("QEMU is not installed on this host."),

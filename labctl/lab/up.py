@@ -182,7 +182,7 @@ def _dry_run(
     seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
     actions = plan(lab, seen, asked.until, changed)
     if not actions and lab.remotes and asked.until is not Until.NODES:
-        actions = [action for one in remotes.find(engine, lab, seen) for action in remotes.plan(one)]
+        actions = [action for remote in remotes.find(engine, lab, seen) for action in remotes.plan(remote)]
     if actions:
         return lab, actions, ()
     planned = repairs(examined.failures, asked.until) if request.repair else []

@@ -129,8 +129,8 @@ def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> Che
         )
     hint = f"labctl exec {node.name} -- ip route"
     if not facts.gateway:
-        found = Text("The node has no default route, although the host has one.")
-        return failed(check, node.name, CheckProblem(found, after=of_machine(node.name, "reach")), hint)
+        message = Text("The node has no default route, although the host has one.")
+        return failed(check, node.name, CheckProblem(message, after=of_machine(node.name, "reach")), hint)
     if facts.outside is None:
         return skipped(
             check,
@@ -146,6 +146,6 @@ def outside(lab: LabSpec, node: NodeSpec, facts: NodeFacts, why_not: str) -> Che
             node.name,
             Text("An external DNS server is reachable through {gateway}.", gateway=facts.gateway),
         )
-    found = Text("The host can reach a DNS server, but the node cannot.")
-    problem = CheckProblem(found, after=of_machine(node.name, "reach"))
+    message = Text("The host can reach a DNS server, but the node cannot.")
+    problem = CheckProblem(message, after=of_machine(node.name, "reach"))
     return failed(check, node.name, problem, f"labctl exec {node.name} -- cat /etc/resolv.conf")

@@ -84,11 +84,13 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
     if not finding.causes:
         yield AnswerLine(Text("The cause is unknown."))
     named: set[tuple[str, str, str]] = set()
-    for path, causes in groupby(finding.causes, key=lambda one: one.path):
+    for path, causes in groupby(finding.causes, key=lambda cause: cause.path):
         new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
         named.update((step.link.id, step.dependent, step.primary) for step in new)
         yield from _path_lines(new)
-        yield from (reason(one.text, one.argv) for one in merged(cause.suspect for cause in causes))
+        yield from (
+            reason(suspect.text, suspect.argv) for suspect in merged(cause.suspect for cause in causes)
+        )
     if not finding.is_complete:
         yield AnswerLine(Text("There may be more causes."))
 
@@ -110,9 +112,11 @@ def _path_lines(path: Sequence[DependencyStep]) -> Iterator[AnswerLine]:
 def merged(suspects: Iterable[Suspect]) -> list[Suspect]:
     """One for all whose texts differ only in their nodes, with the command of the first."""
     similar: dict[object, list[Suspect]] = {}
-    for one in suspects:
-        similar.setdefault(_without_nodes(one.text), []).append(one)
-    return [replace(same[0], text=_with_nodes([one.text for one in same])) for same in similar.values()]
+    for suspect in suspects:
+        similar.setdefault(_without_nodes(suspect.text), []).append(suspect)
+    return [
+        replace(same[0], text=_with_nodes([suspect.text for suspect in same])) for same in similar.values()
+    ]
 
 
 def _without_nodes(text: str) -> object:
@@ -126,9 +130,9 @@ def _without_nodes(text: str) -> object:
 def _with_nodes(texts: Sequence[str]) -> str:
     first = texts[0]
     if isinstance(first, Joined):
-        columns = zip(*(one.parts for one in texts if isinstance(one, Joined)), strict=True)
+        columns = zip(*(text.parts for text in texts if isinstance(text, Joined)), strict=True)
         return Joined(first.between, map(_with_nodes, columns))
     if not isinstance(first, Text) or "nodes" not in first.values:
         return first
-    nodes = listed([one.values["nodes"] for one in texts if isinstance(one, Text)], 8)
+    nodes = listed([text.values["nodes"] for text in texts if isinstance(text, Text)], 8)
     return first.with_values(nodes=nodes)

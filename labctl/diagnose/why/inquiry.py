@@ -64,4 +64,6 @@ class Inquiry:
             return [None] * len(trials)
         size = max(1, BATCH_BYTES // len(ET.tostring(self.cluster.cib)))
         batches = (trials[start : start + size] for start in range(0, len(trials), size))
-        return [one for batch in batches for one in placements(self._runner, list(map(self.without, batch)))]
+        return [
+            after for batch in batches for after in placements(self._runner, list(map(self.without, batch)))
+        ]

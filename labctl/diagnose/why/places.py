@@ -82,25 +82,29 @@ class Places:
     def obstacles(self, node: str) -> list[Obstacle]:
         """Why the resource cannot run on a node. A constraint only counts if the node's score agrees."""
         cluster, is_excluded = self._cluster, self._scores.get(node, -1) < 0
-        found = [
-            (one.code, one.text)
-            for one in self._own
-            if one.bars
-            and node in one.nodes
-            and (is_excluded or (not one.resources and one.code not in ("health", "node-score")))
+        reasons = [
+            (suspect.code, suspect.text)
+            for suspect in self._own
+            if suspect.bars
+            and node in suspect.nodes
+            and (is_excluded or (not suspect.resources and suspect.code not in ("health", "node-score")))
         ]
         if is_excluded:
-            found += self._by_primaries(node)
-        if not self._after or (found and is_excluded):
-            return found
+            reasons += self._by_primaries(node)
+        if not self._after or (reasons and is_excluded):
+            return reasons
         if cluster.properties.get("placement-strategy", "default") != "default":
             config = configuration_of(cluster.configuration)
-            found += [
-                (one.code, one.text) for one in by_utilization(cluster.view, config, self._resource, node)
+            reasons += [
+                (lack.code, lack.text) for lack in by_utilization(cluster.view, config, self._resource, node)
             ]
         if len(self._after) >= cluster.number(self._top, "clone-max", default=INFINITY):
-            found += [(one.code, one.text) for one in self._own if one.id == "clone-max" and not found]
-        return found or (list(self._by_role(node)) if is_excluded else [])
+            reasons += [
+                (suspect.code, suspect.text)
+                for suspect in self._own
+                if suspect.id == "clone-max" and not reasons
+            ]
+        return reasons or (list(self._by_role(node)) if is_excluded else [])
 
     def _by_primaries(self, node: str) -> Iterator[Obstacle]:
         for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):
@@ -125,11 +129,11 @@ class Places:
         if guest := cluster.guests.get(self._primitive):
             yield "with", Text("the connection to a guest node runs where {name} does", name=guest)
             return
-        for one in self._suspects.of(name for name in self._dependents.steps if name != self._primitive):
-            if one.bars and node in one.nodes:
+        for suspect in self._suspects.of(name for name in self._dependents.steps if name != self._primitive):
+            if suspect.bars and node in suspect.nodes:
                 yield (
                     "dependent",
-                    Text("a resource that must run with it cannot run here: {reason}", reason=one.text),
+                    Text("a resource that must run with it cannot run here: {reason}", reason=suspect.text),
                 )
                 return
 
@@ -183,7 +187,7 @@ class Places:
 
         def companions(name: str) -> Iterator[DependencyStep]:
             steps = filter(_is_together, (*links.primaries(name), *links.dependents(name)))
-            return (one for one in steps if set(cluster.where(one.target)) == set(self._after))
+            return (step for step in steps if set(cluster.where(step.target)) == set(self._after))
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(companions)
@@ -228,7 +232,9 @@ class Places:
         cluster = self._cluster
         scores = {node: promotion_score(cluster, self._top, node) for node in self._after}
         if known := [
-            f"{cluster.short(node)}={score_text(one)}" for node, one in scores.items() if one is not None
+            f"{cluster.short(node)}={score_text(value)}"
+            for node, value in scores.items()
+            if value is not None
         ]:
             yield AnswerLine(Text("The agent's promotion scores are {scores}.", scores=listed(known, 8)))
         for location in self._suspects.locations:

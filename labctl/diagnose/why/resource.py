@@ -57,11 +57,11 @@ class Story:
     def __init__(self, inquiry: Inquiry, name: str, *, is_live: bool = False) -> None:
         self._inquiry, self._name, self._is_live = inquiry, name, is_live
         self._cluster = cluster = inquiry.cluster
-        self._found = find(cluster.view, name)
+        self._matches = find(cluster.view, name)
         self._parts = cluster.members(name) or [name]
         self._top = cluster.top(primitive_of(name))
         if cluster.is_unique(self._top):
-            self._parts = list(dict.fromkeys(one.id for one in self._found))
+            self._parts = list(dict.fromkeys(item.id for item in self._matches))
         self._now, self._after = cluster.now.any_nodes(self._parts), cluster.after.any_nodes(self._parts)
         self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
         self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
@@ -69,11 +69,13 @@ class Story:
         self._demoted = [
             node for node in self._promoted if node in self._after and node not in self._will_promote
         ]
-        self._stopped = [one for one in self._parts if not cluster.after.nodes(one)]
+        self._stopped = [part for part in self._parts if not cluster.after.nodes(part)]
         # A bundle also has containers, addresses and connections.
-        self._configured = [one for one in self._parts if primitive_of(one) in cluster.elements]
+        self._configured = [part for part in self._parts if primitive_of(part) in cluster.elements]
         self._most_promoted = cluster.most_promoted(self._top) if self._configured else None
-        self._resource = next((one for one in self._found if cluster.after.nodes(one.id)), self._found[0])
+        self._resource = next(
+            (item for item in self._matches if cluster.after.nodes(item.id)), self._matches[0]
+        )
         self._places = Places(inquiry.suspects, inquiry.scores, name, self._resource)
 
     def questions(self) -> Iterator[tuple[Effect, Goal]]:
@@ -84,9 +86,9 @@ class Story:
         if not self._after:
             return
         for node in () if self._is_multiply_active else self._left[:MOST_NODES]:
-            there = [one for one in self._parts if node in cluster.now.nodes(one)]
+            there = [part for part in self._parts if node in cluster.now.nodes(part)]
             yield "moved", Goal(tuple(there[:1]), node=node)
-        running = tuple(one for one in self._configured if cluster.after.nodes(one))[:1]
+        running = tuple(part for part in self._configured if cluster.after.nodes(part))[:1]
         if self._most_promoted is not None and running:
             count = len(self._will_promote)
             whole = running[0] == primitive_of(running[0])
@@ -103,14 +105,18 @@ class Story:
         findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
         places = self._places.candidates(findings)
         lines = [*self._state(), *self._plan()]
-        examined = (one for one in findings if not one.error)
-        causes = [line for one in examined for line in (*self._introduction(one), *finding_lines(one))]
-        errors = dict.fromkeys([self._inquiry.error, *(one.error for one in findings)])
+        examined = (finding for finding in findings if not finding.error)
+        causes = [
+            line for finding in examined for line in (*self._introduction(finding), *finding_lines(finding))
+        ]
+        errors = dict.fromkeys([self._inquiry.error, *(finding.error for finding in findings)])
         causes += [AnswerLine(not_examined(error)) for error in errors if error]
         if self._after and (self._inquiry.scores or not self._inquiry.error):
             promotion = self._places.promotion(self._will_promote) if self._will_promote else ()
             named = {line.text for line in causes}
-            lines += [one for one in (*self._places.preferences(places), *promotion) if one.text not in named]
+            lines += [
+                line for line in (*self._places.preferences(places), *promotion) if line.text not in named
+            ]
         lines += [*causes, *self._remarks(findings), *self._dependents()]
         return ResourceAccount(
             tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings
@@ -123,7 +129,7 @@ class Story:
         values = {"name": self._name, "agent": agent, "nodes": self._names(self._now)}
         if self._now:
             yield AnswerLine(Text("{name} ({agent}) is running on {nodes}.", **values))
-        elif any(is_held(self._cluster.view, one) for one in self._found):
+        elif any(is_held(self._cluster.view, item) for item in self._matches):
             yield AnswerLine(Text("{name} ({agent}) is not running on any reachable node.", **values))
         else:
             yield AnswerLine(Text("{name} ({agent}) is stopped.", **values))
@@ -138,12 +144,12 @@ class Story:
 
     @property
     def _is_multiply_active(self) -> bool:
-        return any(one.nodes[1:] for one in self._found)
+        return any(item.nodes[1:] for item in self._matches)
 
     def _plan(self) -> Iterator[AnswerLine]:
         """What the transition changes."""
         cluster = self._cluster
-        hosts = {node for one in self._found for node in one.nodes}
+        hosts = {node for item in self._matches for node in item.nodes}
         for change in self._inquiry.changes:
             if change.action == "fence" and change.subject in hosts:
                 yield fence_line(cluster.short(change.subject), change.reason)
@@ -163,9 +169,9 @@ class Story:
         def stays(name: str) -> bool:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
 
-        own = {primitive_of(one) for one in self._parts}
-        restarts = (one for one in self._inquiry.changes if one.action in ("restart", "recover"))
-        if restart := next((one for one in restarts if one.subject in own and stays(one.subject)), None):
+        own = {primitive_of(part) for part in self._parts}
+        restarts = (step for step in self._inquiry.changes if step.action in ("restart", "recover"))
+        if restart := next((step for step in restarts if step.subject in own and stays(step.subject)), None):
             why = restart.reason or Text("it has failed, or its node has")
             yield AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
@@ -203,15 +209,15 @@ class Story:
         if self._is_multiply_active and set(self._now) != set(self._after):
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         states = {
-            one.code: one
-            for resource in self._found
+            obstacle.code: obstacle
+            for resource in self._matches
             if resource.blocked or is_held(cluster.view, resource)
-            for one in anywhere(cluster.view, ClusterPolicy(), resource)
+            for obstacle in anywhere(cluster.view, ClusterPolicy(), resource)
         }
         if "lost" in states:
             yield reason(states["lost"].text)
         elif self._is_live and any(
-            cluster.after.nodes(one) and not cluster.now.nodes(one) for one in self._parts
+            cluster.after.nodes(part) and not cluster.now.nodes(part) for part in self._parts
         ):
             yield reason(BUSY.text, BUSY.argv)
         if not set(self._now) & set(self._after):
@@ -220,12 +226,16 @@ class Story:
             yield AnswerLine(
                 Text("However, {reason}.", reason=states["blocked"].text), states["blocked"].argv
             )
-        if any(not (one.managed or one.blocked) for one in self._found):
-            named = {cause.suspect for one in findings for cause in one.causes}
+        if any(not (item.managed or item.blocked) for item in self._matches):
+            named = {cause.suspect for finding in findings for cause in finding.causes}
             suspects = self._inquiry.suspects
-            for one in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
-                if one.code in HELD and one not in named and (not one.nodes or one.nodes[0] in self._now):
-                    yield AnswerLine(Text("However, {reason}.", reason=one.text), one.argv)
+            for suspect in [*suspects.general, *suspects.of(map(primitive_of, self._parts))]:
+                if (
+                    suspect.code in HELD
+                    and suspect not in named
+                    and (not suspect.nodes or suspect.nodes[0] in self._now)
+                ):
+                    yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
     def _dependents(self) -> Iterator[AnswerLine]:
         """The stopped resources that cannot run without this one."""

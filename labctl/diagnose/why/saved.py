@@ -49,7 +49,7 @@ class SavedCluster:
 
     def names(self) -> list[str]:
         cluster = self.inquiry.cluster
-        resources = (name for one in cluster.parents for name in reversed(cluster.names(one)))
+        resources = (name for primitive in cluster.parents for name in reversed(cluster.names(primitive)))
         return list(dict.fromkeys([*resources, *cluster.nodes]))
 
     def of_resource(self, name: str) -> ResourceAccount | None:
@@ -58,7 +58,7 @@ class SavedCluster:
     def of_node(self, name: str) -> ResourceAccount | None:
         """The account's `runs` and `will_run` are resources."""
         cluster = self.inquiry.cluster
-        same = (one for one in cluster.nodes if name.lower() in (one.lower(), cluster.short(one).lower()))
+        same = (node for node in cluster.nodes if name.lower() in (node.lower(), cluster.short(node).lower()))
         if (node := next(same, None)) is None:
             return None
         state, now, after = trouble(cluster.nodes[node]), cluster.now.on(node), cluster.after.on(node)

@@ -21,7 +21,7 @@ def replacements(
     """The twin's agent for each of the CIB's. keep: full names or types. Raises UsageError."""
     resources = configuration.section("resources")
     agents = sorted(
-        {ResourceAgent.of(one) for one in resources.iter() if one.tag in ("primitive", "template")}
+        {ResourceAgent.of(item) for item in resources.iter() if item.tag in ("primitive", "template")}
     )
     agents = [agent for agent in agents if agent.type]
     keepable = [agent for agent in agents if agent.standard != "stonith"]

@@ -15,7 +15,7 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> bool:
     """Returns whether the cluster relied on self-fencing with a watchdog."""
     _rename(configuration, report)
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
-    has_devices = any(configuration.agent(one).standard == "stonith" for one in configuration.primitives())
+    has_devices = any(configuration.agent(item).standard == "stonith" for item in configuration.primitives())
     # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
     watchdog = is_true(values.get("have-watchdog")) and not has_devices
     watchdog = watchdog or re.fullmatch(r"0+[a-z]*", values.get(WATCHDOG_TIMEOUT, "0")) is None

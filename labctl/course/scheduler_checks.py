@@ -184,9 +184,9 @@ class _Evaluation:
         for resource, nodes in self._check.scores.items():
             scores = then.scores.get(resource_of(self._cib, resource), {})
             for node, score in nodes.items():
-                actual = scores.get(self._hosts[node], 0)
-                if actual != elements.score(str(score)):
-                    shown = elements.score_text(actual)
+                value = scores.get(self._hosts[node], 0)
+                if value != elements.score(str(score)):
+                    shown = elements.score_text(value)
                     words = {"resource": resource, "node": node, "right": score, "found": shown}
                     yield Text("the score of {resource} on {node} is {found}, not {right}", **words)
         if self._check.steps:

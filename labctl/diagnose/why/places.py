@@ -94,7 +94,7 @@ class Places:
         if not self._after or (reasons and is_excluded):
             return reasons
         if cluster.properties.get("placement-strategy", "default") != "default":
-            config = configuration_of(cluster.configuration)
+            config = configuration_of(cluster.configuration, locations=())  # utilization needs none
             reasons += [
                 (lack.code, lack.text) for lack in by_utilization(cluster.view, config, self._resource, node)
             ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import lru_cache
 from itertools import product
 from xml.etree import ElementTree as ET
 
@@ -137,7 +138,7 @@ def parse_cib(text: str) -> FenceSetup | None:
         return None
     properties = cib.properties()
     banned: dict[str, list[str]] = {}
-    for rule in _locations(cib):
+    for rule in _parse_locations(text):
         if rule.score <= -INFINITY and not rule.conditional:
             banned.setdefault(rule.resource, []).append(rule.node)
     devices = [
@@ -165,10 +166,10 @@ def parse_cib(text: str) -> FenceSetup | None:
 def parse_configuration(text: str) -> ClusterPolicy | None:
     """The properties and constraints, from the same text."""
     cib = read_configuration(text)
-    return None if cib is None else configuration_of(cib)
+    return None if cib is None else configuration_of(cib, _parse_locations(text))
 
 
-def configuration_of(cib: CibConfiguration) -> ClusterPolicy:
+def configuration_of(cib: CibConfiguration, locations: tuple[LocationScore, ...]) -> ClusterPolicy:
     properties = cib.properties()
     counts = properties.get("placement-strategy", "default") != "default"
     links = [
@@ -177,7 +178,7 @@ def configuration_of(cib: CibConfiguration) -> ClusterPolicy:
     primitives = {primitive.get("id", ""): primitive for primitive in cib.primitives()}
     return ClusterPolicy(
         properties=properties,
-        locations=tuple(_locations(cib)),
+        locations=locations,
         together=_dependencies(links, "with"),
         orders=_dependencies(links, "after"),
         tickets=_tickets(cib),
@@ -195,6 +196,13 @@ def configuration_of(cib: CibConfiguration) -> ClusterPolicy:
 def is_fencing_on(properties: Mapping[str, str]) -> bool:
     """Whether cluster properties leave fencing on. Pacemaker 3.0.2 has a new name for it."""
     return is_true(properties.get("fencing-enabled", properties.get("stonith-enabled", "true")))
+
+
+@lru_cache(maxsize=4)
+def _parse_locations(text: str) -> tuple[LocationScore, ...]:
+    """Every node reports the same CIB. Unlike its options, the result does not depend on the time."""
+    cib = read_configuration(text)
+    return () if cib is None else tuple(_locations(cib))
 
 
 def _locations(cib: CibConfiguration) -> Iterator[LocationScore]:

@@ -190,8 +190,11 @@ def test_a_ban_with_a_lifetime_names_its_node() -> None:
     <expression attribute="a" operation="defined"/></rule></rsc_location>"""
     told = parse_configuration(TIES.format(rule))
     assert told is not None
-    bans = [(rule.node, rule.conditional) for rule in told.locations if rule.score < 0]
-    assert bans == [("node2", True)]
+    assert {(rule.id, rule.node, rule.conditional) for rule in told.locations} == {
+        ("cli-ban-fs-on-node2", "node2", True),
+        ("x", "node1", True),
+        ("x", "node2", True),
+    }
     assert "node2" in moved("node1", NodeFacts("node1", 1.0, configuration=told)).message
 
 

@@ -12,10 +12,10 @@ from labctl.bubble.faults.record import ActiveFault
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.status import LabState, machine_state, member_state
-from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import State
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import NONE, PORT
 from labctl.nodes.storage.saveconfig import stable_path
 from labctl.pacemaker.corosync_status import Corosync
@@ -97,7 +97,8 @@ def _node(node: NodeSpec, seen: WatchedLab) -> results.LiveNode:
 def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
     def state(node: NodeSpec, interface: str) -> Literal["up", "down", "unknown"]:
         if report := seen.reports.get(node.name):
-            return "up" if report.interfaces.get(interface) else "down"
+            nic = report.nics.get(interface)
+            return "up" if nic and nic.carrier and nic.addresses else "down"
         return "unknown" if _power(node, seen) in (State.ON, State.FROZEN) else "down"
 
     return [
@@ -125,7 +126,7 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
     )
 
 
-def _links(roster: Roster, reports: Mapping[str, NodeReport]) -> list[results.Link]:
+def _links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
     machines = {one.id: one.machine or one.name for one in roster.members}
     networks: dict[int, str | None] = {}
     down: dict[int, list[tuple[str, str]]] = {}
@@ -146,7 +147,7 @@ def _network_of(lab: LabSpec, address: str) -> str | None:
         return None
 
 
-def _side(roster: Roster, side: Partition, report: NodeReport) -> results.Side:
+def _side(roster: Roster, side: Partition, report: NodeFacts) -> results.Side:
     def machine(name: str) -> str:
         return roster.machine_of(name) or name
 
@@ -205,7 +206,11 @@ def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
     disks = []
     for disk in lab.storage.disks:
         path = stable_path(lab, disk.name)
-        found = {name: report.disks[path] for name, report in seen.reports.items() if path in report.disks}
+        found = {
+            name: report.disk_mounts[path]
+            for name, report in seen.reports.items()
+            if path in report.disk_mounts
+        }
         nodes = [node.name for node in lab.nodes if node.name in found]
         mounts = {name: found[name] for name in nodes if found[name]}
         disks.append(results.LiveDisk(name=disk.name, size=disk.size << 20, nodes=nodes, mounts=mounts))

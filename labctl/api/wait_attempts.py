@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TypeVar
@@ -44,9 +43,7 @@ class WaitAttempt:
 
     def ask(self, machine: str) -> Membership:
         if machine in self.on and machine not in self.known:
-            self.known[machine] = Membership()
-            with suppress(LabError):
-                self.known[machine] = state.membership(self.engine.node(machine))
+            self.known[machine] = state.membership(self.engine.node(machine)) or Membership()
         return self.known.get(machine, Membership())
 
     @cached_property

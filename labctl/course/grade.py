@@ -37,14 +37,18 @@ def grade(
     """The results of all checks, in the exercise's order.
 
     proofs: also run the checks that disturb the lab. One is skipped if a check that it requires fails.
+    With them, no result of the nodes' monitors is reused.
     wait: while checks fail and the lab is still changing, evaluate them again.
     """
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
-    observed, found = _until_stable(env, exercise, plain, say) if wait else _once(env, exercise, plain)
+    if wait:
+        observed, found = _until_stable(env, exercise, plain, say, fresh=proofs)
+    else:
+        observed, found = _once(env, exercise, plain, fresh=proofs)
 
     def again(wanted: Sequence[Check]) -> list[PointResult]:
-        return _until_stable(env, exercise, wanted, say)[1]
+        return _until_stable(env, exercise, wanted, say, fresh=True)[1]
 
     results: list[PointResult] = []
     disturbed = False
@@ -88,10 +92,10 @@ def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
 
 
 def _once(
-    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check]
+    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Observe the lab and evaluate each check once, in parallel as far as `requires` allows."""
-    observed = observe(env, exercise)
+    observed = observe(env, exercise, fresh=fresh)
     found: dict[str, list[PointResult]] = {}
     left = list(checks)
     with ThreadPool(PARALLEL_CHECKS) as pool:
@@ -118,7 +122,7 @@ def _one(
 
 
 def _until_stable(
-    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback
+    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback, *, fresh: bool
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Evaluate the checks until all pass or the lab has stopped changing. The last results count."""
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
@@ -127,7 +131,7 @@ def _until_stable(
 
     def busy() -> str:
         nonlocal observed, results, retries
-        observed, results = _once(env, exercise, checks)
+        observed, results = _once(env, exercise, checks, fresh=fresh)
         failed_ids = {result.id for result in results if result.failed}
         failing = [check for check in checks if check.id in failed_ids]
         if not failing or any(check.final for check in failing):

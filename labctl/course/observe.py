@@ -21,13 +21,15 @@ def pause(env: ExerciseEnv, seconds: float) -> float:
     return seconds + (env.engine.timeout_factor - 1)
 
 
-def observe(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
-    """The facts of the exercise's nodes, right now."""
-    facts = gather_facts(env, exercise.nodes)
+def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
+    """The facts of the exercise's nodes, right now. fresh: see labctl.diagnose.probe.gather."""
+    facts = gather_facts(env, exercise.nodes, fresh=fresh)
     return ExerciseFacts(env.lab, exercise.nodes, facts, env.units, env.engine.timeout_factor)
 
 
-def gather_facts(env: ExerciseEnv, nodes: Iterable[str]) -> Facts:
+def gather_facts(env: ExerciseEnv, nodes: Iterable[str], *, fresh: bool = True) -> Facts:
     """The facts of these nodes, including every unit that the family names."""
     units = [name.removesuffix(".service") for name in env.units.values() if "@" not in name]
-    return gather(env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, units=units, hardware=False)
+    return gather(
+        env.engine, env.lab, tuple(nodes), timeout=PROBE_SECONDS, fresh=fresh, units=units, hardware=False
+    )

@@ -1,23 +1,20 @@
-"""Probe all nodes in parallel: one command in each."""
+"""Collects the facts of all nodes in parallel."""
 
 from __future__ import annotations
 
-import json
-import time
+import hashlib
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 from labctl.base.errors import LabError
-from labctl.base.text import Joined, Text
-from labctl.base.threads import ThreadPool
-from labctl.guest import scripts
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool, in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.nodes.engine.base import TIMEOUT_CODES, Engine, ObservedMachine, State
-from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
-from labctl.pacemaker.commands import FOR_GUEST
-from labctl.pacemaker.log_events import EVENT_MARKERS
+from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.facts import NodeFacts, ProbeFailure
+from labctl.nodes.probe import access_version, probe_node
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = (
@@ -48,6 +45,8 @@ def gather(
     nodes: Iterable[str] | None = None,
     *,
     timeout: float,
+    fresh: bool = True,
+    surroundings: str = "",
     units: Iterable[str] = UNITS,
     outside: bool = False,
     hardware: bool = True,
@@ -61,6 +60,9 @@ def gather(
 
     timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds, and then
     returns the other facts.
+    fresh: run every tool. Otherwise, the nodes' monitors reuse the results that cannot have changed.
+    surroundings: identifies the state of the lab outside of its nodes. With it, they also reuse successful
+    tests of connections, as long as neither it nor any node changes.
     hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
     outside: also query an external DNS server; useful only if why_no_outside() is empty.
     pcsd: also have each node contact the others' pcsd, and corosync-qnetd if the lab has one.
@@ -77,7 +79,9 @@ def gather(
     states = dict.fromkeys((node.name for node in lab.nodes), State.MISSING)
     states.update({name: machine.state for name, machine in machines.items() if name in states})
     on = [node for node in lab.nodes if states[node.name] is State.ON]
-    source = scripts.source("probe.py")
+    reuses = surroundings and not fresh and len(on) == len(lab.nodes)
+    versions = in_parallel(lambda node: access_version(engine.node(node.name)), on) if reuses else [None]
+    version = hashlib.sha256(repr([surroundings, versions]).encode()).hexdigest() if all(versions) else None
     documents = {
         node.name: {
             **request(lab, node, on, units=units, outside=outside, hardware=hardware),
@@ -85,6 +89,7 @@ def gather(
             "qnetd": _qnetds(lab) if pcsd and node.is_member else [],
             "question": question if node.is_member else "",
             "since": since,
+            "lab": version,
             "pace": engine.timeout_factor,
             **(RESOURCES_ONLY if resources_only else {}),
         }
@@ -98,7 +103,7 @@ def gather(
     }
     with ThreadPool(max(1, len(documents))) as threads:
         asked = {
-            name: threads.submit(_probe, engine, name, source, document, timeout)
+            name: threads.submit(probe_node, engine.node(name), document, timeout=timeout, fresh=fresh)
             for name, document in documents.items()
         }
         found.update({name: future.result() for name, future in asked.items()})
@@ -121,8 +126,6 @@ def request(
     names = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
     own = {nic.network for nic in node.interfaces}
     return {
-        **FOR_GUEST,
-        "markers": EVENT_MARKERS,
         "member": node.is_member,
         "units": [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])],
         "names": names,
@@ -184,37 +187,3 @@ def _bmc_client(lab: LabSpec, target: NodeSpec, on: list[NodeSpec]) -> str:
     after = sorted(members, key=lambda node: node.index <= target.index)
     names = {node.name for node in on} - {target.name}
     return next((node.name for node in after if node.name in names), "")
-
-
-def _probe(
-    engine: Engine, name: str, source: str, document: Mapping[str, Any], timeout: float
-) -> NodeFacts | ProbeFailure:
-    argv = ["python3", "-I", "-S", "-c", source, json.dumps(document)]
-    before = time.time()
-    try:
-        result = engine.node(name).run(argv, timeout=timeout, check=False)
-    except LabError as error:
-        why = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
-        return ProbeFailure(name, State.ON.value, Text("it does not answer: {reason}", reason=why))
-    after = time.time()
-    if not result.ok:
-        last = (result.stderr.strip() or "no output").splitlines()[-1]
-        reason = (
-            Text(
-                "collecting the node's state did not finish within {seconds:.0f} s: {said}",
-                seconds=timeout,
-                said=last,
-            )
-            if result.rc in TIMEOUT_CODES
-            else Text("collecting the node's state failed (exit code {rc}): {said}", rc=result.rc, said=last)
-        )
-        return ProbeFailure(name, State.ON.value, reason)
-    try:
-        answer = json.loads(result.stdout)
-        # The probe ran between these two readings of our clock, so the node's lies between those.
-        clock = (float(answer["ended"]) - after, float(answer["started"]) - before)
-        return parse_node(answer, clock=clock)
-    except (ValueError, KeyError, TypeError, IndexError) as error:
-        return ProbeFailure(
-            name, State.ON.value, Text("the node returned invalid state data: {error!r}", error=error)
-        )

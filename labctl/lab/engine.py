@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths
+from labctl.bubble import start
 from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
 from labctl.lab.resolved import ResolvedLab
@@ -24,9 +27,18 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
 
         return why_refused(paths)
 
+    def proc() -> Path | None:
+        bubble = start.find(paths)
+        return Path(f"/proc/{bubble.init}/root/proc") if bubble else None
+
     timeout_factor = known.container_pace if known else 1.0
     containers = PodmanEngine(
-        paths.lab, paths.socket, limits=container_limits(), blame=blame, timeout_factor=timeout_factor
+        paths.lab,
+        paths.socket,
+        limits=container_limits(),
+        blame=blame,
+        timeout_factor=timeout_factor,
+        proc=proc,
     )
     if known is None or known.machines is None:
         return containers

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from concurrent.futures import wait
 from dataclasses import dataclass
 
+from labctl.base import files
 from labctl.base.paths import lab_paths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
@@ -48,7 +49,8 @@ def examine(
 ) -> Examined:
     """Query every node and the target, and run the checks.
 
-    active_tests: also query an external DNS server, write to the shared disks, and try an unauthorised login.
+    active_tests: reuse no result of the nodes' monitors; also query an external DNS server, write to the
+    shared disks, and try an unauthorised login.
     If a tool then times out, as on a busy host, everything is examined once more.
     question, since: see labctl.diagnose.probe.
     """
@@ -62,7 +64,13 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     """Only the facts and events that explain where resources run. No checks are run."""
     machines = engine.observe()
     facts = gather(
-        engine, known.lab, timeout=PROBE_SECONDS, since=since, resources_only=True, machines=machines
+        engine,
+        known.lab,
+        timeout=PROBE_SECONDS,
+        fresh=False,
+        since=since,
+        resources_only=True,
+        machines=machines,
     )
     return Examined(machines, facts, StorageFacts(NONE), (), _events(known.lab, facts))
 
@@ -74,7 +82,10 @@ def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
 
 
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
-    lab, until = known.lab, known.until
+    lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
+    faults = [Injected(one.id, one.fault.kind, one.fault.nodes) for one in record.active(paths)]
+    # The lab's daemon has the BMCs. It rewrites this file whenever it starts or gets new settings.
+    surroundings = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:
         disks = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
         host_offline = pool.submit(_why_no_outside, lab, active_tests)
@@ -83,7 +94,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         def probe(*, outside: bool) -> Facts:
             return gather(
                 engine, lab, timeout=PROBE_SECONDS, outside=outside, pcsd=True, question=question,
-                since=since, machines=machines,
+                since=since, machines=machines, fresh=active_tests, surroundings=surroundings,
             )  # fmt: skip
 
         # An offline host finds out by a timeout, which the probe need not wait for.
@@ -93,7 +104,6 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         if not outside and not no_outside:
             facts = probe(outside=True)
         seen = disks.result()
-    faults = [Injected(one.id, one.fault.kind, one.fault.nodes) for one in record.active(lab_paths(lab.name))]
     any_failed = any(own.failed_units for own in facts.values() if isinstance(own, NodeFacts))
     tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
     results = lab_checks.validate(

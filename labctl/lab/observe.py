@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
@@ -19,7 +18,6 @@ from labctl.nodes.facts import Facts, NodeFacts
 from labctl.nodes.storage import disks
 from labctl.nodes.storage.base import TARGET, NodeDisks
 from labctl.nodes.storage.driver import Driver
-from labctl.pacemaker.membership import Membership
 
 
 @dataclass(frozen=True)
@@ -73,17 +71,11 @@ class ObservedLab:
 
 
 def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
-    """The lab's clusters, from one short command in each machine that is on. Raises LabError."""
+    """The lab's clusters, according to each machine that is on. Raises LabError."""
     machines = engine.observe()
     on = [node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON]
-    known: dict[str, Membership] = {}
-
-    def ask(name: str) -> None:
-        with suppress(LabError):  # it may lose power at any time
-            known[name] = state.membership(engine.node(name))
-
-    in_parallel(ask, on)
-    return rosters_from(lab, known)
+    answers = in_parallel(lambda name: state.membership(engine.node(name)), on)
+    return rosters_from(lab, {name: known for name, known in zip(on, answers, strict=True) if known})
 
 
 def observe(

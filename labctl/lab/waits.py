@@ -72,7 +72,9 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
 
         def booted() -> bool:
             nonlocal member, restart
-            member = state.ask(context.engine.node(node.name), state.until_booted(context.timeout_factor))
+            member = state.ask(
+                context.engine.node(node.name), wait=state.until_booted(context.timeout_factor)
+            )
             if not member.silent or context.engine.is_on(node.name):
                 restart = None
             elif restart is None:  # not before: on a busy host, one query can take longer than the limit
@@ -166,7 +168,7 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
         for node in context.lab.members:
             if node.name in formed:
                 continue
-            member = state.ask(context.engine.node(node.name), wait)
+            member = state.ask(context.engine.node(node.name), wait=wait)
             known[node.name] = member.membership
             roster = roster_of(rosters_from(context.lab, known), node.name)
             if roster is None or roster.view is None or roster.reference != node.name:

@@ -10,6 +10,7 @@ import hashlib
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import Any, TypeAlias
 
 from labctl.base.text import Text
@@ -43,11 +44,12 @@ class Unit:
 
 @dataclass(frozen=True)
 class NicFacts:
-    """A network interface: its IPv4 addresses as "192.0.2.1/24"."""
+    """A network interface: its IPv4 addresses as "192.0.2.1/24". carrier: its link is up, too."""
 
     name: str
     up: bool
     addresses: tuple[str, ...]
+    carrier: bool = True
 
 
 @dataclass(frozen=True)
@@ -148,6 +150,7 @@ class NodeFacts:
     hosts: lowercase name → address, from /etc/hosts.  connections: the CIB's remote and guest nodes.
     answers: the lines that the request's own question gave (gather.request).
     scores: resource → host name → the scheduler's.  journal: lines about events; both only where asked for.
+    disk_mounts: the mount points of each disk, by its path in /dev/disk/by-id; only from a stream.
     """
 
     hostname: str
@@ -191,6 +194,7 @@ class NodeFacts:
     journal: tuple[str, ...] = ()
     hosts: Mapping[str, str] = field(default_factory=dict)
     connections: tuple[RemoteConnection, ...] = ()
+    disk_mounts: Mapping[str, list[str]] = field(default_factory=dict)
 
     @property
     def membership(self) -> Membership:
@@ -219,7 +223,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     """Facts from the probe's document.
 
     Raises ValueError for a document of another format, KeyError or TypeError for one that is
-    not the probe's at all; labctl.diagnose.probe turns these into a ProbeFailure.
+    not the probe's at all; labctl.nodes.probe turns these into a ProbeFailure.
     """
     if document["format"] != FORMAT:
         raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
@@ -230,10 +234,13 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if whole_cib:
         good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
     routes = [route for route in _documents(good.get("routes", "")) if route.get("dst") == "default"]
-    controller, cluster = controller_state(good.get("controller", "")), parse_crm_mon(good.get("crm_mon", ""))
+    controller, cluster = controller_state(good.get("controller", "")), _view(good.get("crm_mon", ""))
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
     corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
+    cib = good.get("cib", "")
+    read = _configuration.__wrapped__ if "<date_expression" in cib else _configuration  # time decides those
+    fencing, policy, clones = read(cib)
     return NodeFacts(
         hostname=str(document["hostname"]),
         uptime=float(document["uptime"]),
@@ -256,8 +263,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         corosync=corosync,
         cluster=cluster,
         controller=controller,
-        fencing=parse_cib(good.get("cib", "")),
-        cib=hashlib.sha256(good["cib"].encode()).hexdigest()[:16] if good.get("cib") else "",
+        fencing=fencing,
+        cib=hashlib.sha256(cib.encode()).hexdigest()[:16] if cib else "",
         pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
         disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
         power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
@@ -267,7 +274,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
             if answer["rc"] != 0 and name not in MAY_FAIL
         },
         whole_cib=whole_cib,
-        configuration=parse_configuration(good.get("cib", "")),
+        configuration=policy,
         pcsd=dict(document.get("pcsd", {})),
         qnetd=dict(document.get("qnetd", {})),
         at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
@@ -277,10 +284,22 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         answers=tuple(_rows(out, "question")),
         scores=parse_scores(good.get("scores", "")),
         journal=tuple(_rows(good, "journal")),
-        clones=parse_clones(good.get("cib", "")),
+        clones=clones,
         hosts=parse_hosts(str(document.get("hosts", ""))),
-        connections=parse_connections(good.get("cib", "")),
+        connections=parse_connections(cib or commands.get("crm_mon", {}).get("cib", "")),
+        disk_mounts=dict(document.get("disk_mounts", {})),
     )
+
+
+# The nodes of a cluster usually report the same texts.
+@lru_cache(maxsize=4)
+def _view(crm_mon: str) -> ClusterView | None:
+    return parse_crm_mon(crm_mon)
+
+
+@lru_cache(maxsize=4)
+def _configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, tuple[Clone, ...]]:
+    return parse_cib(cib), parse_configuration(cib), parse_clones(cib)
 
 
 def _rows(outputs: Mapping[str, str], name: str) -> list[str]:
@@ -308,7 +327,8 @@ def _nic(item: Mapping[str, Any]) -> NicFacts:
         for address in item.get("addr_info", ())
         if address.get("family") == "inet"
     ]
-    return NicFacts(str(item.get("ifname", "")), "UP" in item.get("flags", ()), tuple(addresses))
+    flags = item.get("flags", ())
+    return NicFacts(str(item.get("ifname", "")), "UP" in flags, tuple(addresses), "LOWER_UP" in flags)
 
 
 def _blocks(text: str) -> dict[str, int]:

@@ -164,6 +164,13 @@ class FakeNode:
     def name(self) -> str:
         return self._name
 
+    @property
+    def timeout_factor(self) -> float:
+        return self._engine.timeout_factor
+
+    def run_directory(self) -> None:
+        return None
+
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from labctl.base.run import RunResult
-from labctl.nodes.cluster.state import MEMBERSHIP
 from labctl.pacemaker.idle import DC_STATE
+from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 
 
@@ -21,9 +21,7 @@ class Peer:
         engine.script(
             ["sh", "-c", DC_STATE], lambda argv, _: RunResult(argv, 0, self.dc_state, ""), node=name
         )
-        engine.script(
-            ["sh", "-c", MEMBERSHIP], lambda argv, _: RunResult(argv, 0, self._status(), ""), node=name
-        )
+        engine.script(recorded.PROBE, lambda *_: recorded.answer(crm_mon=self._status()), node=name)
 
     def _members(self) -> str:
         return (
@@ -34,6 +32,6 @@ class Peer:
     def _status(self) -> str:
         event = '<fence_event action="reboot" target="node1" status="pending"/>' if self.is_fencing else ""
         return (
-            'xml\n<pacemaker-result><summary><current_dc present="true" name="node2"/></summary>'
+            '<pacemaker-result><summary><current_dc present="true" name="node2"/></summary>'
             f"<nodes/><resources/><fence_history>{event}</fence_history></pacemaker-result>\n"
         )

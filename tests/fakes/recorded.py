@@ -12,10 +12,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast
 
+from labctl.base.run import RunResult
+from labctl.nodes.cluster.state import Member, member_of
 from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 
 Table = dict[str, NodeFacts | ProbeFailure]
 Edit = Callable[[NodeFacts], NodeFacts]
+PROBE = ("python3",)
 FOLDER = Path(__file__).parents[1] / "unit" / "recorded"
 NAMES = sorted(path.stem for path in FOLDER.glob("*.json"))
 
@@ -38,6 +41,20 @@ def facts(name: str) -> dict[str, NodeFacts | ProbeFailure]:
         else parse_node(told["document"], clock=(told["clock"][0], told["clock"][1]))
         for node, told in raw(name).items()
     }
+
+
+def answer(*, units: str = "", conf: str = "", **outputs: str) -> RunResult:
+    """What the probe prints if its programs have these outputs. units: "NAME=STATE", separated by spaces."""
+    states = (unit.split("=") for unit in units.split())
+    outputs["units"] = "\n".join(f"Id={name}\nLoadState=loaded\nActiveState={is_}\n" for name, is_ in states)
+    commands = {name: {"rc": 0, "out": output, "err": ""} for name, output in outputs.items()}
+    whole = document("healthy", "node1") | {"commands": commands, "conf": conf, "hosts": ""}
+    return RunResult(PROBE, 0, json.dumps(whole), "")
+
+
+def member(**outputs: str) -> Member:
+    """From the arguments of answer()."""
+    return member_of(parse_node(json.loads(answer(**outputs).stdout)))
 
 
 def edited(edit: Edit, *nodes: str) -> Table:

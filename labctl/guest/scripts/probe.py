@@ -1,9 +1,9 @@
 """The probe: collects everything in a node that the checks need.
 
-labctl.diagnose.probe passes this file to the node's `python3 -I -S -c`, so its version is always that of
-labctl. It changes nothing; labctl.nodes.facts parses its output.
+labctl.nodes.probe passes this file to the node's `python3 -I -S -c`, so its version is always that of labctl.
+It changes nothing; labctl.nodes.facts parses its output. monitor.py and stream.py call it repeatedly.
 
-Argument: a JSON document, see labctl.diagnose.probe.request. Output: a JSON document.
+Argument: a JSON document, see labctl.nodes.probe.BASIC_REQUEST. Output: a JSON document.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import select
 import socket
 import struct
@@ -21,13 +22,13 @@ import time
 
 TYPE_CHECKING = False  # importing typing would add a tenth to the probe's CPU time
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping, Sequence
+    from collections.abc import Callable, Collection, Mapping, Sequence
     from typing import Any
 
 FORMAT = 1
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 COMMAND_TIMEOUT = 5.0
-POLL = 0.005
+POLL = 0.002
 PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
 MAX_ICMP_PACKETS = 10_000
 NAME_SERVER_TIMEOUT = 1.0
@@ -51,8 +52,11 @@ OMITTED = {
     "journalctl": ("journalctl", "-q", "-o", "short-unix", "-t", "corosync", "-t", "pacemaker-controld"),
     "markers": ("",),
 }
+CONFIGURATION = ["cibadmin", "--query", "--scope=configuration"]
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
 OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
+NETWORK_TESTS = ("names", "pcsd", "qnetd")  # keys of both the request and the document
+CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they would make all answers differ
 
 
 def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
@@ -70,9 +74,11 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         "sources": ["chronyc", "-c", "-n", "sources"],
         **request["corosync_tools"],
         "crm_mon": request["crm_mon"],
-        "cib": ["cibadmin", "--query", "--scope=configuration"],
+        "cib": CONFIGURATION,
         "controller": controller(f"--timeout={2 * pace:.0f}s"),
     }
+    if request.get("only"):
+        programs = {name: programs[name] for name in request["only"]}
     if request.get("resources_only"):
         programs = {name: programs[name] for name in OF_RESOURCES}
         programs["cib"] = ["cibadmin", "--query"]  # with the status section
@@ -226,7 +232,7 @@ def resolve(names: Sequence[str]) -> dict[str, list[str]]:
 def pcs_hosts(path: str = "/var/lib/pcsd/known-hosts") -> list[str] | None:
     """Names of the hosts that pcs knows; their tokens stay in the node."""
     try:
-        return sorted(json.loads("\n".join(_lines(path)))["known_hosts"])
+        return sorted(json.loads(text(path))["known_hosts"])
     except (ValueError, KeyError, TypeError):
         return None
 
@@ -240,7 +246,7 @@ def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-
     import ssl  # only where it is needed: it takes a third of the time that the probe needs to start
 
     try:
-        known = json.loads("\n".join(_lines(path)))["known_hosts"]
+        known = json.loads(text(path))["known_hosts"]
         asked = {host: entry for host, entry in known.items() if host in hosts or _address(entry) in hosts}
     except (ValueError, KeyError, TypeError, AttributeError):
         return {}
@@ -321,50 +327,64 @@ def disks(names: Sequence[str]) -> list[dict[str, Any]]:
     return existing
 
 
-def collect(request: Mapping[str, Any]) -> dict[str, Any]:
-    """The whole document."""
-    pace = request.get("pace", 1.0)  # tools on a slow machine get more time
-    # This comes first: gather compares the node's clock with its own before and after.
+def marked(lines: Sequence[str], markers: Sequence[str]) -> list[str]:
+    """The journal lines that contain one of the markers."""
+    return [line for line in lines if any(map(line.__contains__, markers))]
+
+
+def collect(request: Mapping[str, Any], known: Mapping[str, Any] | None = None) -> dict[str, Any]:
+    """The whole document. known: results that are still valid, by the name of their program or test."""
+    pace, known = request.get("pace", 1.0), known or {}  # tools on a slow machine get more time
+    # This comes first: the host compares the node's clock with its own before and after.
     started = time.time()
     side: dict[str, Any] = {"reach": {}, "names": {}, "outside": None, "pcsd": {}, "qnetd": {}}
-    timeout = NAME_SERVER_TIMEOUT * pace
+    side |= {name: known[name] for name in NETWORK_TESTS if name in known}
+    tests: dict[str, Callable[[Any], dict[str, Any]]] = {
+        "ping": lambda addresses: {"reach": ping(addresses, PING_TIMEOUT * pace)},
+        "names": lambda names: {"names": resolve(names)},
+        "outside": lambda _: {"outside": nameserver_answers(NAME_SERVER_TIMEOUT * pace)},
+        "pcsd": lambda hosts: {"pcsd": pcsd(hosts, PCSD_TIMEOUT * pace)},
+        "qnetd": lambda hosts: {"qnetd": {host: qnetd(host, QNETD_TIMEOUT * pace) for host in hosts}},
+    }
     threads = [
-        threading.Thread(target=lambda: side.update(reach=ping(request["ping"], PING_TIMEOUT * pace))),
-        # In parallel to the programs, since name servers can be slow.
-        threading.Thread(target=lambda: side.update(names=resolve(request["names"]))),
+        threading.Thread(target=lambda name=name: side.update(tests[name](request[name])))
+        for name in tests
+        if request.get(name) and name not in known
     ]
-    if request["outside"]:
-        threads.append(threading.Thread(target=lambda: side.update(outside=nameserver_answers(timeout))))
-    if request.get("pcsd"):
-        asked = threading.Thread(target=lambda: side.update(pcsd=pcsd(request["pcsd"], PCSD_TIMEOUT * pace)))
-        threads.append(asked)
-    for address in request.get("qnetd", ()):
-        ask = lambda to=address: side["qnetd"].update({to: qnetd(to, QNETD_TIMEOUT * pace)})  # noqa: E731
-        threads.append(threading.Thread(target=ask))
     for thread in threads:
         thread.start()
     bmc_password = request["bmcs"][0]["password"] if request["bmcs"] else ""
     environment = {**ENVIRONMENT, "IPMI_PASSWORD": bmc_password}
-    outputs = run_all(commands(request), environment, COMMAND_TIMEOUT * pace, POLL * pace)
+    programs = commands(request)
+    due = {name: argv for name, argv in programs.items() if name not in known}
+    outputs = run_all(due, environment, COMMAND_TIMEOUT * pace, POLL * pace)
+    if "cib" not in programs and 'type="remote"' in outputs.get("crm_mon", {}).get("out", ""):
+        # Only the CIB has their addresses. It stays with crm_mon's result, which may be reused.
+        cib = run_all({"cib": CONFIGURATION}, environment, COMMAND_TIMEOUT * pace, POLL * pace)["cib"]
+        outputs["crm_mon"]["cib"] = cib["out"]
+    for name in outputs.keys() & {"crm_mon", "quorum"}:
+        outputs[name]["out"] = CLOCKS.sub("", outputs[name]["out"])
     if "journal" in outputs:
-        lines = outputs["journal"]["out"].splitlines()
-        events = [line for line in lines if any(map(line.__contains__, request["markers"]))]
-        outputs["journal"]["out"] = "\n".join(events)
+        outputs["journal"]["out"] = "\n".join(
+            marked(outputs["journal"]["out"].splitlines(), request["markers"])
+        )
+    outputs |= {name: known[name] for name in programs.keys() - due.keys()}
+    mounts = _mounts()
     root = os.statvfs("/")
     document = {
         "format": FORMAT,
         "hostname": socket.gethostname(),
         "uptime": _age_of_pid1(),
         "monotonic": time.clock_gettime(time.CLOCK_MONOTONIC),
-        "mounts": _mounts(),
+        "mounts": mounts,
         "root": {"total": root.f_blocks * root.f_frsize, "free": root.f_bavail * root.f_frsize},
-        "full": full({point for point, *_ in _mounts()}),
+        "full": full({point for point, *_ in mounts}),
         "pcs_hosts": pcs_hosts(),
         "at_boot": at_boot(),
         "disks": disks(request["disks"]),
         "corosync_conf": os.path.exists(COROSYNC_CONF),  # noqa: PTH110
         "conf": "".join(f"{line}\n" for line in _lines(COROSYNC_CONF)),
-        "hosts": "\n".join(_lines("/etc/hosts")),
+        "hosts": text("/etc/hosts"),
         "commands": outputs,
     }
     end = time.monotonic() + (PCSD_TIMEOUT + NAME_SERVER_TIMEOUT) * pace
@@ -382,8 +402,8 @@ def _address(known_host: Any) -> str:
 
 def _age_of_pid1() -> float:
     """Seconds since the node booted. In a container, /proc/uptime is the host's (proc(5), starttime)."""
-    fields = "".join(_lines("/proc/1/stat")).rpartition(")")[2].split()
-    uptime = float("".join(_lines("/proc/uptime")).split()[0])
+    fields = text("/proc/1/stat").rpartition(")")[2].split()
+    uptime = float(text("/proc/uptime").split()[0])
     return round(uptime - int(fields[19]) / os.sysconf("SC_CLK_TCK"), 2)
 
 
@@ -411,12 +431,17 @@ def _mounts() -> list[list[str]]:
     return [[before.split()[4], *after.split()[:2]] for before, after, *_ in halves]
 
 
-def _lines(path: str) -> list[str]:
+def text(path: str) -> str:
+    """A file's content; "" if it cannot be read."""
     try:
-        with open(path, encoding="utf-8", errors="replace") as file:  # noqa: PTH123
-            return file.read().splitlines()
+        with open(path, "rb", buffering=0) as file:  # noqa: PTH123
+            return file.read().decode(errors="replace")
     except OSError:
-        return []
+        return ""
+
+
+def _lines(path: str) -> list[str]:
+    return text(path).splitlines()
 
 
 def _read(descriptor: int) -> str:

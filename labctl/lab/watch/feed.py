@@ -1,4 +1,4 @@
-"""The connection to one node's watcher (labctl.guest.scripts.watch), and its parsed reports."""
+"""The connection to one node's stream of facts (labctl.guest.scripts.stream)."""
 
 from __future__ import annotations
 
@@ -11,9 +11,8 @@ import select
 import threading
 import time
 import traceback
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from labctl.base.context import Cancellation, Interrupted, current
 from labctl.base.deadline import Deadline, scaled
@@ -24,11 +23,9 @@ from labctl.lab.channel import CommandChannel, open_channel
 from labctl.lab.transport import SSH_FAILED, Transport
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman_exec import Frames
-from labctl.pacemaker.commands import FOR_GUEST
-from labctl.pacemaker.corosync_status import parse_corosync
+from labctl.nodes.facts import NodeFacts, parse_node
+from labctl.nodes.probe import BASIC_REQUEST, MONITOR
 from labctl.pacemaker.log_events import EVENT_MARKERS, TRANSITION_MARKERS
-from labctl.pacemaker.membership import Membership, parse_connections, parse_hosts
-from labctl.pacemaker.status import parse_crm_mon
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
@@ -41,40 +38,6 @@ HEARTBEAT_SECONDS = 10.0
 AGENT_SECONDS, AGENT_PAUSE_SECONDS = 20.0, 3.0
 MAX_REPORT_BYTES = 16_000_000
 CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
-
-
-@dataclass(frozen=True)
-class NodeReport:
-    """What a node's watcher last reported.
-
-    interfaces: the addresses of each interface that is up.
-    disks: the mount points of each disk, by its path in /dev/disk/by-id.
-    used: changes when a user works in the node.  status: crm_mon's output.
-    """
-
-    membership: Membership
-    interfaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    disks: Mapping[str, list[str]] = field(default_factory=dict)
-    used: float = 0.0
-    status: str = ""
-
-
-def parse_report(raw: Mapping[str, Any]) -> NodeReport:
-    """Raises ValueError, KeyError or TypeError if it is not the watcher's document."""
-    interfaces = {
-        str(item["ifname"]): tuple(address["local"] for address in item["addr_info"])
-        for item in json.loads(raw["addresses"] or "[]")
-        if "LOWER_UP" in item.get("flags", ())
-    }
-    membership = Membership(
-        conf=raw["conf"],
-        hosts=parse_hosts(raw["hosts"]),
-        addresses=tuple(address for name, own in interfaces.items() if name != "lo" for address in own),
-        corosync=parse_corosync(raw["links"], raw["quorum"], raw["cmap"]),
-        view=parse_crm_mon(raw["crm_mon"]),
-        connections=parse_connections(raw["cib"]),
-    )
-    return NodeReport(membership, interfaces, dict(raw["disks"]), float(raw["used"]), raw["crm_mon"])
 
 
 @functools.lru_cache
@@ -93,11 +56,10 @@ class Feed:
     def __init__(
         self, transport: Transport, node: NodeSpec, engine: Engine, on_change: Callable[[], object]
     ) -> None:
-        self.report: NodeReport | None = None
+        self.report: NodeFacts | None = None
         self.heard = time.monotonic()
         self.ended: float | None = None
         self._transport, self._node, self._engine, self._on_change = transport, node, engine, on_change
-        self._raw: dict[str, Any] = {}
         self._journal: list[tuple[str, float]] = []
         self._lock = threading.Lock()
         self._leads = False
@@ -137,17 +99,16 @@ class Feed:
 
     def _command(self, *, once: bool) -> list[str]:
         request = {
-            **FOR_GUEST,
+            **BASIC_REQUEST,
+            "member": True,
+            "only": ["addresses", "links", "quorum", "cmap", "crm_mon"],
             "markers": (*EVENT_MARKERS, *TRANSITION_MARKERS),
             "pace": self._engine.timeout_factor,
             "history": HISTORY_SECONDS,
             "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),
             "once": once,
         }
-        # The source is a variable, so that `ps` in the node shows one short line.
-        start = "import os; exec(os.environ.pop('labctl_watcher'))"
-        source = f"labctl_watcher={scripts.source('watch.py')}"
-        return ["env", source, "python3", "-I", "-S", "-c", start, json.dumps(request)]
+        return scripts.command((*MONITOR, "stream"), request)
 
     def _stream(self, cancel: Cancellation) -> int | None:
         """Read until the connection ends; the exit code."""
@@ -187,7 +148,8 @@ class Feed:
         """Ask a VM that does not accept ssh through its guest agent, until it accepts ssh again."""
         while True:
             done = self._engine.node(self._node.name).run(self._command(once=True), timeout=AGENT_SECONDS)
-            self._receive(done.stdout.encode())
+            for line in done.stdout.encode().splitlines():
+                self._receive(line)
             self.heard += scaled(AGENT_SECONDS, self._engine)  # it sends no heartbeat
             if self._transport.reaches(self._node):
                 self._stream(cancel)
@@ -206,8 +168,7 @@ class Feed:
         with self._lock:
             self._journal += [(str(line), behind) for line in changed.pop("journal", ())]
         if changed:
-            self._raw |= changed
-            self.report = parse_report(self._raw)
+            self.report = parse_node(changed["state"])
         self._on_change()
 
     def _send_role(self) -> None:

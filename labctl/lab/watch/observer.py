@@ -22,9 +22,10 @@ from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
-from labctl.lab.watch.feed import Feed, NodeReport
+from labctl.lab.watch.feed import Feed
 from labctl.lab.watch.journal import ReportedJournals
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.log_events import LogEvent
 
@@ -55,7 +56,7 @@ class WatchedLab:
     faults: tuple[record.ActiveFault, ...] = ()
     machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
     target: State = State.MISSING
-    reports: Mapping[str, NodeReport] = field(default_factory=dict)
+    reports: Mapping[str, NodeFacts] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
     events: tuple[LogEvent, ...] = ()
 
@@ -159,9 +160,7 @@ class _Run:
             seen, machines=machines, target=target.state if target else State.MISSING, problem=None
         )
 
-    def _clusters(
-        self, reports: Mapping[str, NodeReport]
-    ) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
+    def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
         known = {name: report.membership for name, report in reports.items()}
         found = tuple((one, partitions(one, known)) for one in rosters_from(self._known.lab, known))
         leaders = {partition.reference for _, sides in found for partition in sides}

@@ -100,8 +100,7 @@ def _witness(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[No
 
 
 def _is_fencing(peer: NodeAccess) -> bool:
-    try:
-        view = state.membership(peer).view
-    except LabError:  # it has just answered; the next poll asks it again, or another peer
+    known = state.membership(peer)
+    if known is None:  # it has just answered; the next poll asks it again, or another peer
         return True
-    return bool(view and view.being_fenced)
+    return bool(known.view and known.view.being_fenced)

@@ -1,7 +1,4 @@
-"""The state of a node and its cluster, from one short command per node, for planning and waiting.
-
-Checks use the full facts of labctl.probe instead; member_of() converts those.
-"""
+"""The few facts of a node and its cluster that planning and waiting need, and waits inside a node."""
 
 from __future__ import annotations
 
@@ -12,18 +9,19 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.nodes.engine.base import Engine, NodeAccess, State
-from labctl.nodes.facts import NodeFacts
+from labctl.nodes.facts import TIMED_OUT, NodeFacts, ProbeFailure
+from labctl.nodes.probe import probe_node
 from labctl.pacemaker.commands import CRM_MON_SHELL
-from labctl.pacemaker.corosync_conf import COROSYNC_CONF
-from labctl.pacemaker.membership import Membership, parse_connections, parse_hosts
-from labctl.pacemaker.status import ClusterView, parse_crm_mon
+from labctl.pacemaker.membership import Membership
+from labctl.pacemaker.status import ClusterView
 
 ASK_TIMEOUT = 15.0
+TOOL_TIME_FACTOR = 2.5  # a few tools may use most of it
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")
 LATE = frozenset({"pcsd.service", "pcsd-ruby.service", "multi-user.target"})
 
 # Polling inside the node costs a tenth of an exec. Each wait is short, so that the caller notices a node that
-# lost power. ASK then shows whether the condition was met.
+# lost power. ask() then shows whether the condition was met.
 WAIT_SECONDS = 5.0
 UNTIL = """
 read -r now rest </proc/uptime
@@ -42,7 +40,9 @@ BOOTED = r"""
     done <<JOBS
 $jobs
 JOBS
-    [ -n "$early" ] || case $(systemctl is-system-running) in running|degraded|starting) break ;; esac
+    [ -n "$early" ] || case $(systemctl is-system-running):$jobs in
+      running:*|degraded:*|starting:?*) echo booted; break ;;
+    esac
   fi
 """
 FORMED = rf"""
@@ -57,24 +57,6 @@ FORMED = rf"""
 # A started device may still be in its first monitor: pending="Monitoring".
 FENCING = r"""! printf '%s\n' "$seen" | grep 'agent="stonith:' | grep -qE '(role="Stopped"|pending="[^M])'"""
 
-# corosync.conf, /etc/hosts, crm_mon's XML, and the resources if some of them are remote nodes.
-MEMBERSHIP = rf"""
-[ -e {COROSYNC_CONF} ] || exit 0
-sed 's/^/conf /' {COROSYNC_CONF}; echo; sed 's/^/hosts /' /etc/hosts; echo
-seen=$({CRM_MON_SHELL} 2>/dev/null)
-printf 'xml\n%s\n' "$seen"
-case $seen in *'type="remote"'*) echo cib; cibadmin --query --scope=resources 2>/dev/null ;; esac
-exit 0
-"""
-# One shell for everything: the units' states, what is still being started, and MEMBERSHIP.
-ASK = """
-set -- $(systemctl is-active corosync pacemaker pcsd corosync-qnetd)
-echo units $*
-state=$(systemctl is-system-running)
-echo "boot $state"
-[ "$state $3" = "running active" ] || systemctl list-jobs --no-legend --plain | sed 's/^ *[0-9]* */job /'
-"""
-
 
 @dataclass(frozen=True)
 class Member:
@@ -82,7 +64,7 @@ class Member:
 
     booted: all units have started, except perhaps pcsd.  pcsd: it is running or starting.
     pcsd_ready: it accepts requests.  qnetd: corosync-qnetd is running.
-    silent: why the node did not answer.  rest: the output of the caller's own script (see ask).
+    silent: why the node did not answer.  rest: the output of the caller's question (see ask).
     details: the rest of `membership`.
     """
 
@@ -103,20 +85,36 @@ class Member:
         return replace(self.details, conf=self.conf, view=self.view)
 
 
-def ask(node: NodeAccess, more: str = "") -> Member:
+def ask(node: NodeAccess, question: str = "", *, wait: str = "") -> Member:
     """Query one node. If it does not answer, the reason is in `silent`.
 
-    more: a shell fragment to run first. Each line of its output must begin with a distinctive word.
+    question: a shell fragment to run as well.  wait: one to run first, such as until_formed(). A node that is
+    waited for is changing, so it gets no monitor. If until_booted() succeeds, only `booted` is set.
     """
     try:
-        return parse(node.run(["sh", "-c", more + ASK + MEMBERSHIP], timeout=ASK_TIMEOUT).stdout)
+        if wait and node.run(["sh", "-c", wait], timeout=ASK_TIMEOUT, check=False).stdout == "booted\n":
+            return Member(booted=True)
     except LabError as error:
         return Member(silent=error.message)
+    request = {"only": ["units", "jobs", "boot", "crm_mon"], "units": UNITS, "question": question}
+    facts = _probe(node, request, fresh=bool(wait))
+    return member_of(facts) if isinstance(facts, NodeFacts) else Member(silent=facts.reason)
 
 
-def membership(node: NodeAccess) -> Membership:
-    """What one machine knows about its cluster; cheaper than ask(). Raises LabError."""
-    return parse(node.run(["sh", "-c", MEMBERSHIP], timeout=ASK_TIMEOUT).stdout).membership
+def membership(node: NodeAccess) -> Membership | None:
+    """What one machine knows about its cluster; cheaper than ask(). None if it does not answer in time."""
+    facts = _probe(node, {"only": ["crm_mon"]}, fresh=False)
+    return facts.membership if isinstance(facts, NodeFacts) else None
+
+
+def _probe(node: NodeAccess, request: Mapping[str, object], *, fresh: bool) -> NodeFacts | ProbeFailure:
+    """A tool that hangs is a failure here, because its daemon would count as stopped."""
+    request = {**request, "pace": scaled(TOOL_TIME_FACTOR, node)}
+    facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=fresh)
+    for tool, reason in facts.silent.items() if isinstance(facts, NodeFacts) else ():
+        if TIMED_OUT in reason:
+            return ProbeFailure(node.name, State.ON.value, f"{tool}: {reason}")
+    return facts
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -153,22 +151,19 @@ def require_responsive_node(engine: Engine, names: Iterable[str], *, fix: str) -
 
 
 def member_of(facts: NodeFacts) -> Member:
-    """The Member that ask() would return, from a node's probed facts."""
     units = {name: unit.active for name, unit in facts.units.items()}
-    daemons = _daemons(units, facts.boot, set(facts.jobs))
-    return replace(daemons, conf=facts.conf, view=facts.cluster, rest=facts.answers, details=facts.membership)
-
-
-def _daemons(units: Mapping[str, str], boot: str, jobs: set[str]) -> Member:
-    """The part of a Member that systemd knows. units: their active states.  jobs: the units being started."""
     return Member(
-        booted=_has_booted(boot, jobs),
+        conf=facts.conf,
+        booted=_has_booted(facts.boot, set(facts.jobs)),
         corosync=units.get("corosync") == "active",
         pacemaker=units.get("pacemaker") == "active",
         # Its start waits for that of pcsd-ruby.
-        pcsd=units.get("pcsd") in ("active", "activating") or "pcsd.service" in jobs,
+        pcsd=units.get("pcsd") in ("active", "activating") or "pcsd.service" in facts.jobs,
         pcsd_ready=units.get("pcsd") == "active",
         qnetd=units.get("corosync-qnetd") == "active",
+        view=facts.cluster,
+        rest=facts.answers,
+        details=facts.membership,
     )
 
 
@@ -192,37 +187,4 @@ def _until(look: str, timeout_factor: float) -> str:
         seconds=f"{scaled(WAIT_SECONDS, timeout_factor):.0f}",
         look=look,
         pause=f"{scaled(0.2, timeout_factor):.1f}",
-    )
-
-
-def parse(text: str) -> Member:
-    """Member from the output of ASK."""
-    head, _, xml = f"\n{text}".partition("\nxml\n")
-    xml, _, cib = xml.partition("\ncib\n")
-    units: dict[str, str] = {}
-    hosts: list[str] = []
-    conf: list[str] = []
-    others: list[str] = []
-    jobs: set[str] = set()
-    boot = ""
-    for line in head.splitlines():
-        word, _, rest = line.partition(" ")
-        if word == "units":
-            units = dict(zip(UNITS, rest.split(), strict=False))
-        elif word == "boot":
-            boot = rest
-        elif word == "job":
-            jobs.add(rest.split()[0])
-        elif word == "conf":
-            conf.append(rest)
-        elif word == "hosts":
-            hosts.append(rest)
-        elif line:
-            others.append(line)
-    return replace(
-        _daemons(units, boot, jobs),
-        conf="\n".join(conf) + "\n" if conf else "",
-        view=parse_crm_mon(xml.strip()),
-        rest=tuple(others),
-        details=Membership(hosts=parse_hosts("\n".join(hosts)), connections=parse_connections(cib)),
     )

@@ -98,6 +98,15 @@ class NodeAccess(Protocol):
     @property
     def name(self) -> str: ...
 
+    @property
+    def timeout_factor(self) -> float:
+        """That of its engine."""
+        ...
+
+    def run_directory(self) -> Path | None:
+        """The host's path to the /run of a running container; None for any other machine."""
+        ...
+
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:

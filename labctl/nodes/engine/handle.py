@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Protocol
 
 from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
@@ -30,6 +31,11 @@ class EngineNode:
     engine: NodeTransport
     name: str
     grace_seconds: float
+    run_directory: Callable[[], Path | None] = lambda: None
+
+    @property
+    def timeout_factor(self) -> float:
+        return self.engine.timeout_factor
 
     def put(self, files: Sequence[File]) -> None:
         self.engine.put(self.name, files)

@@ -55,11 +55,13 @@ class PodmanEngine:
         limits: Mapping[str, tuple[int, int]] | None = None,
         blame: Callable[[], LabError | None] = lambda: None,
         timeout_factor: float = 1.0,
+        proc: Callable[[], Path | None] = lambda: None,
     ) -> None:
         """limits: resource limits of new nodes, name (nofile, nproc) to (soft, hard); -1 is none.
 
         blame: finds out, when podman refuses to start a node, whether it would refuse any.
         timeout_factor: multiplies every timeout (labctl.nodes.engine.timeout_factor).
+        proc: finds the /proc of podman's PID namespace.
         """
         self._lab = lab
         self._socket = socket
@@ -67,6 +69,8 @@ class PodmanEngine:
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
+        self._proc = functools.cache(proc)
+        self._pids: dict[str, int] = {}  # of each container's init, as last listed
         self._creating = threading.Lock()
         self.timeout_factor = timeout_factor
 
@@ -204,7 +208,14 @@ class PodmanEngine:
     # -- inside ---------------------------------------------------------------------------
 
     def node(self, name: str) -> EngineNode:
-        return EngineNode(self, name, grace_seconds=5)
+        return EngineNode(self, name, 5, functools.partial(self._run_directory, name))
+
+    def _run_directory(self, name: str) -> Path | None:
+        if (proc := self._proc()) is None:
+            return None
+        if not (proc / str(self._pids.get(name))).exists():
+            self._listed()
+        return proc / f"{pid}/root/run" if (pid := self._pids.get(name)) else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
         self._api.call(
@@ -277,6 +288,8 @@ class PodmanEngine:
         listed: list[dict[str, Any]] | None = self._api.call(
             "GET", "/containers/json", params={"all": "true", "filters": filters}
         ).json()
+        running = (item for item in listed or () if item["State"] == "running")
+        self._pids = {item["Names"][0]: item.get("Pid", 0) for item in running}
         return listed or []
 
     def _state(self, name: str) -> str:

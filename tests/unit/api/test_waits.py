@@ -4,6 +4,7 @@ import pytest
 
 from labctl import Lab
 from labctl.base.run import RunResult
+from tests.fakes import recorded
 from tests.rig.errors import raises_code
 
 
@@ -18,7 +19,7 @@ def crm_mon(*resources, node2='online="true"', quorum="true"):
       <summary><current_dc present="true" name="node1.example.com" with_quorum="{quorum}"/></summary>
       <nodes><node name="node1.example.com" online="true"/><node name="node2.example.com" {node2}/></nodes>
       <resources>{"".join(resources)}</resources></pacemaker-result>"""
-    return RunResult((), 0, f"xml\n{xml}", "")
+    return recorded.answer(crm_mon=xml)
 
 
 def group(*members, tag="group"):
@@ -45,7 +46,7 @@ REPLICAS = group(
     ],
 )
 def test_a_resource_in_the_expected_state_ends_the_wait(running_lab, status, conditions, nodes):
-    running_lab.script(["sh"], status)
+    running_lab.script(recorded.PROBE, status)
     assert Lab("x").wait_for_resource("app", timeout=0, **conditions).nodes == nodes
 
 
@@ -68,7 +69,7 @@ def test_a_resource_in_the_expected_state_ends_the_wait(running_lab, status, con
     ],
 )
 def test_any_other_state_times_out(running_lab, status, conditions):
-    running_lab.script(["sh"], status)
+    running_lab.script(recorded.PROBE, status)
     with raises_code("wait.timed_out") as caught:
         Lab("x").wait_for_resource("app", timeout=0, **conditions)
     assert caught.value.details
@@ -78,7 +79,7 @@ def test_any_other_state_times_out(running_lab, status, conditions):
     "wait", [lambda lab: lab.wait_for_resource("app", timeout=0), lambda lab: lab.wait_for_quorum(timeout=0)]
 )
 def test_a_status_that_lists_a_powered_off_node_as_online_is_not_accepted(running_lab, wait):
-    running_lab.script(["sh"], crm_mon(resource("app", "node2")))
+    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node2")))
     assert wait(Lab("x"))
     running_lab.power_off("node2")
     with raises_code("wait.timed_out"):
@@ -86,15 +87,15 @@ def test_a_status_that_lists_a_powered_off_node_as_online_is_not_accepted(runnin
 
 
 def test_the_partition_with_quorum_is_believed(running_lab):
-    running_lab.script(["sh"], crm_mon(resource("app", "node1"), quorum="false"), node="node1")
-    running_lab.script(["sh"], crm_mon(resource("app", "node2")), node="node2")
+    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node1"), quorum="false"), node="node1")
+    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node2")), node="node2")
     assert Lab("x").wait_for_resource("app", timeout=0).node == "node2"
 
 
 def test_a_lost_node_is_offline_only_once_it_is_fenced(running_lab):
     running_lab.power_off("node2")
     answers = [crm_mon(), crm_mon(node2=UNCLEAN), crm_mon(node2='online="false"')]
-    running_lab.script(["sh"], lambda *_: answers.pop(0))
+    running_lab.script(recorded.PROBE, lambda *_: answers.pop(0))
     assert Lab("x").wait_for_node("node2", state="offline", timeout=600).state == "offline"
     assert answers == []
 
@@ -109,6 +110,6 @@ def test_a_lost_node_is_offline_only_once_it_is_fenced(running_lab):
     ],
 )
 def test_an_impossible_wait_is_refused(running_lab, conditions, code):
-    running_lab.script(["sh"], crm_mon())
+    running_lab.script(recorded.PROBE, crm_mon())
     with raises_code(code):
         Lab("x").wait_for_resource("app", **conditions)

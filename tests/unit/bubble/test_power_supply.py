@@ -16,6 +16,7 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import boot_gate
 from labctl.pacemaker.idle import DC_STATE
+from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 
@@ -42,7 +43,9 @@ def target() -> Target:
 
 @pytest.fixture
 def engine() -> FakeEngine:
-    return FakeEngine(on=["node1", "node2"], strict=False)
+    fake = FakeEngine(on=["node1", "node2"], strict=False)
+    fake.script(recorded.PROBE, recorded.answer())
+    return fake
 
 
 @pytest.fixture

@@ -8,9 +8,9 @@ from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import rosters_from
 from labctl.lab.options import LabOptions
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.watch.feed import NodeReport
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.load import load_lab
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.log_events import LogEvent
 from labctl.pacemaker.membership import Membership
@@ -116,7 +116,7 @@ def test_each_site_has_its_own_view_although_node_ids_repeat():
         for number, node in enumerate(site.nodes, 1):
             members = dict.fromkeys(nodelist, "")
             corosync = Corosync(id=number, members=members, nodelist=nodelist, cluster_name=site.cluster.name)
-            reports[node.name] = NodeReport(Membership(corosync=corosync, view=view))
+            reports[node.name] = NodeFacts(node.hostname, 0.0, corosync=corosync, cluster=view)
     known = {name: report.membership for name, report in reports.items()}
     clusters = tuple((roster, partitions(roster, known)) for roster in rosters_from(lab, known))
     resolved = ResolvedLab(options=LabOptions(), described=lab, lab=lab)

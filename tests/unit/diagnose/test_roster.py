@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import random
 
 import pytest
 
 from labctl.diagnose.checks.roster import find_machine, roster_of, rosters, rosters_from
 from labctl.labfile.load import load_lab
-from labctl.nodes.cluster import state
+from labctl.nodes.facts import parse_node
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
 from labctl.pacemaker.status import ClusterNode, ClusterView
@@ -150,6 +151,8 @@ def test_remote_and_guest_nodes():
 
 def test_the_short_query_has_the_same_knowledge():
     xml = '<pacemaker-result><summary><current_dc present="true" name="a"/></summary></pacemaker-result>'
-    own = state.parse(f"conf totem {{\n\nhosts 10.0.0.1 A\n\nxml\n{xml}\ncib\n{RESOURCES}").membership
+    document = json.loads(recorded.answer(crm_mon=xml).stdout)
+    document["commands"]["crm_mon"]["cib"] = RESOURCES
+    own = parse_node(document | {"conf": "totem {\n", "hosts": "10.0.0.1 A"}).membership
     assert (own.conf, own.hosts, own.view.dc) == ("totem {\n", {"a": "10.0.0.1"}, "a")
     assert own.connections[1] == RemoteConnection("edge", "192.168.90.140")

@@ -8,7 +8,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.base.run import RunResult
 from labctl.bubble.listeners import fitting
 from labctl.bubble.settings import BubbleForward
 from labctl.lab import amend
@@ -22,6 +21,7 @@ from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.engine.base import File
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
+from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 
 BASE = "services: {node1: {ports: ['127.0.0.1:8080:80']}}\n"
@@ -127,8 +127,8 @@ def test_a_kept_description_is_whole(change) -> None:
 def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, monkeypatch) -> None:
     before, now = change(BASE, nodes=2).lab, change(ALL, nodes=2)
     engine = FakeEngine(on=["node1", "node2"], strict=False)
-    seen = "xml\n<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
-    engine.script(["sh"], RunResult((), 0, f"boot running\n{seen}", ""), node="node2")
+    seen = "<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
+    engine.script(recorded.PROBE, recorded.answer(boot="running", crm_mon=seen), node="node2")
     made = secrets.load_or_make(paths.secrets, "x")
     conf = corosync_conf(before, cluster_uuid=made.cluster_uuid, logfile="/log").encode()
     for node in ("node1", "node2"):
@@ -142,7 +142,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     context.clusters = (context,)
     assert amend.amend(now.changes, context, before, pytest.fail) == set()
     ran = [(call.node, *call.arguments[0]) for call in engine.calls if call.method == "run"]
-    assert sorted({words[:2] for words in ran if words[1] not in ("cibadmin", "sh")}) == [
+    assert sorted({words[:2] for words in ran if words[1] not in ("cibadmin", "sh", "python3")}) == [
         ("node1", "chpasswd"),
         ("node2", "chpasswd"),
         ("node2", "corosync-cfgtool"),

@@ -16,7 +16,7 @@ from labctl.lab.apply import UpContext
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.corosync import corosync_conf
-from labctl.nodes.cluster.state import Member, parse
+from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import TargetFacts
 from labctl.pacemaker.idle import IDLE
@@ -116,9 +116,9 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
     engine, now = FakeEngine(on=["node1"]), [0.0]
     monkeypatch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now[0]))
 
-    def ask(*_):
+    def ask(*_, **__):
         if now[0]:
-            return parse("boot running\n")
+            return Member(booted=True)
         now[0] += 2 * OFF_SECONDS
         engine.power_off("node1")
         return Member(silent="no answer")
@@ -133,8 +133,9 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
 def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     engine, said = FakeEngine(on=["node1", "node2"]), []
-    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "boot running\n", ""), node="node1")
-    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "boot starting\n", ""), node="node2")
+    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "booted\n", ""), node="node1")
+    engine.script(["sh"], RunResult((), 0, "", ""), node="node2")
+    engine.script(recorded.PROBE, recorded.answer(boot="starting"))
     engine.script(["journalctl"], lambda argv, _: RunResult(tuple(argv), 0, "", ""))
     lab = load_lab("x", environment={})
     here = SimpleNamespace(
@@ -203,12 +204,11 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
     engine = FakeEngine(on=[node.name for node in lab.nodes])
     xml = edit(recorded.document(recording, "node1")["commands"]["crm_mon"]["out"])
     members = lab.model_copy(update={"nodes": [node for node in lab.nodes if node.name not in unconfigured]})
-    conf = "".join(
-        f"conf {line}\n" for line in corosync_conf(members, cluster_uuid="", logfile="").splitlines()
-    )
-    engine.script(["sh"], RunResult((), 0, f"{conf}xml\n{xml}", ""))
+    conf = corosync_conf(members, cluster_uuid="", logfile="")
+    engine.script(["sh"], RunResult((), 0, "", ""))
+    engine.script(recorded.PROBE, recorded.answer(conf=conf, crm_mon=xml))
     for name in unconfigured:
-        engine.script(["sh"], RunResult((), 0, "", ""), node=name)
+        engine.script(recorded.PROBE, recorded.answer(), node=name)
     engine.script(["sh", "-c", IDLE], RunResult((), int(not idle), "", ""))
     engine.script(["journalctl"], RunResult((), 0, "", ""))
     return SimpleNamespace(
@@ -219,7 +219,7 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
 def test_a_formed_cluster_is_asked_once_and_a_removed_node_is_not_awaited():
     whole = forming("healthy", idle=False)
     await_cluster(whole)
-    assert whole.engine.called("run") == [("run", "node1")]
+    assert whole.engine.called("run") == [("run", "node1")] * 2, "the wait and the probe"
     await_cluster(forming("healthy", idle=False, unconfigured=["node1"]))
     await_cluster(forming("node4-off", idle=True, unconfigured=["node4"]))
     with pytest.raises(TimedOut):

@@ -14,7 +14,7 @@ from tests.fakes.engine import FakeEngine
 
 def test_a_report_that_cannot_be_parsed_is_logged_once(monkeypatch, caplog):
     lab = load_lab("feed", nodes=2, environment={}).with_mode("vm")
-    script = ["sh", "-c", 'echo; echo "$0"; sleep 60', json.dumps({"time": 0, "conf": ""})]
+    script = ["sh", "-c", 'echo; echo "$0"; sleep 60', json.dumps({"time": 0, "state": {}})]
     monkeypatch.setattr(feed, "open_channel", lambda *_: HostTerminal(script, (200, 24)))
     for _ in range(2):
         ended = threading.Event()

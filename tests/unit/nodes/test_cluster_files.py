@@ -15,9 +15,10 @@ from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import base_files, chrony_conf, cluster_files
-from labctl.nodes.cluster.state import Member, parse
+from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import File
 from labctl.pacemaker.corosync_status import member_states
+from tests.fakes import recorded
 from tests.rig.errors import raises_code
 
 EMPTY = (
@@ -220,10 +221,8 @@ def test_damaged_secrets_are_told(tmp_path: Path, damage: str) -> None:
 
 
 def test_a_member_is_read_from_one_answer() -> None:
-    text = (
-        "units active active inactive\nboot degraded\n"
-        "conf totem {\nconf     cluster_name: ha\nconf }\nconf nodelist {\nconf   node {\n"
-        "conf     name: node1.example.com\nconf   }\nconf }\nxml\n"
+    conf = "totem {\n    cluster_name: ha\n}\nnodelist {\n  node {\n    name: node1.example.com\n  }\n}\n"
+    xml = (
         '<pacemaker-result><summary><current_dc present="true" name="node1.example.com" with_quorum="true"/>'
         "</summary><nodes>"
         '<node name="node1.example.com" online="true" pending="false" unclean="false"/>'
@@ -234,7 +233,8 @@ def test_a_member_is_read_from_one_answer() -> None:
         '<resource id="fence-node2" resource_agent="stonith:fence_x" role="Started" pending="Starting"/>'
         "</resources></pacemaker-result>"
     )
-    member = parse(text)
+    units = "corosync=active pacemaker=active pcsd=inactive"
+    member = recorded.member(units=units, boot="degraded", conf=conf, crm_mon=xml)
     assert (member.corosync, member.pcsd, member.booted) == (True, False, True)
     assert member.membership.cluster_name == "ha"
     assert [one.name for one in member.membership.nodelist] == ["node1.example.com"]
@@ -245,7 +245,7 @@ def test_a_member_is_read_from_one_answer() -> None:
 
 
 def test_a_node_without_a_cluster_has_no_view() -> None:
-    assert parse("units inactive\n") == Member()
+    assert recorded.member(units="corosync=inactive") == Member()
 
 
 def test_joined_members_are_known_by_their_addresses() -> None:

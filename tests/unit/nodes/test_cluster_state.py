@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
-from labctl.base.run import run
-from labctl.nodes.cluster.state import parse, until_booted, until_formed
+from labctl.base.run import RunResult, run
+from labctl.nodes.cluster.state import ask, membership, until_booted, until_formed
+from labctl.nodes.facts import TIMED_OUT
 from labctl.pacemaker.status import parse_crm_mon
+from tests.fakes import recorded
+from tests.fakes.engine import FakeEngine
 
 XML = """\
 <pacemaker-result><summary><current_dc present="true" name="node1" with_quorum="true"/></summary>
@@ -34,26 +38,36 @@ def test_a_fence_device_counts_unless_somebody_disabled_it(role, more, stopped) 
     assert view.stopped_devices == stopped
 
 
-@pytest.mark.parametrize(
-    ("boot", "booted"),
-    [
-        ("boot running", True),
-        ("boot degraded", True),
-        ("boot starting", False),  # before anything is queued
-        ("boot starting\njob ssh.service start waiting\njob pcsd.service start running", False),
-        ("boot starting\njob multi-user.target start waiting\njob pcsd.service start running", True),
-        ("boot stopping\njob pcsd.service stop running", False),
-    ],
-)
-def test_a_node_has_booted_when_it_waits_for_pcsd_alone(boot: str, booted: bool) -> None:
-    assert parse(f"units active activating activating\n{boot}\n").booted is booted
+BOOTS = [
+    ("running", "", True),
+    ("degraded", "", True),
+    ("starting", "", False),  # before anything is queued
+    ("starting", "6 ssh.service start waiting\n7 pcsd.service start running", False),
+    ("starting", "1 multi-user.target start waiting\n7 pcsd.service start running", True),
+    ("stopping", "7 pcsd.service stop running", False),
+]
+
+
+@pytest.mark.parametrize(("boot", "jobs", "booted"), BOOTS)
+def test_a_node_has_booted_when_it_waits_for_pcsd_alone(boot, jobs, booted):
+    assert recorded.member(boot=boot, jobs=jobs).booted is booted
+    systemctl = f"systemctl() {{ [ $1 = list-jobs ] && echo '{jobs}' || echo {boot}; }}; sleep() {{ exit; }}"
+    assert (run(["sh", "-c", systemctl + until_booted(100)], timeout=60).stdout == "booted\n") is booted
 
 
 def test_units_that_run_and_pcsd_that_is_being_started() -> None:
-    member = parse("units active activating activating\nboot running\nconf totem {\n")
+    member = recorded.member(units="corosync=active pacemaker=activating pcsd=activating")
     assert (member.corosync, member.pacemaker, member.pcsd) == (True, False, True)
-    assert not parse("units inactive inactive failed\nboot running\n").pcsd
-    assert parse("units active active inactive\nboot running\njob pcsd.service start waiting\n").pcsd
+    assert not recorded.member(units="pcsd=failed").pcsd
+    assert recorded.member(units="pcsd=inactive", jobs="7 pcsd.service start waiting").pcsd
+
+
+def test_a_hanging_tool_does_not_look_like_a_stopped_daemon():
+    engine, document = FakeEngine(on=["node1"]), recorded.document("healthy", "node1")
+    document["commands"]["crm_mon"] = {"rc": None, "out": "", "err": f"{TIMED_OUT} 12 s"}
+    engine.script(recorded.PROBE, RunResult((), 0, json.dumps(document), ""))
+    assert ask(engine.node("node1")).silent
+    assert membership(engine.node("node1")) is None
 
 
 def looks(tmp_path: Path, fragment: str, **programs: str) -> int:

@@ -18,6 +18,7 @@ from labctl.guest import scripts
 from labctl.lab.channel import HostTerminal
 from labctl.lab.watch import feed
 from labctl.labfile.load import load_lab
+from labctl.nodes.probe import BASIC_REQUEST, MONITOR
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
     PLACEMENT_MARKERS,
@@ -62,10 +63,11 @@ def tools(tmp_path):
     return tmp_path
 
 
-def output_of(script, argument, tools):
-    """Run a guest script with no programs but the stand-ins."""
-    source = scripts.source(script).replace("/usr/sbin:/usr/bin:/sbin:/bin", str(tools))
-    return json.loads(run([sys.executable, "-IS", "-c", source, argument], timeout=120).stdout)
+def output_of(argv, tools):
+    """The JSON lines of a guest script that has no programs but the stand-ins."""
+    argv = [word.replace("/usr/sbin:/usr/bin:/sbin:/bin", str(tools)) for word in argv]
+    argv[argv.index("python3")] = sys.executable
+    return [json.loads(line) for line in run(argv, timeout=120).stdout.splitlines()]
 
 
 @pytest.mark.parametrize(
@@ -99,8 +101,9 @@ def test_an_exercise_gets_the_events_of_the_probe_and_its_own_programs(tools):
 
 def test_the_probe_runs_the_commands_and_applies_the_markers_of_its_argument(tools):
     nothing_else = {"names": [], "ping": [], "disks": [], "bmcs": [], "since": 60, "pace": 10.0}
-    argument = json.dumps(request(LAB, LAB.nodes[0], []) | nothing_else)
-    outputs = {name: done["out"] for name, done in output_of("probe.py", argument, tools)["commands"].items()}
+    argument = json.dumps({**BASIC_REQUEST, **request(LAB, LAB.nodes[0], []), **nothing_else})
+    [document] = output_of(["python3", "-IS", "-c", scripts.source("probe.py"), argument], tools)
+    outputs = {name: done["out"] for name, done in document["commands"].items()}
     assert outputs["journal"].splitlines() == marked(EVENT_MARKERS)
     assert (outputs["crm_mon"], outputs["links"]) == ("crm_mon\n", "corosync-cfgtool\n")
 
@@ -109,7 +112,7 @@ def test_the_watcher_runs_the_commands_and_applies_the_markers_of_its_argument(t
     sent = []
 
     def open_channel(_transport, _node, argv):
-        sent.append(json.loads(argv[-1]))
+        sent.extend(json.loads(word[16:]) for word in argv if word.startswith("labctl_argument="))
         return HostTerminal(["true"], (200, 24))
 
     monkeypatch.setattr(feed, "open_channel", open_channel)
@@ -117,9 +120,11 @@ def test_the_watcher_runs_the_commands_and_applies_the_markers_of_its_argument(t
     reader = feed.Feed(SimpleNamespace(lab=LAB), LAB.nodes[0], FakeEngine(), ended.set)
     assert ended.wait(60)
     reader.close(wait=True)
-    report = output_of("watch.py", json.dumps(sent[0] | {"once": True, "pace": 10.0}), tools)
-    assert report["journal"] == marked((*EVENT_MARKERS, *TRANSITION_MARKERS))
-    assert (report["crm_mon"], report["cmap"]) == ("crm_mon\n", "corosync-cmapctl\n")
+    argv = scripts.command((*MONITOR, "stream"), sent[0] | {"once": True, "pace": 10.0})
+    journal, report = output_of(argv, tools)
+    assert journal["journal"] == marked((*EVENT_MARKERS, *TRANSITION_MARKERS))
+    outputs = {name: done["out"] for name, done in report["state"]["commands"].items()}
+    assert (outputs["crm_mon"], outputs["cmap"]) == ("crm_mon\n", "corosync-cmapctl\n")
 
 
 def test_a_line_is_shifted_to_the_time_of_the_host():

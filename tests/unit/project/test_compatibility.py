@@ -2,6 +2,7 @@
 
 import json
 import os
+import sys
 from pathlib import Path
 
 import pytest
@@ -9,11 +10,13 @@ import yaml
 
 from ci.generate.interface import command_line
 from labctl.base import errors
+from labctl.base import run as programs
 from labctl.bubble.faults.registry import KINDS
 from labctl.cli.main import run
 from labctl.course import catalog
 from labctl.diagnose.checks.lab_checks import validate
-from labctl.guest.scripts import probe, watch
+from labctl.guest import scripts
+from labctl.guest.scripts import probe
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
 from labctl.pacemaker.commands import FOR_GUEST
@@ -107,8 +110,15 @@ def test_findings_that_are_no_longer_needed_keep_their_ids(tmp_path):
         assert (findings[name].ok, findings[name].required) == (True, False)
 
 
-@pytest.mark.parametrize("script", [probe, watch])
-def test_a_script_has_the_commands_that_an_older_server_does_not_send(script):
-    assert script.OMITTED.keys() == {*FOR_GUEST, "markers"}
+def test_an_older_server_gets_the_keys_that_it_reads():
+    argv = [sys.executable, "-I", "-S", "-c", scripts.source("watch.py"), '{"once": true}']
+    report = json.loads(programs.run(argv, timeout=120).stdout)
+    texts = {"links", "quorum", "cmap", "crm_mon", "addresses", "conf", "hosts", "cib"}
+    assert {key for key, value in report.items() if isinstance(value, str)} >= texts
+    assert (float(report["used"]) > 0, report["time"] > 0, report["disks"]) == (True, True, {})
+
+
+def test_the_probe_has_the_commands_that_an_older_server_does_not_send():
+    assert probe.OMITTED.keys() == {*FOR_GUEST, "markers"}
     for key in ("crm_mon", "corosync_tools"):
-        assert script.OMITTED[key] == FOR_GUEST[key]
+        assert probe.OMITTED[key] == FOR_GUEST[key]

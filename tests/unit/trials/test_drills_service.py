@@ -17,6 +17,7 @@ from labctl.nodes.engine.base import File
 from labctl.trials.drills import cleanup, service, testbed, trace_reader
 from labctl.trials.drills.cleanup import CleanupRecord, Undo
 from labctl.trials.drills.members import Members
+from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 
@@ -37,7 +38,7 @@ def said(text: str) -> RunResult:
 @pytest.fixture
 def engine() -> FakeEngine:
     found = FakeEngine(on=NODES, strict=False)
-    found.script(["sh", "-c"], said("units active active active\nxml\n" + CLUSTER.format("")))
+    found.script(recorded.PROBE, recorded.answer(crm_mon=CLUSTER.format("")))
     found.script(["cibadmin", "--query"], said("<resources/>"))
     return found
 
@@ -71,9 +72,9 @@ def test_a_cluster_forms_before_its_settings_are_undone(
     views = [forming, forming, formed]
 
     def asked(*_: object) -> RunResult:
-        return said("units active active active\nxml\n" + (views.pop(0) if len(views) > 1 else views[0]))
+        return recorded.answer(crm_mon=views.pop(0) if len(views) > 1 else views[0])
 
-    engine.script(["sh", "-c"], asked)
+    engine.script(recorded.PROBE, asked)
     engine.script(
         ["crm_attribute"], lambda *_: said("") if views == [formed] else RunResult(("x",), 1, "", "no DC")
     )

@@ -1,0 +1,161 @@
+"""Prints the probe's document whenever it changes, until standard input closes or falls silent.
+
+Argument: the probe's request, with "history": seconds of journal to begin with, "refresh": seconds after
+which the tools run without an event, and "once".
+Input: "L" asks for Pacemaker's status at every change, "F" at most every few seconds. One node of a partition
+is enough for the former.
+Output: a JSON line at each change and at least every second, with "time" and perhaps "state" and "journal".
+
+crm_mon's own daemon mode delays updates by 2 s (refresh_after_event() in tools/crm_mon.c).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import glob
+import json
+import os
+import re
+import select
+import subprocess
+import sys
+import time
+
+from labctl.guest.scripts import probe
+from labctl.guest.scripts.changes import DETAIL_LOG, ROUTE, ROUTE_GROUPS, DetailLog, NetlinkEvents
+from labctl.guest.scripts.monitor import KeptResults
+
+TYPE_CHECKING = False  # importing typing would add a megabyte to every node
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+    from typing import Any
+
+IN_MODIFY = 2  # inotify(7)
+DAEMON_SOCKET = re.compile(r"[@/](cmap|cib_ro)\b")
+ALWAYS_NEW = ("uptime", "monotonic", "started", "ended", "root")
+MAX_JOURNAL_LINES = 500
+TICK_SECONDS = 1.0
+BURST_SECONDS = 0.05
+# These are multiplied by the pace.
+LEADER_SECONDS, FOLLOWER_SECONDS = 0.2, 3.0  # between two calls of crm_mon
+NO_LOG_SECONDS = 2.0
+SILENCE_SECONDS = 60.0
+
+
+def disk_mounts() -> dict[str, list[str]]:
+    """The mount points on each disk that has a world-wide name, also through partitions and LVM."""
+    lines = probe.text("/proc/self/mountinfo").splitlines()
+    mounts = [(fields[4], _devices_below(fields[2])) for fields in map(str.split, lines)]
+    points = {}
+    for link in glob.glob("/dev/disk/by-id/wwn-*"):  # noqa: PTH207 - pathlib is slow to import
+        with contextlib.suppress(OSError):
+            device = os.stat(link).st_rdev  # noqa: PTH116
+            number = f"{os.major(device)}:{os.minor(device)}"
+            points[link] = [point for point, devices in mounts if number in devices]
+    return points
+
+
+def _devices_below(number: str) -> set[str]:
+    """A block device and those that it is built on, as MAJOR:MINOR (sysfs(5))."""
+    if number.startswith("0:"):  # a file system without a device
+        return set()
+    here = f"/sys/dev/block/{number}"
+    below = glob.glob(f"{here}/slaves/*/dev")  # noqa: PTH207
+    if probe.text(f"{here}/partition"):
+        below.append(f"{here}/../dev")
+    return {number}.union(*(_devices_below(lower) for path in below if (lower := probe.text(path).strip())))
+
+
+def last_use() -> float:
+    """Changes when a user works in the node. Input updates a terminal's access time."""
+    times = [os.stat("/etc").st_mtime]  # noqa: PTH116
+    with contextlib.suppress(OSError):
+        times.append(os.stat("/root").st_mtime)  # noqa: PTH116
+        times += (os.stat(path).st_atime for path in glob.glob("/dev/pts/[0-9]*"))  # noqa: PTH116, PTH207
+    return max(times)
+
+
+class StateStream:
+    """A viewer can wait a moment for a change, so all results are kept, and the journal covers corosync."""
+
+    def __init__(self, request: Mapping[str, Any]) -> None:
+        self._request, self._pace, self._began = request, request["pace"], time.monotonic()
+        self._results = KeptResults(lambda *_: True)
+        self._network, self._log = NetlinkEvents(ROUTE, ROUTE_GROUPS), DetailLog()
+        self._sent: dict[str, Any] = {}
+        self._leads, self._corosync_lines = False, 0
+        self._cib: object = None
+        self._cib_due = 0.0
+
+    def send_journal(self, lines: Sequence[str]) -> None:
+        self._corosync_lines += sum(" corosync[" in line for line in lines)
+        if events := probe.marked(lines, self._request["markers"]):
+            _send(journal=events[-MAX_JOURNAL_LINES:])
+
+    def send_state(self) -> None:
+        now, cib = time.monotonic(), self._log.version()
+        if cib is None and "<summary" in str(self._sent.get("commands")):
+            cib = int(now / (NO_LOG_SECONDS * self._pace))
+        if cib != self._cib and (self._leads or now >= self._cib_due):
+            self._cib, self._cib_due = cib, now + FOLLOWER_SECONDS * self._pace
+        daemons = set(DAEMON_SOCKET.findall(probe.text("/proc/net/unix")))
+        period = (now - self._began) // self._request["refresh"]
+        corosync = self._corosync_lines, daemons, period
+        network = self._network.version(), period
+        versions = {"network": network, "corosync": corosync, "pacemaker": (corosync, self._cib)}
+        state = self._results.collect(self._request, versions)
+        state |= {"disk_mounts": disk_mounts(), "used": last_use()}
+        compared = {key: value for key, value in state.items() if key not in ALWAYS_NEW}
+        _send(**({} if compared == self._sent else {"state": state}))
+        self._sent = compared
+
+    def follow(self, journal: int) -> None:
+        """Run until the host has gone. journal: the output of `journalctl --follow`."""
+        libc, unfinished = ctypes.CDLL(None), b""
+        log: int = libc.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC)
+        sources = [0, journal, *([log] if log >= 0 else [])]
+        heard = due = earliest = time.monotonic()
+        while time.monotonic() < heard + SILENCE_SECONDS * self._pace:
+            ready = select.select(sources, [], [], max(0.0, due - time.monotonic()))[0]
+            if 0 in ready:
+                if not (orders := os.read(0, 4096)):
+                    return
+                heard, self._leads = time.monotonic(), orders.endswith(b"L")
+            if journal in ready:
+                if not (data := os.read(journal, 65536)):
+                    sources.remove(journal)
+                complete, _, unfinished = (unfinished + data).rpartition(b"\n")
+                self.send_journal(complete.decode(errors="replace").splitlines())
+            if log in ready:
+                os.read(log, 65536)
+            if ready and (self._leads or journal in ready):
+                due = min(due, max(time.monotonic() + BURST_SECONDS, earliest))
+            if time.monotonic() >= due:
+                libc.inotify_add_watch(log, DETAIL_LOG.encode(), IN_MODIFY)  # again, after a rotation
+                self.send_state()
+                earliest = time.monotonic() + LEADER_SECONDS * self._pace
+                due = time.monotonic() + TICK_SECONDS
+
+
+def _send(**parts: object) -> None:
+    sys.stdout.write(json.dumps({"time": time.time(), **parts}) + "\n")
+    sys.stdout.flush()
+
+
+def main(request: Mapping[str, Any]) -> None:
+    stream, journalctl, began = StateStream(request), request["journalctl"], time.time()
+    past = (*journalctl, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
+    history = probe.run_all({"past": past}, probe.ENVIRONMENT, probe.COMMAND_TIMEOUT * request["pace"])
+    with contextlib.suppress(BrokenPipeError):
+        stream.send_journal(history["past"]["out"].splitlines())
+        stream.send_state()
+        if request["once"]:
+            return
+        # The host drops the lines that it gets twice.
+        argv, quiet = (*journalctl, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
+        with subprocess.Popen(argv, stdin=quiet, stdout=subprocess.PIPE, stderr=quiet, cwd="/") as journal:
+            try:
+                stream.follow(journal.stdout.fileno() if journal.stdout else -1)
+            finally:
+                journal.kill()

@@ -1,0 +1,141 @@
+"""Asks one node for its facts: through its monitor (labctl.guest.scripts.monitor), or by running the probe.
+
+The first question to a container starts its monitor. A node whose monitor does not answer is asked directly,
+and so is every virtual machine.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import hashlib
+import json
+import os
+import socket
+import threading
+import time
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, LabError
+from labctl.base.text import Joined, Text
+from labctl.guest import scripts
+from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess, State
+from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
+from labctl.pacemaker.commands import FOR_GUEST
+from labctl.pacemaker.log_events import EVENT_MARKERS
+
+# only: the programs to run, by their names in the probe; all if empty.  units: those to report.
+# names, ping, disks, bmcs, pcsd, qnetd, outside: what to test.
+BASIC_REQUEST: Mapping[str, Any] = {
+    **FOR_GUEST, "markers": EVENT_MARKERS, "member": False, "only": [], "units": [],
+    "names": [], "ping": [], "disks": [], "bmcs": [], "pcsd": [], "qnetd": [], "outside": False,
+}  # fmt: skip
+MONITOR = ("probe", "changes", "monitor")
+GREETING_SECONDS = 1.0  # the monitor serves one client at a time
+START_SECONDS = 10.0
+MAX_ANSWER_BYTES = 64_000_000
+
+_parsing = threading.Lock()  # so that each node finds the others' identical CIB in the cache
+
+
+class ProbeFailed(ActionFailed):
+    """The probe has run in the node, but without a result."""
+
+
+def probe_node(
+    node: NodeAccess, request: Mapping[str, Any], *, timeout: float, fresh: bool
+) -> NodeFacts | ProbeFailure:
+    """Never raises for the node's state.
+
+    request: what differs from BASIC_REQUEST.  fresh: run every tool in a new process, and start no monitor.
+    """
+    request = {**BASIC_REQUEST, "pace": node.timeout_factor, **request}
+    try:
+        before = time.time()
+        output = None if fresh else _ask_monitor(node, request, timeout)
+        if output is None:
+            before, source = time.time(), scripts.source("probe.py")
+            output = _run(node, ["python3", "-I", "-S", "-c", source, json.dumps(request)], timeout)
+        after, answer = time.time(), json.loads(output)
+        # The probe ran between these two readings of our clock, so the node's lies between those.
+        clock = (float(answer["ended"]) - after, float(answer["started"]) - before)
+        with _parsing:
+            return parse_node(answer, clock=clock)
+    except ProbeFailed as error:
+        reason = error.message
+    except LabError as error:
+        why = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
+        reason = Text("it does not answer: {reason}", reason=why)
+    except (ValueError, KeyError, TypeError, IndexError) as error:
+        reason = Text("the node returned invalid state data: {error!r}", error=error)
+    return ProbeFailure(node.name, State.ON.value, reason)
+
+
+def access_version(node: NodeAccess) -> str | None:
+    """Differs after each change in the node that can affect connections between nodes; None if not known."""
+    with contextlib.suppress(LabError):
+        version = _ask_monitor(node, {"access": True}, START_SECONDS)
+        return None if version == "null\n" else version
+    return None
+
+
+def _run(node: NodeAccess, argv: list[str], timeout: float) -> str:
+    result = node.run(argv, timeout=timeout, check=False)
+    if result.ok:
+        return result.stdout
+    last = (result.stderr.strip() or "no output").splitlines()[-1]
+    raise ProbeFailed(
+        Text(
+            "collecting the node's state did not finish within {seconds:.0f} s: {said}",
+            seconds=timeout,
+            said=last,
+        )
+        if result.rc in TIMEOUT_CODES
+        else Text("collecting the node's state failed (exit code {rc}): {said}", rc=result.rc, said=last)
+    )
+
+
+def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -> str | None:
+    """None if the node has to be asked directly."""
+    directory, name = node.run_directory(), _socket_name(node.name)
+    if directory is None:
+        return None
+    try:
+        return _exchange(directory / name, request, node.timeout_factor, Deadline(timeout, node))
+    except (FileNotFoundError, ConnectionRefusedError):
+        return _run(node, scripts.command(MONITOR, {"socket": f"/run/{name}", "request": request}), timeout)
+    except OSError:
+        return None
+
+
+@functools.cache
+def _socket_name(node: str) -> str:
+    """It differs by the monitor's version, and by node, which makes a reused process id harmless."""
+    digest = hashlib.sha256("".join([node, *scripts.command(MONITOR, None)]).encode()).hexdigest()
+    return f"labctl-monitor-{digest[:12]}.sock"
+
+
+def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, deadline: Deadline) -> str:
+    """Raises OSError, also for an answer that is cut off."""
+    # The host must not follow a link that was made in the node.
+    descriptor = os.open(path, os.O_PATH | os.O_NOFOLLOW)
+    with contextlib.ExitStack() as stack:
+        stack.callback(os.close, descriptor)
+        monitor = stack.enter_context(socket.socket(socket.AF_UNIX))
+        monitor.settimeout(scaled(GREETING_SECONDS, timeout_factor))
+        monitor.connect(f"/proc/self/fd/{descriptor}")
+        monitor.recv(1)
+        monitor.sendall(json.dumps(request).encode())
+        monitor.shutdown(socket.SHUT_WR)
+        answer = bytearray()
+        while len(answer) < MAX_ANSWER_BYTES and not deadline.expired:
+            monitor.settimeout(max(0.01, deadline.remaining))
+            if not (data := monitor.recv(1 << 18)):
+                break
+            answer += data
+    if not answer.endswith(b"\n"):
+        raise ConnectionAbortedError
+    return answer.decode(errors="replace")

@@ -61,7 +61,7 @@ EXTRA = primitive(
 )
 MAINTENANCE = attribute("maintenance-mode", "true", "maintenance")
 KINDS = [
-    Change(f"cibadmin -C -o resources -X '{EXTRA}'", "crm_resource -D -r extra -t primitive", "resource extra"),
+    Change(f"cibadmin -C -o resources -X '{EXTRA}'", "crm_resource -Dr extra -t primitive", "resource extra"),
     meta("target-role", "Stopped", "disabled app"),
     meta("is-managed", "false", "unmanaged app"),
     MAINTENANCE,
@@ -74,7 +74,7 @@ KINDS = [
     service("mask --runtime --now", "unmask --runtime ssh && systemctl start", "ssh"),
     Change("! systemd-run --wait --unit broken false", "systemctl reset-failed", "node.units NODE"),
     Change(
-        "ip -o -4 address show eth2 | awk '{print $4}' >/root/saved && ip address del $(cat /root/saved) dev eth2",
+        "ip -o -4 address show eth2 | awk '{print $4}' >/root/saved; ip address flush eth2",
         "ip address add $(cat /root/saved) dev eth2",
         "NODE lacks an address",
     ),
@@ -153,7 +153,7 @@ def test_a_quiet_cluster_is_not_asked_again_except_by_validate(lab):
 
 
 def test_each_of_many_changes_is_seen_at_once(lab):
-    before, chance = monitors(lab), random.Random(1)
+    before, chance = monitors(lab), random.Random(1)  # noqa: S311
     assert all(len(pids) == 1 for pids in before.values())
     for change in chance.sample(KINDS * 6, len(KINDS) * 6)[: CHANGES // 2]:
         assert_seen(lab, change, chance.choice(ALL))

@@ -1,0 +1,120 @@
+"""The node's monitor, run on this host, and the versions by which it reuses results."""
+
+import os
+import signal
+import sys
+
+import pytest
+
+from labctl.base.run import run
+from labctl.guest.scripts import changes, monitor
+from labctl.nodes import probe as host
+from labctl.nodes.facts import NodeFacts
+
+
+class HostNode:
+    """This host as a node, with a directory of the test as its /run."""
+
+    name, timeout_factor = "node1", 10.0
+
+    def __init__(self, directory):
+        self.directory, self.commands = directory, 0
+
+    def run_directory(self):
+        return self.directory
+
+    def run(self, argv, **options):
+        self.commands += 1
+        argv = [word.replace('"/run/labctl-', f'"{self.directory}/labctl-') for word in argv]
+        # It must stay out of the cgroup of this host's init.
+        argv = [word.replace("/sys/fs/cgroup/init.scope", "/nonexistent") for word in argv]
+        argv[argv.index("python3")] = sys.executable
+        return run(argv, **options)
+
+
+def ask(node, *, fresh=False):
+    facts = host.probe_node(node, {"only": ["addresses"], "question": "echo $PPID"}, timeout=30, fresh=fresh)
+    assert isinstance(facts, NodeFacts), facts
+    return int(facts.answers[0])
+
+
+@pytest.fixture
+def node(tmp_path):
+    machine = HostNode(tmp_path)
+    yield machine
+    if any(tmp_path.glob("*.sock")):
+        os.kill(ask(machine), signal.SIGKILL)
+
+
+def test_the_first_question_starts_a_monitor_that_answers_the_others(node):
+    ask(node)
+    assert ask(node) == ask(node)
+    assert node.commands == 1
+
+
+def test_a_fresh_look_neither_starts_nor_uses_a_monitor(node):
+    ask(node, fresh=True)
+    assert not any(node.directory.glob("*.sock"))
+    ask(node)
+    assert ask(node, fresh=True) != ask(node)
+
+
+def test_a_stopped_monitor_is_bypassed_and_not_doubled(node, monkeypatch):
+    ask(node)
+    pid = ask(node)
+    os.kill(pid, signal.SIGSTOP)
+    with monkeypatch.context() as patch:
+        patch.setattr(host, "GREETING_SECONDS", 0.01)
+        assert ask(node) != pid
+    os.kill(pid, signal.SIGCONT)
+    assert ask(node) == pid
+
+
+def test_the_host_follows_no_link_in_place_of_the_socket(node):
+    ask(node)
+    pid, [path] = ask(node), node.directory.glob("*.sock")
+    path.symlink_to(path.rename(path.with_suffix(".moved")))
+    try:
+        assert ask(node) != pid
+    finally:
+        os.kill(pid, signal.SIGKILL)
+        path.unlink()
+
+
+@pytest.mark.parametrize(
+    ("output", "versions", "runs"),
+    [
+        ("echo fine", (1, 1, 1), 1),
+        ("echo fine", (1, 2, 2), 2),
+        ("echo fine", (None, None, None), 3),
+        ("exit 102", (1, 1, 1), 3),
+        ("echo '<failure op_key=\"a\"/>'", (1, 1, 1), 3),
+        ("echo '<fence_event target=\"a\"/>'", (1, 1, 1), 3),
+    ],
+)
+def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, output, versions, runs):
+    crm_mon = ["sh", "-c", f"echo >>{tmp_path}/runs; {output}"]
+    request = {**host.BASIC_REQUEST, "member": True, "only": ["crm_mon"], "crm_mon": crm_mon, "pace": 10.0}
+    results = monitor.KeptResults()
+    answers = [results.collect(request, {"pacemaker": version})["commands"] for version in versions]
+    assert answers == [answers[0]] * 3
+    assert (tmp_path / "runs").read_text() == "\n" * runs
+
+
+def test_the_log_changes_with_every_line_that_the_probe_has_not_caused(tmp_path):
+    path = tmp_path / "log"
+    log = changes.DetailLog(str(path))
+    assert log.version() is None
+    versions = []
+    for mode, line in [("a", "a"), ("a", "Current ping state: S_IDLE"), ("a", "Diff: +++"), ("w", "b")]:
+        with path.open(mode) as file:
+            print(line, file=file, flush=True)
+            assert log.is_open_in(str(os.getpid()))
+        versions.append(log.version())
+    assert versions[0] == versions[1]
+    assert len(set(versions)) == 3
+    assert not log.is_open_in(str(os.getpid()))
+
+
+def test_without_systemd_its_units_have_no_version(tmp_path):
+    assert changes.SystemdEvents(str(tmp_path / "private")).version() is None

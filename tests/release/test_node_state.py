@@ -10,6 +10,7 @@ import pytest
 
 from labctl.base.wait import wait_until
 from labctl.nodes.engine.base import State
+from labctl.nodes.probe import probe_node
 from tests.rig.cibs import primitive
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver
 
@@ -181,6 +182,25 @@ def test_changes_are_seen_if_the_monitor_or_its_sources_are_damaged(lab, damage,
     finally:
         for node in ALL:
             sh(lab, node, repair)
+
+
+def test_a_lost_link_is_seen_as_soon_as_corosync_has_noticed(lab):
+    def await_link(is_connected):
+        def noticed():
+            return ("disconnected" in sh(lab, "node2", "corosync-cfgtool -s")) is not is_connected
+
+        wait_until("corosync to notice", noticed, timeout=TIMEOUT, every=0.1)
+        facts = probe_node(
+            lab.engine.node("node2"), {"only": ["links", "quorum", "cmap"]}, timeout=60, fresh=False
+        )
+        assert ("disconnected" in facts.corosync.links[0].peers.values()) is not is_connected
+
+    await_link(True)
+    lab.on("node4", "pcs", "cluster", "stop")
+    await_link(False)
+    lab.on("node4", "pcs", "cluster", "start")
+    await_link(True)
+    lab.await_online(*ALL)
 
 
 def test_a_frozen_a_killed_and_a_fenced_node_are_seen_at_once(lab):

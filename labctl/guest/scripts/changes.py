@@ -14,6 +14,7 @@ import struct
 from labctl.guest.scripts import probe
 
 DETAIL_LOG = "/var/log/pacemaker/pacemaker.log"  # the default of PCMK_logfile; it has the level "info"
+COROSYNC_LOGS = ("/var/log/corosync/corosync.log", "/var/log/cluster/corosync.log")  # Debian; CentOS
 CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
 OWN_LOG_LINE = b"Current ping state"  # caused by `crmadmin --status` (handle_ping() in controld_messages.c)
 MAX_LOG_BYTES = 65536
@@ -44,16 +45,18 @@ class NetlinkEvents:
 
     def __init__(self, protocol: int, groups: int) -> None:
         self._count = 0
-        self.socket: socket.socket | None = None
+        self._socket: socket.socket | None = None
         with contextlib.suppress(OSError):
             listener = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
             listener.bind((0, groups))
-            self.socket = listener
+            self._socket = listener
 
     def version(self) -> int | None:
-        for _ in range(MAX_MESSAGES if self.socket else 0):
+        if self._socket is None:
+            return None
+        for _ in range(MAX_MESSAGES):
             try:
-                self.socket.recv(1)  # type: ignore[union-attr]
+                self._socket.recv(1)
             except BlockingIOError:
                 return self._count
             except OSError:  # ENOBUFS: more notifications than the socket holds
@@ -123,14 +126,15 @@ class SystemdEvents:
         self._count += 1
 
 
-class DetailLog:
-    """Counts the additions to Pacemaker's detail log.
+class DaemonLog:
+    """Counts the additions to a daemon's log file.
 
-    It gets the diff of every CIB update (cib_perform_op() in lib/cib/cib_utils.c), and a line whenever the
-    controller stops being idle (do_state_transition() in controld_fsa.c).
+    Pacemaker's gets the diff of every CIB update (cib_perform_op() in lib/cib/cib_utils.c), and a line whenever
+    the controller stops being idle (do_state_transition() in controld_fsa.c). Corosync's gets a line for each
+    reload, membership and change of a link.
     """
 
-    def __init__(self, path: str = DETAIL_LOG) -> None:
+    def __init__(self, path: str) -> None:
         self._path, self._count, self._end = path, 0, (0, 0)
 
     def version(self) -> int | None:
@@ -159,32 +163,41 @@ class NodeChanges:
     """The versions of all parts."""
 
     def __init__(self) -> None:
-        self.network = NetlinkEvents(ROUTE, ROUTE_GROUPS)
         self.systemd = SystemdEvents()
-        self.log = DetailLog()
+        self._network = NetlinkEvents(ROUTE, ROUTE_GROUPS)
+        self._log = DaemonLog(DETAIL_LOG)
+        self._corosync_logs = [DaemonLog(path) for path in COROSYNC_LOGS]
         self._filter = NetlinkEvents(NETFILTER, NFTABLES_GROUP)
 
     def versions(self) -> dict[str, object]:
         """By part. "access" is this node's share in whether the nodes can reach each other's services."""
         processes = _processes()
-        signals, network, rules = self.systemd.version(), self.network.version(), self._filter.version()
+        signals, network, rules = self.systemd.version(), self._network.version(), self._filter.version()
         stopped = [pid for pid, _, state in processes if state == "T"]
         access = [os.getpid(), signals, network, rules, stopped, *map(_file_version, ACCESS_FILES)]
         return {
             "systemd": signals and (signals, probe.at_boot()),
             "network": network,
             "filter": rules,
+            "corosync": self._corosync(processes),
             "pacemaker": self._pacemaker(processes),
             "access": None if None in access else access,
         }
+
+    def _corosync(self, processes: list[tuple[str, str, str]]) -> object:
+        for pid in (pid for pid, name, state in processes if name == "corosync" and state in "RS"):
+            for log in self._corosync_logs:
+                if log.is_open_in(pid) and (additions := log.version()) is not None:
+                    return pid, additions, _file_version(probe.COROSYNC_CONF)
+        return None
 
     def _pacemaker(self, processes: list[tuple[str, str, str]]) -> object:
         daemons = {name: (pid, state) for pid, name, state in processes if name in PACEMAKER_DAEMONS}
         # A daemon that is not asleep may be working on a change that it has yet to log.
         if [state for _, state in daemons.values()] != ["S"] * len(PACEMAKER_DAEMONS):
             return None
-        additions, based = self.log.version(), daemons["pacemaker-based"][0]
-        if additions is None or not self.log.is_open_in(based) or "<date_expression" in probe.text(CIB_FILE):
+        additions, based = self._log.version(), daemons["pacemaker-based"][0]
+        if additions is None or not self._log.is_open_in(based) or "<date_expression" in probe.text(CIB_FILE):
             return None
         # Lines that a full disk has refused still count as write calls (proc_pid_io(5)).
         writes = [line for line in probe.text(f"/proc/{based}/io").splitlines() if line.startswith("syscw")]

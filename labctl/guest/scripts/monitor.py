@@ -27,12 +27,12 @@ GREETING = b"\n"
 IDLE_SECONDS = 3600.0
 CLIENT_SECONDS = 5.0
 # The part of the node that each result depends on. Any other result is never reused. The version of "lab"
-# comes with the request, because the host derives it from all nodes.
+# comes with the request, because the host derives it from all nodes. Nothing announces a change of "votes".
 PARTS = {
     "units": "systemd", "jobs": "systemd", "failed": "systemd", "boot": "systemd",
     "addresses": "network", "routes": "network", "filter": "filter",
     "crm_mon": "pacemaker", "cib": "pacemaker", "controller": "pacemaker",
-    "links": "corosync", "quorum": "corosync", "cmap": "corosync",
+    "links": "corosync", "cmap": "corosync", "quorum": "votes",
     "names": "lab", "pcsd": "lab", "qnetd": "lab", "bmc": "lab",
 }  # fmt: skip
 

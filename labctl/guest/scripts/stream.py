@@ -23,7 +23,7 @@ import sys
 import time
 
 from labctl.guest.scripts import probe
-from labctl.guest.scripts.changes import DETAIL_LOG, ROUTE, ROUTE_GROUPS, DetailLog, NetlinkEvents
+from labctl.guest.scripts.changes import DETAIL_LOG, ROUTE, ROUTE_GROUPS, DaemonLog, NetlinkEvents
 from labctl.guest.scripts.monitor import KeptResults
 
 TYPE_CHECKING = False  # importing typing would add a megabyte to every node
@@ -82,7 +82,7 @@ class StateStream:
     def __init__(self, request: Mapping[str, Any]) -> None:
         self._request, self._pace, self._began = request, request["pace"], time.monotonic()
         self._results = KeptResults(lambda *_: True)
-        self._network, self._log = NetlinkEvents(ROUTE, ROUTE_GROUPS), DetailLog()
+        self._network, self._log = NetlinkEvents(ROUTE, ROUTE_GROUPS), DaemonLog(DETAIL_LOG)
         self._sent: dict[str, Any] = {}
         self._leads, self._corosync_lines = False, 0
         self._cib: object = None
@@ -103,7 +103,12 @@ class StateStream:
         period = (now - self._began) // self._request["refresh"]
         corosync = self._corosync_lines, daemons, period
         network = self._network.version(), period
-        versions = {"network": network, "corosync": corosync, "pacemaker": (corosync, self._cib)}
+        versions = {
+            "network": network,
+            "corosync": corosync,
+            "votes": corosync,
+            "pacemaker": (corosync, self._cib),
+        }
         state = self._results.collect(self._request, versions)
         state |= {"disk_mounts": disk_mounts(), "used": last_use()}
         compared = {key: value for key, value in state.items() if key not in ALWAYS_NEW}

@@ -103,7 +103,7 @@ def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, output, 
 
 def test_the_log_changes_with_every_line_that_the_probe_has_not_caused(tmp_path):
     path = tmp_path / "log"
-    log = changes.DetailLog(str(path))
+    log = changes.DaemonLog(str(path))
     assert log.version() is None
     versions = []
     for mode, line in [("a", "a"), ("a", "Current ping state: S_IDLE"), ("a", "Diff: +++"), ("w", "b")]:

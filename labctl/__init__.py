@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import importlib
-from typing import TYPE_CHECKING
 
+TYPE_CHECKING = False  # as in labctl/cli/main.py
 if TYPE_CHECKING:
     from labctl.api.lab import Lab
     from labctl.api.node import Node

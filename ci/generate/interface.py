@@ -10,7 +10,7 @@ from typing import Any
 
 import typer.main
 
-from labctl.cli.main import app
+from labctl.cli.app import app
 
 
 def command_line() -> set[str]:

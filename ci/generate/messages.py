@@ -67,7 +67,7 @@ def helps() -> Iterator[str]:
     """The help of all commands and their parameters, as `--help` shows it."""
     import typer.main
 
-    from labctl.cli.main import app
+    from labctl.cli.app import app
 
     waiting: list[Any] = [typer.main.get_command(app)]
     while waiting:

@@ -21,8 +21,8 @@ from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 from labctl.api.handle import ROOT_REQUIRED
 from labctl.base import errors
 from labctl.bubble.faults.client import HEAL_PENDING
+from labctl.cli.app import app
 from labctl.cli.help import argument_usage
-from labctl.cli.main import app
 
 Command = TyperCommand | TyperGroup
 

@@ -11,7 +11,7 @@ from labctl.base.errors import LabError
 from labctl.base.paths import lab_paths, labs_root
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
-from labctl.lab import resolved
+from labctl.lab import record
 from labctl.lab.down import labs
 
 
@@ -47,7 +47,7 @@ def states(_: Context) -> dict[str, bool]:
 def _info(name: str) -> LabInfo:
     paths = lab_paths(name)
     try:
-        version, nodes, family = resolved.glance(paths) or ("?", 0, "?")
+        version, nodes, family = record.glance(paths) or ("?", 0, "?")
     except LabError:
         version, nodes, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
     running = bubble.find(paths) is not None

@@ -7,13 +7,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.api.handle import LabHandle, operation
+from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Context
 from labctl.base.deadline import WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, Transport, marked
+from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, marked
 from labctl.nodes.engine.base import TIMEOUT_CODES, State
 
 if TYPE_CHECKING:
@@ -22,11 +23,6 @@ if TYPE_CHECKING:
 
 COMMAND_SECONDS = 120.0
 COPY_SECONDS = 600.0
-
-
-def transport_of(lab: LabHandle) -> Transport:
-    """Raises UsageError or ActionFailed unless the lab is running."""
-    return Transport(lab.paths, lab.require_running(), lab.description())
 
 
 class Node:

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from labctl.api.handle import LabHandle, operation
-from labctl.api.node import transport_of
+from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Cancellation
 from labctl.base.errors import ActionFailed, LabError

@@ -9,12 +9,12 @@ from functools import partial
 from pathlib import Path
 
 from labctl.api.handle import LabHandle, operation
-from labctl.api.node import transport_of
 from labctl.base import run
 from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.text import Text
 from labctl.host.callers import caller_account
-from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, CopyEndpoint, Transport, marked
+from labctl.lab import record
+from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, CopyEndpoint, Transport, in_container, marked
 from labctl.nodes.storage.base import TARGET
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
@@ -23,13 +23,23 @@ OnLine = Callable[[str, str, bool], object]
 """Receives a node's name, one line of its output, and whether that is standard error."""
 
 
+def transport_of(lab: LabHandle) -> Transport:
+    """Raises UsageError or ActionFailed unless the lab is running."""
+    return Transport(lab.paths, lab.require_running(), lab.description())
+
+
 @operation
 def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
     """Run a command in a node, or a login shell if argv is empty. It is killed when this process ends."""
-    transport = transport_of(lab)
-    spec = transport.lab.node(node)
+    lab.require_running()
     terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))  # None if closed
     command, kill = marked(argv or ["bash", "-l"])
+    if container := record.container_named(lab.paths, node):
+        return _in_container(lab, container, command, kill, terminal=terminal)
+    transport = transport_of(lab)
+    spec = transport.lab.node(node)
+    if spec.mode == "container":
+        return _in_container(lab, spec.name, command, kill, terminal=terminal)
     if not transport.reaches(spec):
         if terminal and not argv:
             raise ActionFailed(
@@ -43,9 +53,14 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
             )
         return _through_guest_agent(lab, spec.name, command, kill)
     with run.cleanup_on_exit(transport.command(spec, kill, stdin=False)) as cleanup:
-        code = run.attach(transport.command(spec, command, terminal=terminal), cleanup=cleanup)
-    if code == PODMAN_FAILED and spec.mode == "container":
-        _report_stopped(lab, [spec.name])
+        return run.attach(transport.command(spec, command, terminal=terminal), cleanup=cleanup)
+
+
+def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
+    with run.cleanup_on_exit(in_container(lab.paths, name, kill, stdin=False)) as cleanup:
+        code = run.attach(in_container(lab.paths, name, command, terminal=terminal), cleanup=cleanup)
+    if code == PODMAN_FAILED:
+        _report_stopped(lab, [name])
     return code
 
 

@@ -6,18 +6,16 @@ Lab directories are kept short: a unix socket's path holds at most 107 bytes (un
 
 from __future__ import annotations
 
-import hashlib
 import os
 from dataclasses import dataclass
 from pathlib import Path
-
-import platformdirs
 
 from labctl.base.context import current
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 
 SOCKET_PATH_MAX = 107
+DEFAULT_STATE = "/var/lib/labctl"
 DEFAULT_LAB = "default"
 DEFAULT_CLASS = "class"
 
@@ -25,7 +23,7 @@ DEFAULT_CLASS = "class"
 def state_root() -> Path:
     """The directory of all labs and images: the context's, else LABCTL_STATE, else /var/lib/labctl."""
     chosen = current().state_dir or os.environ.get("LABCTL_STATE")
-    root = Path(chosen) if chosen else platformdirs.site_state_path("labctl")
+    root = Path(chosen or DEFAULT_STATE)
     if not root.is_absolute():
         raise UsageError(
             Text("LABCTL_STATE must be an absolute path, not {path}.", path=root), code="state.invalid"
@@ -110,6 +108,8 @@ class LabPaths:
     @property
     def cgroup(self) -> Path:
         """Its control group, below a cgroup2 mount: another state's lab may have the same name."""
+        import hashlib  # loads OpenSSL, which most commands do not need
+
         state = hashlib.sha256(os.fsencode(self.root.parent)).hexdigest()[:8]
         return Path("labctl", state, self.root.name)
 

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar, cast
-
-import tenacity
+from typing import TYPE_CHECKING, TypeVar, cast
 
 from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline
 from labctl.base.errors import TimedOut
 from labctl.base.text import Text
+
+if TYPE_CHECKING:
+    import tenacity
 
 T = TypeVar("T")
 
@@ -37,6 +38,8 @@ def wait_until(
     last_seen, fix, code: for the TimedOut that is raised at the deadline.
     Exceptions of the condition are passed on. Cancelling the operation interrupts the wait.
     """
+    import tenacity  # most commands import a module that can wait, but never wait
+
     deadline = timeout if isinstance(timeout, Deadline) else Deadline.fixed(timeout)
     retrying = tenacity.Retrying(
         stop=lambda _: deadline.expired,
@@ -58,6 +61,8 @@ def wait_until(
 
 def pauses(every: float, at_most: float | None) -> tenacity.wait.wait_base:
     """The pauses between calls: always the same, or growing from it up to at_most; seconds."""
+    import tenacity
+
     if at_most is None:
         return tenacity.wait_fixed(every)
     return tenacity.wait_exponential(multiplier=every, exp_base=GROWTH, max=at_most)

@@ -1,4 +1,4 @@
-"""labctl guide, hint, solve, debrief and finish; registers all commands of the course."""
+"""labctl guide, hint, solve, debrief and finish."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import typer
 
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
-from labctl.cli import check, console, course_output, exercise, guide_page, progress, work
+from labctl.cli import console, course_output, guide_page
 from labctl.cli.course_options import CourseOption, LangOption, mention_other_lab, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
@@ -22,8 +22,6 @@ def register(app: typer.Typer) -> None:
     add(app, "solve", solve, result=f"{RESULTS}:Solution", examples=["labctl solve --show"])
     add(app, "debrief", debrief, result=f"{RESULTS}:Debrief", examples=["labctl debrief day1/names"])
     add(app, "finish", finish, result=f"{RESULTS}:Finished")
-    for module in (exercise, work, check, progress):
-        module.register(app)
 
 
 def guide(

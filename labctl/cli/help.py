@@ -13,6 +13,7 @@ from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.language import localized
+from labctl.cli.plain_values import skip_needless_conversions
 
 
 def sections() -> dict[str, tuple[str, ...]]:
@@ -77,6 +78,10 @@ def result_models(command: Any, name: str = "") -> dict[str, tuple[str, ...]]:
 class Command(TyperCommand):
     """A command with translated help and examples."""
 
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        skip_needless_conversions(self.get_params(ctx))
+        return super().parse_args(ctx, args)
+
     def get_usage(self, ctx: Any) -> str:
         arguments = [argument_usage(each) for each in self.params if isinstance(each, TyperArgument)]
         if not arguments and self.context_settings.get("allow_extra_args"):
@@ -94,6 +99,10 @@ class Command(TyperCommand):
 
 class Group(TyperGroup):
     """A group of commands with translated help. The top-level group lists its commands by section."""
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        skip_needless_conversions(self.get_params(ctx))
+        return super().parse_args(ctx, args)
 
     def get_usage(self, ctx: Any) -> str:
         return super().get_usage(ctx).replace("Usage: ", console.translate(Text("Usage: ")), 1)

@@ -26,8 +26,8 @@ from labctl.base import run
 from labctl.base.errors import OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
 from labctl.base.text import Text
 from labctl.cli import console
+from labctl.cli.app import app
 from labctl.cli.language import select_language
-from labctl.cli.main import app
 from labctl.cli.usage import explained
 
 COMMON = "lab as_json wait lang"

@@ -28,7 +28,7 @@ class _Results(Console):
     """For standard output; rich would end the program by itself, as failed."""
 
     def on_broken_pipe(self) -> None:
-        raise BrokenPipeError  # labctl.cli.main knows what that means
+        raise BrokenPipeError  # labctl.cli.outcome knows what that means
 
 
 class _Progress(Console):

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any, Literal
 
@@ -13,18 +12,15 @@ from pydantic import Field
 
 import labctl
 from labctl.base import files
-from labctl.base.errors import BadFile, Busy
+from labctl.base.errors import Busy
 from labctl.base.paths import LabPaths
-from labctl.base.text import Text
-from labctl.lab import lock, migrate_v1
+from labctl.lab import lock, migrate_v1, record
 from labctl.lab.changes import LabChanges, merged
 from labctl.lab.options import LabOptions
 from labctl.lab.plan import Until
 from labctl.labfile.model import LabSpec
 from labctl.labfile.sections import Frozen
 from labctl.nodes.engine.domain import Hardware
-
-FORMAT = 2
 
 
 class ResolvedLab(Frozen):
@@ -66,15 +62,15 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     Raises BadFile for a damaged one or another format.
     """
     path = (folder or paths.root) / paths.record.name
-    raw = _read(path, paths.lab)
+    raw = record.read(path, paths.lab)
     if raw is None:
         return None
     try:
-        if raw["format"] == FORMAT:
+        if raw["format"] == record.FORMAT:
             return ResolvedLab.model_validate(raw)
         found = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
-        raise _damaged(path, paths.lab, error) from None
+        raise record.damaged(path, paths.lab, error) from None
     if folder is None:
         _keep(paths, raw, found)
     return found
@@ -95,58 +91,11 @@ def save(paths: LabPaths, resolved: ResolvedLab) -> None:
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 
-def glance(paths: LabPaths) -> tuple[str, int, str] | None:
-    """The labctl version, node count and family of a lab, read from lab.json alone. Raises BadFile."""
-    raw = _read(paths.record, paths.lab)
-    if raw is None:
-        return None
-    try:
-        lab = raw["lab"] if raw["format"] == FORMAT else {**raw, "nodes": range(raw["nodes"])}
-        return str(raw["version"]), len(lab["nodes"]), str(lab["family"])
-    except (KeyError, TypeError) as error:
-        raise _damaged(paths.record, paths.lab, error) from None
-
-
-def _read(path: Path, lab: str) -> dict[str, Any] | None:
-    """The document of a format that can be read. Raises BadFile."""
-    try:
-        raw = json.loads(path.read_text())
-    except FileNotFoundError:
-        return None
-    except (OSError, ValueError) as error:
-        raise _damaged(path, lab, error) from None
-    if not isinstance(raw, dict) or raw.get("format") not in (1, FORMAT):
-        version = raw.get("version", "?") if isinstance(raw, dict) else "?"
-        raise BadFile(
-            Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),
-            details=Text(
-                "This version of labctl ({version}) cannot manage labs created by that version.",
-                version=labctl.__version__,
-            ),
-            fix=_from_scratch(lab),
-            code="lab.unsupported_version",
-        )
-    return raw
-
-
 def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:
     """Save the converted state of an older lab, unless another process is changing the lab."""
     try:
         with lock.held(paths.lab, f"labctl, reading lab {paths.lab}"):
-            if _read(paths.record, paths.lab) == raw:
+            if record.read(paths.record, paths.lab) == raw:
                 save(paths, found)
     except (Busy, OSError):  # the next call does it
         pass
-
-
-def _damaged(path: Path, lab: str, error: Exception) -> BadFile:
-    return BadFile(
-        Text("The state file of lab {lab} is damaged: {path}.", lab=lab, path=path),
-        details=str(error),
-        fix=_from_scratch(lab),
-        code="lab.state_damaged",
-    )
-
-
-def _from_scratch(lab: str) -> str:
-    return f"labctl down --lab {lab} && labctl up --lab {lab}"

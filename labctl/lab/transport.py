@@ -5,7 +5,7 @@ Unlike Engine.node(), these are host processes, so they can stream, use a termin
 
 from __future__ import annotations
 
-import secrets
+import os
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -70,7 +70,7 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
 
     Neither podman nor ssh stops a command in the node when its client goes away.
     """
-    mark = secrets.token_hex(8)
+    mark = os.urandom(8).hex()
     end = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
     return ["sh", "-c", MARKED, "sh", mark, *argv], end
 
@@ -78,6 +78,14 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:
     """The host's podman as a client of the lab's service."""
     return ["podman", "--remote", "--url", f"unix://{paths.socket}", *arguments]
+
+
+def in_container(
+    paths: LabPaths, name: str, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
+) -> list[str]:
+    """Transport.command() for a node that is known to be a container."""
+    options = [*(["--interactive"] if stdin else []), *(["--tty"] if terminal else [])]
+    return podman_client(paths, "exec", *options, "--workdir", "/root", name, *argv)
 
 
 @dataclass(frozen=True)
@@ -95,8 +103,7 @@ class Transport:
         if node.mode == "vm":
             options = [*([] if stdin else ["-n"]), "-tt" if terminal else "-T"]
             return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
-        options = [*(["--interactive"] if stdin else []), *(["--tty"] if terminal else [])]
-        return podman_client(self.paths, "exec", *options, "--workdir", "/root", node.name, *argv)
+        return in_container(self.paths, node.name, argv, terminal=terminal, stdin=stdin)
 
     def login(self, node: NodeSpec, arguments: Sequence[str]) -> list[str]:
         """A plain ssh login, for containers too."""

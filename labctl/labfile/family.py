@@ -18,7 +18,6 @@ from pydantic import Field
 from labctl.base.errors import BadFile, UsageError, unknown
 from labctl.base.packaged import data_file
 from labctl.base.text import Text
-from labctl.base.yamlfile.validate import load
 
 AUTO = "auto"
 FILE = "family.yaml"
@@ -44,7 +43,7 @@ _NOT_INHERITED = {"auto", "proven"}
 class FromPackages(pydantic.BaseModel):
     """How to make the base without a registry: mmdebstrap with this suite."""
 
-    model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
+    model_config = pydantic.ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
     suite: Word
 
@@ -52,7 +51,7 @@ class FromPackages(pydantic.BaseModel):
 class FamilyFile(pydantic.BaseModel):
     """The keys of family.yaml; docs/development/extending.md explains each."""
 
-    model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
+    model_config = pydantic.ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
     name: Name
     extends: Name | None = None
@@ -180,6 +179,8 @@ def _load(name: str, search_path: str) -> Family:
 
 @cache
 def _read(path: Path) -> FamilyFile:
+    from labctl.base.yamlfile.validate import load  # a stored lab is read without YAML
+
     return load(path, FamilyFile)
 
 

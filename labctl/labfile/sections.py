@@ -72,7 +72,7 @@ Family = Annotated[str, AfterValidator(_known_family), AnyCase, Field(json_schem
 class Frozen(BaseModel):
     """An immutable model that rejects unknown fields."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid")
+    model_config = ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
 
 class Section(Frozen):

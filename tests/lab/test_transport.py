@@ -5,7 +5,7 @@ import socket
 import pytest
 
 from labctl import Lab
-from labctl.api.node import transport_of
+from labctl.api.terminal import transport_of
 from labctl.base.run import run
 from labctl.lab.channel import open_channel
 from labctl.nodes.engine.podman_exec import Frames, communicate

@@ -16,7 +16,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from labctl.api.node import transport_of
+from labctl.api.terminal import transport_of
 from labctl.base.errors import BUSY
 from labctl.base.paths import state_root
 from labctl.base.run import run

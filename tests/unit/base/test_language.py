@@ -17,7 +17,8 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.cli import console, status_text
 from labctl.cli.language import select_language
-from labctl.cli.main import how_to_go_on, run
+from labctl.cli.main import run
+from labctl.cli.outcome import how_to_go_on
 from labctl.course import progress
 from labctl.course.bilingual import HANGUL
 from labctl.image import build

@@ -106,7 +106,7 @@ def test_the_version_stays_the_second_word(monkeypatch, capsys, commit, suffix):
 
 def test_the_message_of_a_bug_names_the_commit(monkeypatch, capsys):
     monkeypatch.setattr(revision, "commit", lambda: "abc")
-    monkeypatch.setattr(main, "app", lambda **_: 1 / 0)
+    monkeypatch.setattr("labctl.cli.app.app", lambda **_: 1 / 0)
     assert main.run(["ls"]) == BUG
     assert "(commit abc)" in capsys.readouterr().err
 

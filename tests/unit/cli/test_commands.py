@@ -1,5 +1,6 @@
 """Rules that hold for every command: help, JSON output and its schema."""
 
+import importlib
 import json
 import re
 import shlex
@@ -8,8 +9,9 @@ import pytest
 import typer.main
 
 from labctl.base.errors import OK, USAGE
+from labctl.cli.app import MODULES, app
 from labctl.cli.help import result_models, sections
-from labctl.cli.main import app, run
+from labctl.cli.main import run
 from tests.rig.errors import refuses
 
 ROOT = typer.main.get_command(app)
@@ -71,3 +73,11 @@ def test_examples_use_only_options_that_exist(name):
     for example in LEAVES[name].callback.examples:
         words = shlex.split(re.split(r" -- | && | \| ", example)[0])
         assert {word for word in words if word.startswith("--")} <= known | {"--all"}, example
+
+
+@pytest.mark.parametrize("module", sorted(set(MODULES.values())))
+def test_the_table_lists_the_commands_that_a_module_registers(module):
+    part = typer.Typer()
+    importlib.import_module(f"labctl.cli.{module}").register(part)
+    listed = {name for name in MODULES if MODULES[name] == module}
+    assert set(typer.main.get_group(part).commands) == listed

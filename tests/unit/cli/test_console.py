@@ -15,6 +15,7 @@ WORK = """
 import sys, time
 from labctl.cli import main
 from labctl.cli import console
+from labctl.cli.app import app
 
 def work() -> int:
     time.sleep(0.3)
@@ -24,7 +25,7 @@ def work() -> int:
     getattr(console, sys.argv[2])("done")
     return 0
 
-main.app.command("work")(work)
+app.command("work")(work)
 sys.exit(main.run(["work"]))
 """
 

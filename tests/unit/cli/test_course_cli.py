@@ -14,7 +14,8 @@ from labctl.base.language import load
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import translate
 from labctl.cli import course_output
-from labctl.cli.main import how_to_go_on, run
+from labctl.cli.main import run
+from labctl.cli.outcome import how_to_go_on
 from labctl.course import catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
 from labctl.course.record import ExerciseRecord

@@ -228,7 +228,7 @@ def test_all_nodes_answer_side_by_side(
     refuses(capsys, ["exec", "--all"], USAGE, "exec.no_command")
     played = programs(monkeypatch, ssh=False)
     assert run(["exec", "node1", "ls", "--all"]) == 7
-    assert played.attached[0][-3:] == ("ls", "--all", "node1")
+    assert played.attached[0][-2:] == ("ls", "--all")
 
 
 @pytest.mark.usefixtures("lab")

@@ -6,7 +6,7 @@ import pytest
 import typer
 
 from labctl.cli import prompt
-from labctl.cli.main import app
+from labctl.cli.app import app
 from tests.rig.errors import raises_code
 
 ROOT = typer.main.get_command(app)

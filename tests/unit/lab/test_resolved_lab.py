@@ -13,7 +13,7 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.cli.main import run
 from labctl.course import progress
-from labctl.lab import lock, machines, migrate_v1, resolved
+from labctl.lab import lock, machines, migrate_v1, record, resolved
 from labctl.lab.changes import differences
 from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
@@ -57,7 +57,7 @@ def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
         node.spec_hash(lab.lab) for node in lab.lab.nodes
     ]
     assert paths.record.stat().st_mode & 0o777 == 0o600, "it holds passwords"
-    assert resolved.glance(paths) == (lab.version, len(lab.lab.nodes), "debian")
+    assert record.glance(paths) == (lab.version, len(lab.lab.nodes), "debian")
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,7 @@ def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
 )
 def test_a_damaged_one_names_the_fix(paths: LabPaths, text: str) -> None:
     paths.record.write_text(text)
-    for read in (resolved.load, resolved.glance):
+    for read in (resolved.load, record.glance):
         with pytest.raises(BadFile) as caught:
             read(paths)
         assert caught.value.fix == "labctl down --lab x && labctl up --lab x"
@@ -201,7 +201,7 @@ def old(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("old")
 def test_an_old_lab_opens_and_is_kept_resolved() -> None:
     paths = lab_paths("course")
-    assert resolved.glance(paths) == ("0.1.0", 3, "debian")
+    assert record.glance(paths) == ("0.1.0", 3, "debian")
     with lock.held("course", "labctl up"):  # whoever holds it may be changing it
         found = resolved.load(paths)
         assert json.loads(paths.record.read_text())["format"] == 1
@@ -211,7 +211,7 @@ def test_an_old_lab_opens_and_is_kept_resolved() -> None:
     assert resolved.load(paths) == found
     assert json.loads(paths.record.read_text())["format"] == 2
     assert resolved.load(paths) == found
-    assert resolved.glance(paths) == ("0.1.0", 3, "debian")
+    assert record.glance(paths) == ("0.1.0", 3, "debian")
 
 
 @pytest.mark.usefixtures("old")

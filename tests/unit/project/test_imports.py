@@ -2,6 +2,7 @@
 
 import ast
 import importlib
+import os
 import re
 import sys
 from pathlib import Path
@@ -40,12 +41,88 @@ def test_no_python_that_labctl_starts_imports_from_the_current_directory():
     assert IMPORTS_FROM_THE_CURRENT_DIRECTORY.search('[sys.executable, "-m", "labctl"]')
 
 
-def test_the_command_line_starts_without_the_libraries_of_its_commands():
-    """Every call would pay for them, `labctl --version` too: pydantic alone takes a third of such a start."""
-    code = "import sys, labctl.cli.main; print(*sys.modules)"
-    loaded = set(run([sys.executable, "-c", code], timeout=60).stdout.split())
-    assert "labctl.cli.main" in loaded
-    assert not {"pydantic", "yaml", "podman", "labctl.bubble.faults", "labctl.trials.drills"} & loaded
+def loaded_by(code, env=None):
+    """The output of this program, and its modules of labctl and of libraries; "labctl." is left out."""
+    report = (
+        "import atexit, sys; at_start = set(sys.modules)\n"
+        "atexit.register(lambda: print(*sys.modules.keys() - at_start, file=sys.stderr))\n"
+    )
+    result = run([sys.executable, "-c", report + code], timeout=60, env=env)
+    names = set(result.stderr.split())
+    libraries = {name.partition(".")[0] for name in names} - sys.stdlib_module_names - {"labctl"}
+    return result.stdout, libraries | {name[7:] for name in names if name.startswith("labctl.")}
+
+
+def labctl_with(*arguments):
+    return f"sys.argv[1:] = {list(arguments)}; from labctl.cli.main import main; main()"
+
+
+ENTRY = {"cli", "cli.main"}
+VERSION = ENTRY | {
+    "base", "base.context", "base.errors", "base.events", "base.language", "base.revision", "base.run",
+    "base.text", "cli.console", "cli.outcome", "cli.wrapping", "rich",
+}  # fmt: skip
+PARSER = VERSION | {
+    "annotated_doc", "api", "api.handle", "api.lab", "base.paths", "cli.app", "cli.help", "cli.language",
+    "cli.options", "cli.plain_values", "cli.usage", "shellingham", "typer",
+}  # fmt: skip
+EXEC = PARSER | {
+    "api.terminal", "base.deadline", "base.files", "base.threads", "base.wait", "bubble", "bubble.apparmor",
+    "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute", "guest",
+    "guest.scripts", "host", "host.callers", "host.cgroups", "host.namespaces", "host.processes", "host.udev",
+    "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
+}  # fmt: skip
+
+
+def test_the_entry_point_imports_nothing():
+    assert loaded_by("import labctl.cli.main")[1] == ENTRY
+
+
+def test_the_imports_of_version():
+    output, modules = loaded_by(labctl_with("--version"))
+    assert output.startswith("labctl ")
+    assert modules - VERSION == set()
+
+
+@pytest.mark.parametrize(
+    ("line", "offer", "own"),
+    [
+        ("labctl val", "validate", {"cli.validate"}),
+        ("labctl up --nodes 3 --mode v", "vm", {"cli.up"}),
+        ("labctl snapshot res", "restore", {"cli.snapshot"}),
+    ],
+)
+def test_the_imports_of_a_completion(line, offer, own):
+    env = {"_LABCTL_COMPLETE": "complete_bash", "COMP_WORDS": line, "COMP_CWORD": str(line.count(" "))}
+    output, modules = loaded_by(labctl_with(), env)
+    assert output.split() == [offer]
+    assert modules - PARSER == own
+
+
+def test_the_list_of_all_commands_needs_none_of_their_libraries():
+    env = {"_LABCTL_COMPLETE": "complete_bash", "COMP_WORDS": "labctl ", "COMP_CWORD": "1"}
+    output, modules = loaded_by(labctl_with(), env)
+    assert {"up", "class"} < set(output.split())
+    assert {name for name in modules - PARSER if not name.startswith(("cli.", "base."))} == set()
+
+
+@pytest.mark.usefixtures("running_lab")
+def test_the_imports_of_exec(tmp_path):
+    """A script stands in for podman's client, and a constant for the lab's processes."""
+    (tmp_path / "podman").write_text('#!/bin/sh\necho "$@"')
+    (tmp_path / "podman").chmod(0o755)
+    running = "import os; os.geteuid = lambda: 0; from labctl.bubble import start; start.find = lambda _: 1\n"
+    env = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    output, modules = loaded_by(running + labctl_with("exec", "--lab", "x", "node2", "--", "true"), env)
+    assert re.search(r" exec .* node2 .* true$", output)
+    assert modules - EXEC == set()
+
+
+@pytest.mark.parametrize("use_case", ["status", "why"])
+def test_looking_at_a_container_lab_needs_nothing_for_files_or_virtual_machines(use_case):
+    modules = loaded_by(f"import labctl.api.{use_case}, labctl.lab.engine")[1]
+    assert "nodes.engine.podman" in modules
+    assert not {"yaml", "tenacity", "nodes.engine.hypervisors"} & modules
 
 
 @pytest.mark.parametrize("name", ["errors", "events"])

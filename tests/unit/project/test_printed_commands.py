@@ -16,7 +16,7 @@ from typer.exceptions import TyperException
 
 from labctl.base.errors import LabError
 from labctl.base.paths import for_lab
-from labctl.cli.main import app
+from labctl.cli.app import app
 from labctl.course import catalog, guide
 from labctl.course.environment import with_lab
 

@@ -1,0 +1,71 @@
+"""lab.json as plain JSON, for commands that need too little of it to import the models of resolved.py."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from pathlib import Path
+from typing import Any
+
+import labctl
+from labctl.base.errors import BadFile
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+
+FORMAT = 2
+
+
+def glance(paths: LabPaths) -> tuple[str, int, str] | None:
+    """The labctl version, node count and family of a lab, read from lab.json alone. Raises BadFile."""
+    raw = read(paths.record, paths.lab)
+    if raw is None:
+        return None
+    try:
+        lab = raw["lab"] if raw["format"] == FORMAT else {**raw, "nodes": range(raw["nodes"])}
+        return str(raw["version"]), len(lab["nodes"]), str(lab["family"])
+    except (KeyError, TypeError) as error:
+        raise damaged(paths.record, paths.lab, error) from None
+
+
+def container_named(paths: LabPaths, name: str) -> str | None:
+    """The container with this name or host name. None if only the validated record can tell."""
+    with contextlib.suppress(BadFile, KeyError, TypeError):
+        for node in (read(paths.record, paths.lab) or {})["lab"]["nodes"]:
+            if name in (node["name"], node["hostname"]):
+                return str(node["name"]) if node["mode"] == "container" else None
+    return None
+
+
+def read(path: Path, lab: str) -> dict[str, Any] | None:
+    """The document of a format that can be read. Raises BadFile."""
+    try:
+        raw = json.loads(path.read_text())
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError) as error:
+        raise damaged(path, lab, error) from None
+    if not isinstance(raw, dict) or raw.get("format") not in (1, FORMAT):
+        version = raw.get("version", "?") if isinstance(raw, dict) else "?"
+        raise BadFile(
+            Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),
+            details=Text(
+                "This version of labctl ({version}) cannot manage labs created by that version.",
+                version=labctl.__version__,
+            ),
+            fix=_from_scratch(lab),
+            code="lab.unsupported_version",
+        )
+    return raw
+
+
+def damaged(path: Path, lab: str, error: Exception) -> BadFile:
+    return BadFile(
+        Text("The state file of lab {lab} is damaged: {path}.", lab=lab, path=path),
+        details=str(error),
+        fix=_from_scratch(lab),
+        code="lab.state_damaged",
+    )
+
+
+def _from_scratch(lab: str) -> str:
+    return f"labctl down --lab {lab} && labctl up --lab {lab}"

@@ -51,6 +51,9 @@ VARIABLES = {
     "LABCTL_MODE": "",
     "LABCTL_NO_INSTALL": "Any value: install no host packages, only name those that are missing. "
     "`doctor --fix` installs them all the same.",
+    "LABCTL_NO_SERVER": "Any value: neither start nor use the "
+    "[command server](../architecture.md#the-command-server), which speeds up `status`, `why`, `wait` and "
+    "`check --quick`.",
     "LABCTL_PYTHON": "The Python that `./lab` makes its virtual environment with.",
     "LABCTL_STATE": "The directory of images and labs, an absolute path. Default: `/var/lib/labctl`.",
     "LABCTL_STORAGE": "",

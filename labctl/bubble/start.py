@@ -25,7 +25,7 @@ from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
-from labctl.host.cgroups import cgroup2_mounts
+from labctl.host.cgroups import cgroup2_mounts, move
 from labctl.host.namespaces import PRIVATE, unshare
 
 MODULE = "labctl.bubble.init"
@@ -199,9 +199,7 @@ def _accepts(path: Path) -> bool:
 
 def _leave_session(paths: LabPaths, bubble: Bubble) -> None:
     """Take unshare(1) itself out of the caller's cgroup, too: systemd ends a login's at its end."""
-    for root in cgroup2_mounts():
-        with contextlib.suppress(OSError):
-            (root / paths.cgroup / "init" / "cgroup.procs").write_text(str(bubble.outer))
+    move(bubble.outer, paths.cgroup / "init")
 
 
 def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:

@@ -27,6 +27,7 @@ from labctl.cli.wrapping import fold, fold_script, shortened
 
 if TYPE_CHECKING:
     from rich.console import Console
+    from rich.segment import Segments
     from rich.table import Table
     from rich.text import Text as Styled
 
@@ -215,7 +216,8 @@ def table(columns: Sequence[str], rows: Sequence[Sequence[str]], *, title: str =
     """A table; words that stand for a good or bad state are coloured. In a pipe each row is one line."""
     if not _out().is_terminal:
         _out().width = UNFOLDED  # print() takes a width, too, but none above the console's own
-    _out().print(_table(columns, rows, title))
+    unwrapped = None if title else _unwrapped_table(columns, rows)
+    _out().print(unwrapped or _table(columns, rows, title))
 
 
 def checks(results: Sequence[Any], *, every: bool = False) -> None:
@@ -360,10 +362,38 @@ def _table(columns: Sequence[str], rows: Sequence[Sequence[str]], title: str) ->
     for column in columns:
         made.add_column(translate(column), overflow="fold")  # a name that is cut off cannot be typed
     for row in rows:
-        made.add_row(*(_coloured(cell) for cell in row))
+        made.add_row(*(_styled((cell, _colour(cell))) for cell in row))
     return made
 
 
-def _coloured(cell: str) -> Styled:
+def _unwrapped_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> Segments | None:
+    """What _table() looks like if each row fits on a line; otherwise None. rich takes 1 ms for a row."""
+    from rich.segment import Segment, Segments
+
+    lines = [[(translate(column), "table.header") for column in columns]]
+    lines += [[(translate(cell), _colour(cell)) for cell in row] for row in rows]
+    if not all(
+        len(cells) == len(columns) and all(text.isprintable() for text, _ in cells) for cells in lines
+    ):
+        return None
+    widths = [max(cell_len(text) for text, _ in column) for column in zip(*lines, strict=True)]
+    width = sum(widths) + 3 * len(widths) - 1
+    if not all(widths) or width > _out().width or _out().options.ascii_only:
+        return None
+    styles = {name: _out().get_style(name) for name in ("table.header", "green", "red")}
+    blank = Segment(" " * width + "\n")
+    segments = [blank]
+    for cells in lines:
+        gap = " "
+        for (text, style), room in zip(cells, widths, strict=True):
+            segments += [Segment(gap), Segment(text, styles.get(style))]
+            gap = " " * (room - cell_len(text) + 3)
+        segments.append(Segment(gap[2:] + "\n"))
+        if cells is lines[0]:
+            segments.append(Segment(f" {'─' * (width - 2)} \n"))
+    return Segments([*segments, blank])
+
+
+def _colour(cell: str) -> str:
     word = cell.split(" ", 1)[0].lower()
-    return _styled((cell, "green" if word in GOOD else "red" if word in BAD else ""))
+    return "green" if word in GOOD else "red" if word in BAD else ""

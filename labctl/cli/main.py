@@ -13,6 +13,9 @@ if TYPE_CHECKING:
 def main() -> NoReturn:
     """Run labctl and exit with the documented code."""
     gc.set_threshold(100_000)  # imports free nothing, and collecting took a quarter of a short command
+    from labctl.cli import resident
+
+    resident.delegate(sys.argv[1:])
     from labctl.cli import outcome
 
     outcome.handle_signals()

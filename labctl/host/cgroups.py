@@ -8,6 +8,7 @@ its own leaves the host's view as it is.
 
 from __future__ import annotations
 
+import contextlib
 from pathlib import Path
 
 CGROUP_ROOT = "/sys/fs/cgroup"
@@ -40,6 +41,13 @@ def is_pure_v2(mountinfo: str) -> bool:
 def cgroup2_mounts() -> list[Path]:
     """Where the host has a cgroup v2 tree mounted."""
     return [Path(point) for point, kind in _mounts(MOUNTINFO.read_text()) if kind == "cgroup2"]
+
+
+def move(pid: int, cgroup: Path) -> None:
+    """Move a process into a cgroup, given relative to the root. Does nothing if that is impossible."""
+    for root in cgroup2_mounts():
+        with contextlib.suppress(OSError):
+            (root / cgroup / "cgroup.procs").write_text(str(pid))
 
 
 def _mounts(mountinfo: str) -> list[tuple[str, str]]:

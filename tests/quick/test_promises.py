@@ -5,6 +5,7 @@ The tests run in this order. Each has `up` or the cluster repair what it breaks.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import uuid
 from collections.abc import Iterator
@@ -16,6 +17,7 @@ from ci.corpus.import_corpus import placement, simulate
 from labctl import Context, Lab
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.wait import wait_until
+from labctl.cli.resident import client
 from labctl.labfile.family import auto_families
 from labctl.nodes.engine.base import State
 from labctl.pacemaker import cibfile
@@ -82,6 +84,21 @@ def test_up_makes_the_lab_that_status_shows(lab: Driver) -> None:
     assert cluster["dc"] in cluster["online"]
     assert {resource["id"] for resource in cluster["resources"]} == {f"fence-{name}" for name in ALL}
     assert [disk["name"] for disk in document["storage"]["disks"]] == ["sdb", "sdc", "sdd"]
+
+
+def test_the_command_server_runs_in_the_labs_cgroup(lab: Driver) -> None:
+    """The first `status` has started it. The last test shows that it ends with the lab."""
+
+    def server() -> int:
+        with contextlib.suppress(OSError), client.connect(str(lab.paths.root), client.SOCKET) as connection:
+            return client.peer(connection)
+        return 0
+
+    lab("wait", "quorum")
+    pid = wait_until("the command server to listen", server, timeout=TIMEOUT)
+    assert f"/{lab.paths.cgroup}/init\n" in Path(f"/proc/{pid}/cgroup").read_text()
+    assert lab.json("status")["state"] == "up"
+    assert server() == pid
 
 
 def test_validate_passes(lab: Driver) -> None:

@@ -1,0 +1,26 @@
+"""Places a front end's own processes in a lab's cgroup, and finds their way back."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from pathlib import Path
+
+from labctl.base.paths import LabPaths
+from labctl.host import cgroups
+
+
+def join_lab(directory: Path) -> None:
+    """Move this process into the cgroup of the lab with this directory, if that is possible.
+
+    It then outlives the caller's login session, and `down` waits for it to exit.
+    """
+    cgroups.move(os.getpid(), LabPaths(directory.name, directory).cgroup / "init")
+
+
+def members_file(pid: int) -> str:
+    """The file cgroup.procs of a process's cgroup; "" if it is unknown."""
+    with contextlib.suppress(OSError, IndexError):
+        name = Path(f"/proc/{pid}/cgroup").read_text().partition("0::/")[2].splitlines()[0]  # cgroups(7)
+        return str(cgroups.cgroup2_mounts()[0] / name / "cgroup.procs")
+    return ""

@@ -6,6 +6,7 @@ Every command looks for its lab's processes, so this avoids the time that import
 from __future__ import annotations
 
 import contextlib
+import io
 import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -27,7 +28,9 @@ def owned() -> Iterator[tuple[int, Sequence[str]]]:
             if entry.name.isdigit():
                 with contextlib.suppress(OSError):
                     if entry.stat().st_uid == os.geteuid():
-                        raw = Path(entry.path, "cmdline").read_bytes()
+                        # A Path and a buffer for each process would take longer than reading.
+                        with io.FileIO(f"{entry.path}/cmdline") as file:
+                            raw = file.readall()
                         yield int(entry.name), raw.decode(errors="replace").rstrip("\0").split("\0")
 
 

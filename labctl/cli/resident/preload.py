@@ -10,6 +10,7 @@ import contextlib
 import gc
 import importlib
 import os
+import pkgutil
 import sys
 import sysconfig
 from pathlib import Path
@@ -24,22 +25,23 @@ MODULES = (
     "labctl.lab.engine", "labctl.nodes.storage.userspace",
     "rich.console", "rich.table",
 )  # fmt: skip
-# The results of these modules get their pydantic schemas, which are otherwise built on first use.
-RESULTS = ("labctl.api.status", "labctl.api.why_result", "labctl.api.result")
+# pydantic builds the schemas of these on first use.
+MODELS = (
+    "labctl.lab.resolved:ResolvedLab", "labctl.api.status:Status", "labctl.api.result:Check",
+    "labctl.api.result:ForwardedPort", "labctl.api.why_result:Explanation", "labctl.course.exercise:Exercise",
+    "labctl.course.progress:CourseProgress", "labctl.course.student:StudentRecord",
+    "labctl.api.course.results:Grade",
+)  # fmt: skip
 
 Stamp = tuple[int, int, int]
 
 
 def load() -> None:
-    from labctl.base.result_model import Result
-
     gc.disable()  # a collection would leave holes in pages that the workers then copy to fill them
     for name in MODULES:
         importlib.import_module(name)
-    for name in RESULTS:
-        for value in list(vars(sys.modules[name]).values()):
-            if isinstance(value, type) and issubclass(value, Result):
-                value.model_rebuild()
+    for name in MODELS:
+        pkgutil.resolve_name(name).model_rebuild()
     gc.freeze()
     gc.enable()
 

@@ -6,6 +6,7 @@ import contextlib
 import io
 import json
 import os
+import pkgutil
 import resource
 import signal
 import socket
@@ -18,6 +19,7 @@ from typing import Any, NoReturn
 from labctl.cli.resident import DISABLE, client
 from labctl.cli.resident.lifeline import die_with
 
+ENTRY_POINT = "labctl.cli.main:main"
 LIMITS = tuple(value for name, value in vars(resource).items() if name.startswith("RLIMIT_"))
 NOT_FLUSHED = 120  # Python's own exit code for that (sys.exit)
 
@@ -85,10 +87,9 @@ def _stream(number: int, encoding: str, errors: str, *, unbuffered: bool) -> io.
 
 
 def _run() -> int:
-    from labctl.cli.main import main
-
+    code = 0
     try:
-        main()
+        pkgutil.resolve_name(ENTRY_POINT)()
     except SystemExit as end:
         code = int(end.code or 0)
     try:

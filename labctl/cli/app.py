@@ -57,9 +57,14 @@ class LazyCommands(MutableMapping[str, Any]):
 
 
 class RootGroup(Group):
+    """The group of all commands."""
+
     def __init__(self, **settings: Any) -> None:
         super().__init__(**settings)
         self.commands = LazyCommands(self.commands)
+
+    def list_commands(self, ctx: Any) -> list[str]:  # noqa: ARG002 (typer's own looks up every command)
+        return list(self.commands)
 
 
 app = typer.Typer(

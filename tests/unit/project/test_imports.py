@@ -87,7 +87,7 @@ def test_the_imports_of_version():
 @pytest.mark.parametrize(
     ("line", "offer", "own"),
     [
-        ("labctl val", "validate", {"cli.validate"}),
+        ("labctl val", "validate", {"cli.validate", "cli.fault"}),
         ("labctl up --nodes 3 --mode v", "vm", {"cli.up"}),
         ("labctl snapshot res", "restore", {"cli.snapshot"}),
     ],

@@ -68,9 +68,9 @@ PARSER = VERSION | {
 }  # fmt: skip
 EXEC = PARSER | {
     "api.terminal", "base.deadline", "base.files", "base.threads", "base.wait", "bubble", "bubble.apparmor",
-    "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute", "guest",
-    "guest.scripts", "host", "host.callers", "host.cgroups", "host.namespaces", "host.processes", "host.udev",
-    "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
+    "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute",
+    "guest", "guest.scripts", "host", "host.callers", "host.cgroups", "host.namespaces", "host.processes",
+    "host.udev", "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
 }  # fmt: skip
 
 
@@ -87,7 +87,7 @@ def test_the_imports_of_version():
 @pytest.mark.parametrize(
     ("line", "offer", "own"),
     [
-        ("labctl val", "validate", {"cli.validate"}),
+        ("labctl val", "validate", {"cli.validate", "cli.fault"}),
         ("labctl up --nodes 3 --mode v", "vm", {"cli.up"}),
         ("labctl snapshot res", "restore", {"cli.snapshot"}),
     ],

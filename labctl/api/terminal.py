@@ -14,7 +14,15 @@ from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.text import Text
 from labctl.host.callers import caller_account
 from labctl.lab import record
-from labctl.lab.transport import PODMAN_FAILED, SSH_FAILED, CopyEndpoint, Transport, in_container, marked
+from labctl.lab.transport import (
+    PODMAN_FAILED,
+    SSH_FAILED,
+    CopyEndpoint,
+    Transport,
+    in_container,
+    lingering,
+    marked,
+)
 from labctl.nodes.storage.base import TARGET
 
 AGENT_SECONDS = 3600.0  # the guest agent cannot run a command without a limit
@@ -57,6 +65,8 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
 
 
 def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
+    if not terminal:
+        command = lingering(command)
     with run.cleanup_on_exit(in_container(lab.paths, name, kill, stdin=False)) as cleanup:
         code = run.attach(in_container(lab.paths, name, command, terminal=terminal), cleanup=cleanup)
     if code == PODMAN_FAILED:

@@ -28,6 +28,10 @@ CHECK_SECONDS = 10.0
 LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 # labctl/guest/scripts/end_command.py finds the command by this variable.
 MARKED = 'export LABCTL_EXEC="$1.$$"; shift; exec "$@"'
+# The redirections hide only the shell's own report of a signal. `read -t 0` tests for input (bash(1)).
+LINGERING = (
+    '{ "$@" 2>&3 3>&-; } 3>&2 2>/dev/null; code=$?; ! read -t 0 || timeout 1 cat >/dev/null; exit $code'
+)
 
 
 class CopyEndpoint(NamedTuple):
@@ -73,6 +77,15 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     mark = os.urandom(8).hex()
     end = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
     return ["sh", "-c", MARKED, "sh", mark, *argv], end
+
+
+def lingering(argv: Sequence[str]) -> list[str]:
+    """The command, after which any input that it has left is discarded for up to a second.
+
+    podman abandons the output and exit code of a command that exits with unread input (attachExecHTTP in
+    libpod). Unlike podman_exec.draining_input(), this returns even if the input never ends.
+    """
+    return ["bash", "-c", LINGERING, "bash", *argv]
 
 
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:

@@ -44,6 +44,12 @@ def test_the_command_line(lab, text, verb):
     assert checksum(run(argv, stdin=text, timeout=TIMEOUT, cwd=ROOT).stdout) == checksum(text)
 
 
+def test_exec_of_a_command_that_does_not_read_its_input(lab, text):
+    argv = [*LABCTL, "exec", "--lab", lab.name, "node1", "--", *TROUBLE]
+    result = run(argv, stdin=text, timeout=TIMEOUT, cwd=ROOT, check=False)
+    assert (result.rc, result.stdout, result.stderr) == (3, "out\n", "err\n")
+
+
 def test_a_channel(lab, text):
     channel = open_channel(transport_of(lab), lab.description().node("node1"), ["cat"])
     try:

@@ -8,6 +8,7 @@ from labctl.host.limits import container_limits
 from labctl.lab import machines, resolved
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.base import Engine
+from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.podman import PodmanEngine
 
 
@@ -29,7 +30,6 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     )
     if known is None or known.machines is None:
         return containers
-    from labctl.nodes.engine.hypervisors import hypervisor_of
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
 

@@ -6,8 +6,6 @@ import secrets
 
 from labctl.base.paths import LabPaths
 from labctl.nodes.engine.hypervisor import Hypervisor
-from labctl.nodes.engine.hypervisor_host import HostHypervisor
-from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
 from labctl.nodes.engine.libvirt_uri import absolute, is_remote
 
 
@@ -29,4 +27,8 @@ def new_hypervisor(paths: LabPaths, uri: str | None) -> Hypervisor:
 
 
 def _other(paths: LabPaths, uri: str, token: str = "") -> Hypervisor:
+    # Only labs with --libvirt-uri need these, and the asyncio that they import.
+    from labctl.nodes.engine.hypervisor_host import HostHypervisor
+    from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
+
     return RemoteHypervisor(paths, uri, token) if token else HostHypervisor(paths, uri)

@@ -118,11 +118,14 @@ def test_the_imports_of_exec(tmp_path):
     assert modules - EXEC == set()
 
 
-@pytest.mark.parametrize("use_case", ["status", "why"])
-def test_looking_at_a_container_lab_needs_nothing_for_files_or_virtual_machines(use_case):
+@pytest.mark.parametrize(
+    ("use_case", "unused"),
+    [("status", {"yaml", "tenacity"}), ("why", {"yaml", "tenacity"}), ("course.session", {"tenacity"})],
+)
+def test_a_use_case_does_not_import_what_it_rarely_needs(use_case, unused):
     modules = loaded_by(f"import labctl.api.{use_case}, labctl.lab.engine")[1]
     assert "nodes.engine.podman" in modules
-    assert not {"yaml", "tenacity", "nodes.engine.hypervisors"} & modules
+    assert not {*unused, "nodes.engine.hypervisor_remote"} & modules
 
 
 @pytest.mark.parametrize("name", ["errors", "events"])

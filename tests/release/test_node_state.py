@@ -147,7 +147,7 @@ def test_a_quiet_cluster_is_not_asked_again_except_by_validate(lab):
         return sh(lab, "node2", "cat /root/calls").count("\n")
 
     try:
-        wait_until("a status without crm_mon", lambda: not calls("status"), timeout=TIMEOUT)
+        wait_until("a status without crm_mon", lambda: not calls("status"), timeout=60)
         assert calls("validate")
     finally:
         sh(lab, "node2", f"umount {tool}")

@@ -68,12 +68,13 @@ class NetlinkEvents:
 class SystemdEvents:
     """Counts the signals of systemd, which sends them all to each client of its private socket.
 
-    See bus_foreach_bus() in its src/core/dbus.c. The connection ends at the first signal and returns with the
-    next question, so a busy systemd has no extra work.
+    See bus_foreach_bus() in its src/core/dbus.c. The connection ends at the first job and returns with the next
+    question, so a busy systemd has no extra work.
     """
 
     def __init__(self, path: str = "/run/systemd/private") -> None:
         self._path, self._count, self._unread = path, 0, b""
+        self._seen: set[int] = set()
         self.socket: socket.socket | None = None
 
     def version(self) -> int | None:
@@ -101,14 +102,28 @@ class SystemdEvents:
             start = BUS_HEADER_BYTES + (fields + 7) // 8 * 8
             if len(self._unread) < start + body:
                 break
-            header, self._unread = self._unread[:start], self._unread[start + body :]
+            message, self._unread = self._unread[: start + body], self._unread[start + body :]
             answered |= kind != BUS_SIGNAL
-            # Asking about a unit that is not in memory loads and drops it.
-            if kind == BUS_SIGNAL and b"UnitNew" not in header and b"UnitRemoved" not in header:
+            if kind == BUS_SIGNAL and not self._note_signal(message[BUS_HEADER_BYTES:start], message[start:]):
                 data = b""
         if not data:
             self._disconnect()
         return answered and bool(data)
+
+    def _note_signal(self, header: bytes, body: bytes) -> bool:
+        """Whether to keep listening.
+
+        A question about a unit that is not in memory loads and drops it, and repeats the properties of its
+        dependencies. These include the time of the last change, so a repetition is never news.
+        """
+        if b"PropertiesChanged" not in header:
+            return b"UnitNew" in header or b"UnitRemoved" in header
+        if (digest := hash((header, body))) not in self._seen or b"/unit/" not in header:
+            self._count += 1
+        if len(self._seen) >= MAX_MESSAGES:
+            self._seen.clear()
+        self._seen.add(digest)
+        return True
 
     def _connect(self) -> socket.socket:
         self.socket = socket.socket(socket.AF_UNIX)
@@ -176,7 +191,7 @@ class NodeChanges:
         stopped = [pid for pid, _, state in processes if state == "T"]
         access = [os.getpid(), signals, network, rules, stopped, *map(_file_version, ACCESS_FILES)]
         return {
-            "systemd": signals and (signals, probe.at_boot()),
+            "systemd": None if signals is None else (signals, probe.at_boot()),
             "network": network,
             "filter": rules,
             "corosync": self._corosync(processes),
@@ -199,9 +214,7 @@ class NodeChanges:
         additions, based = self._log.version(), daemons["pacemaker-based"][0]
         if additions is None or not self._log.is_open_in(based) or "<date_expression" in probe.text(CIB_FILE):
             return None
-        # Lines that a full disk has refused still count as write calls (proc_pid_io(5)).
-        writes = [line for line in probe.text(f"/proc/{based}/io").splitlines() if line.startswith("syscw")]
-        return additions, writes, daemons
+        return additions, daemons
 
 
 def _processes() -> list[tuple[str, str, str]]:

@@ -23,7 +23,7 @@ MODULES = (
     "labctl.cli.status", "labctl.cli.why", "labctl.cli.check", "labctl.cli.wait",
     "labctl.api.status", "labctl.api.why", "labctl.api.waits", "labctl.api.course.session",
     "labctl.lab.engine", "labctl.nodes.storage.userspace",
-    "rich.console", "rich.table",
+    "podman", "rich.console", "rich.table",
 )  # fmt: skip
 # pydantic builds the schemas of these on first use.
 MODELS = (

@@ -19,6 +19,7 @@ from labctl.cli.resident import client, preload, worker
 from labctl.cli.resident.lifeline import die_with
 
 IDLE_SECONDS = 30 * 60.0
+REQUEST_SECONDS = 30.0  # meanwhile, other clients run their commands themselves
 LOWEST_PRIORITY = 19
 # The fields of proc_pid_status(5) that decide what a process may do.
 PRIVILEGES = ("Uid:", "Gid:", "Groups:", "Cap", "NoNewPrivs:", "Seccomp")
@@ -87,7 +88,7 @@ def _serve(
 
 
 def _read(connection: socket.socket) -> dict[str, Any]:
-    connection.settimeout(client.ANSWER_SECONDS)
+    connection.settimeout(REQUEST_SECONDS)
     with connection.makefile("rb") as lines:
         return dict(json.loads(lines.readline()))
 

@@ -23,14 +23,14 @@ MODULES = (
     "labctl.cli.status", "labctl.cli.why", "labctl.cli.check", "labctl.cli.wait",
     "labctl.api.status", "labctl.api.why", "labctl.api.waits", "labctl.api.course.session",
     "labctl.lab.engine", "labctl.nodes.storage.userspace",
-    "podman", "rich.console", "rich.table",
+    "podman", "tenacity", "rich.console", "rich.table",
 )  # fmt: skip
 # pydantic builds the schemas of these on first use.
 MODELS = (
     "labctl.lab.resolved:ResolvedLab", "labctl.api.status:Status", "labctl.api.result:Check",
     "labctl.api.result:ForwardedPort", "labctl.api.why_result:Explanation", "labctl.course.exercise:Exercise",
     "labctl.course.progress:CourseProgress", "labctl.course.student:StudentRecord",
-    "labctl.api.course.results:Grade",
+    "labctl.api.course.results:Grade", "labctl.labfile.family:FamilyFile", "labctl.labfile.family:Family",
 )  # fmt: skip
 
 Stamp = tuple[int, int, int]

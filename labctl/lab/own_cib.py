@@ -19,6 +19,7 @@ from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.status import granted_tickets
+from labctl.pacemaker.commands import REPLACE_CONFIGURATION
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
 from labctl.pacemaker.idle import dc_stays_idle
 
@@ -112,7 +113,7 @@ def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> Non
 
 def _replace(node: NodeAccess, configuration: ET.Element) -> None:
     text = ET.tostring(configuration, encoding="unicode")
-    node.run(["cibadmin", "--replace", "--scope=configuration", "--xml-pipe"], stdin=text, timeout=SECONDS)
+    node.run(REPLACE_CONFIGURATION, stdin=text, timeout=SECONDS)
 
 
 def _await_idle(context: UpContext, node: NodeAccess) -> None:

@@ -9,6 +9,8 @@ import shlex
 
 CRM_MON = ("crm_mon", "--output-as=xml", "--inactive")
 CRM_MON_SHELL = shlex.join(CRM_MON)
+# From standard input.
+REPLACE_CONFIGURATION = ("cibadmin", "--replace", "--scope=configuration", "--xml-pipe")
 # By the parameters of parse_corosync().
 COROSYNC_TOOLS = {
     "links": ("corosync-cfgtool", "-s"),

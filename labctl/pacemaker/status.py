@@ -175,6 +175,11 @@ class ClusterView:
         )
 
     @property
+    def healthy_members(self) -> frozenset[str]:
+        """The healthy nodes, without remote and guest nodes."""
+        return self.healthy - {node.name for node in self.nodes if node.remote}
+
+    @property
     def lost(self) -> frozenset[str]:
         """The nodes that are gone and not fenced yet. What ran there counts as started until then."""
         return frozenset(node.name for node in self.nodes if node.unclean and not node.online)

@@ -47,7 +47,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "lab(nodes, scenario, file, overrides, family, mode, storage, until, setup, readonly):"
+        "lab(nodes, scenario, file, overrides, family, mode, storage, until, setup, readonly, reset):"
         " describe the lab of labctl's `lab` fixture",
     )
     config.stash[SUMMARY] = []
@@ -63,11 +63,11 @@ def _lab_provider(pytestconfig: pytest.Config) -> Iterator[LabProvider]:
     with errors_as_failures(pytestconfig):
         provider = provider_for(pytestconfig)
     yield provider
-    if pytestconfig.getoption("lab_keep"):
-        pytestconfig.stash[SUMMARY] += provider.keep()
-        # xdist sends this dictionary to the controller, which prints the summary.
-        getattr(pytestconfig, "workeroutput", {})[WORKER_SUMMARY] = pytestconfig.stash[SUMMARY]
-    else:
+    keep = pytestconfig.getoption("lab_keep")
+    pytestconfig.stash[SUMMARY] += [*provider.fallbacks, *(provider.keep() if keep else ())]
+    # xdist sends this dictionary to the controller, which prints the summary.
+    getattr(pytestconfig, "workeroutput", {})[WORKER_SUMMARY] = pytestconfig.stash[SUMMARY]
+    if not keep:
         with errors_as_failures(pytestconfig):
             provider.release()
 
@@ -82,7 +82,7 @@ def lab(request: pytest.FixtureRequest, _lab_provider: LabProvider) -> Iterator[
         wanted = read_markers(request.node)
     request.node.stash[LAB_OF_TEST] = _lab_provider.lab  # so that a failed start gets the journals, too
     with errors_as_failures(request.config):
-        provided = _lab_provider.acquire(wanted)
+        provided = _lab_provider.acquire(wanted, request.node.nodeid)
     yield provided
     if _is_last_lab_test(request.node) and not request.config.getoption("lab_keep"):
         with errors_as_failures(request.config):

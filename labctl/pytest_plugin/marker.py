@@ -16,7 +16,7 @@ from labctl.base.errors import did_you_mean
 
 Setup = Callable[[Lab], object]
 
-ARGUMENTS: Final = (*LabOptions.keywords(), "until", "setup", "readonly")
+ARGUMENTS: Final = (*LabOptions.keywords(), "until", "setup", "readonly", "reset")
 
 
 @dataclass(frozen=True)
@@ -26,11 +26,13 @@ class LabRequest:
     options: keyword arguments of Lab.up. Tests with equal options share a lab.
     setup: prepares the lab once; the test starts from its result.
     readonly: the test changes nothing, so the next one needs no restore.
+    resets_cib: a reset of the CIB undoes what the test changes.
     """
 
     options: Mapping[str, Any]
     setup: Setup | None = None
     readonly: bool = False
+    resets_cib: bool = False
 
 
 def read_markers(item: pytest.Item) -> LabRequest:
@@ -50,12 +52,14 @@ def read_markers(item: pytest.Item) -> LabRequest:
         _fail(f"expects a function that takes the lab for setup, not {setup!r}")
     if not isinstance(readonly, bool | None):
         _fail(f"expects True or False for readonly, not {readonly!r}")
+    if (reset := merged.pop("reset", None)) not in ("cib", None):
+        _fail(f'expects "cib" or None for reset, not {reset!r}')
     merged["family"] = merged.get("family") or item.config.getoption("lab_family")
     try:
         options = UpOptions.checked(lambda path: Path(os.path.normpath(item.path.parent / path)), **merged)
     except TypeError as error:
         _fail(f"is invalid: {error}")
-    return LabRequest(options.model_dump(exclude_defaults=True), setup, bool(readonly))
+    return LabRequest(options.model_dump(exclude_defaults=True), setup, bool(readonly), reset == "cib")
 
 
 def _fail(problem: str) -> NoReturn:

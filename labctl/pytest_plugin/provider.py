@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import pytest
 
+from labctl.api.cib_reset import LabBaseline, record_baseline, reset_cib
 from labctl.api.handle import require_root
 from labctl.api.lab import Lab
 from labctl.api.temporary import LOCK_SECONDS, TemporaryLab, random_name
@@ -41,19 +42,25 @@ class LabProvider(abc.ABC):
     """Gives each test the lab in the state that it asks for.
 
     The restore happens before the next test instead of after the last, so --lab-keep shows what a test left.
+    fallbacks: a line for each test with reset="cib" that needed a restore.
     """
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
         self._snapshots: dict[Setup | None, str] = {}
         self._unchanged_since: str | None = None
+        self.fallbacks: list[str] = []
+        # The lab's state after the last restore, if a test has asked for a reset since.
+        self._baseline: LabBaseline | None = None
+        # The snapshot that the last test started from, and that test, if a reset undoes its changes.
+        self._resettable: tuple[str, str] | None = None
 
-    def acquire(self, request: LabRequest) -> Lab:
+    def acquire(self, request: LabRequest, test: str) -> Lab:
         """Raises LabError, and whatever the request's setup function raises."""
         self._start(request.options)
         if not self._snapshots:
             self._save(None, INITIAL)
-            self._unchanged_since = INITIAL
+            self._unchanged_since, self._baseline, self._resettable = INITIAL, None, None
         if request.setup and request.setup not in self._snapshots:
             self._restore(None)
             self._unchanged_since = None
@@ -65,6 +72,8 @@ class LabProvider(abc.ABC):
             self._save(request.setup, f"pytest-setup-{secrets.token_hex(4)}")
         self._restore(request.setup)
         if not request.readonly:
+            if request.resets_cib:
+                self._prepare_reset(self._snapshots[request.setup], test)
             self._unchanged_since = None
         return self.lab
 
@@ -98,8 +107,34 @@ class LabProvider(abc.ABC):
         name = self._snapshots[setup]
         if self._unchanged_since != name:
             self._unchanged_since = None
-            self.lab.restore_snapshot(name, lock_timeout=LOCK_SECONDS)
+            if not self._reset(name):
+                self._baseline = None
+                self.lab.restore_snapshot(name, lock_timeout=LOCK_SECONDS)
             self._unchanged_since = name
+
+    def _prepare_reset(self, snapshot: str, test: str) -> None:
+        try:
+            self._baseline = self._baseline or record_baseline(self.lab)
+        except LabError as error:
+            self._fall_back(test, error)
+        else:
+            self._resettable = snapshot, test
+
+    def _reset(self, snapshot: str) -> bool:
+        """Whether a reset of the CIB has made a restore of this snapshot unnecessary."""
+        (start, test), self._resettable = self._resettable or ("", ""), None
+        if self._baseline is None or start != snapshot:
+            return False
+        try:
+            reset_cib(self.lab, self._baseline, lock_timeout=LOCK_SECONDS)
+        except LabError as error:
+            self._fall_back(test, error)
+            return False
+        return True
+
+    def _fall_back(self, test: str, error: LabError) -> None:
+        log.warning("%s needs a restore: %s", test, error)
+        self.fallbacks.append(f'{test} needed a restore despite reset="cib". {error.message} [{error.code}]')
 
 
 class OwnLab(LabProvider):
@@ -128,6 +163,8 @@ class BorrowedLab(LabProvider):
 
     def release(self) -> None:
         if self._snapshots:
+            if self._baseline:  # a reset does not undo everything, and this is the user's lab
+                self._unchanged_since = self._baseline = None
             self._restore(None)
             self.lab.delete_snapshot(*self._snapshots.values(), lock_timeout=LOCK_SECONDS)
             self._snapshots.clear()

@@ -102,6 +102,57 @@ def test_each_test_starts_from_the_state_that_it_asks_for(suite):
     assert re.search(r"journal of node1 .*canary-42.*journal of node2 ", output, re.DOTALL)
 
 
+def test_a_cib_reset_replaces_the_restore_unless_it_is_incomplete(suite):
+    suite.write(
+        "test_it.py",
+        HEAD
+        + """
+        def install(lab):
+            lab.node("node1").run("crm_attribute", "--name=installed", "--update=1")
+
+        pytestmark = pytest.mark.lab(nodes=2, storage="none", setup=install, reset="cib")
+
+        def has_property(lab, name):
+            return lab.node("node1").run("crm_attribute", f"--name={name}", check=False).ok
+
+        def test_changes_the_cib(lab):
+            lab.node("node1").run("touch", "/run/no-restore")
+            lab.node("node1").run("crm_attribute", "--name=changed", "--update=1")
+
+        def test_stops_a_service(lab):
+            assert has(lab, "/run/no-restore")
+            assert has_property(lab, "installed") and not has_property(lab, "changed")
+            lab.node("node2").run("systemctl", "stop", "pcsd")
+
+        def test_after_the_fallback(lab):
+            assert not has(lab, "/run/no-restore") and has_property(lab, "installed")
+        """,
+    )
+    result = suite.run("-n", "1")
+    assert result.ok, result.stdout
+    assert re.findall(r"::(test_\w+) .*\[reset.incomplete]", result.stdout) == ["test_stops_a_service"]
+
+
+def test_a_cib_reset_is_not_enough_for_the_end_of_a_run_on_an_existing_lab(suite):
+    suite.write(
+        "test_it.py",
+        HEAD
+        + """
+        @pytest.mark.lab(reset="cib")
+        def test_write(lab):
+            lab.node("node1").run("touch", "/root/written")
+            lab.inject_fault("freeze", "node2")
+
+        @pytest.mark.lab(readonly=True)
+        def test_read(lab):
+            assert has(lab, "/root/written") and not lab.list_faults().active
+        """,
+    )
+    with Lab.up("t-mine", nodes=2, until="nodes", storage="none", family=FAMILY, snapshot=False) as mine:
+        suite.passes("--lab-use", mine.name)
+        mine.node("node1").run("test", "!", "-e", "/root/written")
+
+
 def test_each_worker_has_its_own_lab_and_keep_names_them(suite):
     suite.write("test_it.py", HEAD + TWO_WRITERS)
     result = suite.run("-n", "2", "--lab-keep")

@@ -92,6 +92,9 @@ def test_the_closest_marker_wins_key_by_key():
     request = requested(pytest.mark.lab(nodes=2, scenario=None, readonly=True), module, family="debian")
     assert request.options == {"nodes": 2, "family": "debian13"}
     assert (request.setup, request.readonly) == (print, True)
+    cib = pytest.mark.lab(reset="cib")
+    assert requested(module, cib).resets_cib
+    assert not requested(pytest.mark.lab(reset=None), cib).resets_cib
     assert requested(family="debian").options == {"family": "debian"}
 
 
@@ -112,6 +115,8 @@ def test_paths_start_at_the_test_file():
         (pytest.mark.lab(nodes=True), "True"),
         (pytest.mark.lab(snapshot=False), "'snapshot'"),
         (pytest.mark.lab(readonly="yes"), "'yes'"),
+        (pytest.mark.lab(reset="CIB"), "'CIB'"),
+        (pytest.mark.lab(reset=True), "True"),
         (pytest.mark.lab(setup="install"), "'install'"),
     ],
 )

@@ -1,0 +1,185 @@
+"""Returns a running lab to a recorded state through its CIBs, which is much faster than a restore.
+
+It undoes only what Pacemaker knows of (docs/reference/pytest.md).
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.base.wait import wait_until
+from labctl.diagnose.checks.roster import rosters_from
+from labctl.lab import storage
+from labctl.lab.resolved import ResolvedLab
+from labctl.nodes.cluster import state
+from labctl.nodes.cluster.state import Member
+from labctl.nodes.engine.base import Engine, State
+from labctl.pacemaker.commands import CRM_MON_SHELL, REPLACE_CONFIGURATION
+from labctl.pacemaker.idle import IDLE
+from labctl.pacemaker.rollback import ClusterState, Rollback
+from labctl.pacemaker.status import parse_crm_mon
+
+NODES_SECONDS = 30.0  # for a lost node to be fenced, boot and join
+IDLE_SECONDS = 60.0
+POLL_SECONDS = 0.1
+ROUNDS = 3  # resources can fail while the configuration returns, and attributes change asynchronously
+END_OF_STATUS = "</pacemaker-result>"
+
+
+@dataclass(frozen=True)
+class LabBaseline:
+    """The state to return to. members: the machines that are on.  clusters: by the machine to ask."""
+
+    power: Mapping[str, State]
+    members: Mapping[str, Member]
+    clusters: Mapping[str, ClusterState]
+
+
+def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
+    """The lab's state, when its nodes have booted and its clusters are idle. Raises LabError."""
+    power = _power(engine)
+    on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
+    members = _await_members(engine, known, on, lambda _, member: _has_joined(member))
+    rosters = rosters_from(known.lab, {name: member.membership for name, member in members.items()})
+    names = [roster.reference for roster in rosters if roster.reference]
+    states = in_parallel(lambda name: _state(engine, name, _until_idle(engine)), names)
+    return LabBaseline(power, members, dict(zip(names, states, strict=True)))
+
+
+def reset(
+    engine: Engine, known: ResolvedLab, baseline: LabBaseline, power_on: Callable[[str], object]
+) -> None:
+    """Raises LabError if the lab is not as in the baseline afterwards; it then needs a restore."""
+    power = _power(engine)
+    for name, wanted in baseline.power.items():
+        if name in baseline.members and power.get(name) is State.OFF:
+            power_on(name)
+        elif power.get(name) is not wanted:
+            raise _incomplete(Text("the power state of {node} is different", node=name))
+    _await_members(
+        engine, known, baseline.members, lambda name, member: _is_back(name, member, baseline.members[name])
+    )
+    in_parallel(lambda name: _roll_back(engine, name, baseline.clusters[name]), baseline.clusters)
+
+
+def _incomplete(reason: str) -> ActionFailed:
+    return ActionFailed(
+        Text("The CIB reset is incomplete: {reason}.", reason=reason), code="reset.incomplete"
+    )
+
+
+# -- the nodes ------------------------------------------------------------------------------
+
+
+def _power(engine: Engine) -> dict[str, State]:
+    return {name: machine.state for name, machine in {**engine.observe(), **engine.appliances()}.items()}
+
+
+def _await_members(
+    engine: Engine, known: ResolvedLab, names: Iterable[str], is_ready: Callable[[str, Member], bool]
+) -> dict[str, Member]:
+    """The `rest` of each member lists its shared disks."""
+    driver = storage.driver(known.lab, known.until)
+    question = driver.question(known.lab) if driver else ""
+    members: dict[str, Member] = {}
+    pending = list(names)
+
+    def all_ready() -> bool:
+        answers = in_parallel(lambda name: state.ask(engine.node(name), question), pending)
+        members.update(zip(pending, answers, strict=True))
+        pending[:] = [
+            name for name in pending if not (members[name].booted and is_ready(name, members[name]))
+        ]
+        return not pending
+
+    wait_until(
+        Text("the nodes to be ready"),
+        all_ready,
+        timeout=Deadline(NODES_SECONDS, engine),
+        every=scaled(0.3, engine),
+        last_seen=lambda: Text("not ready: {nodes}", nodes=", ".join(pending)),
+    )
+    return members
+
+
+def _has_joined(member: Member) -> bool:
+    view = member.view
+    if member.pcsd != member.pcsd_ready:
+        return False
+    if view is None:
+        return not member.pacemaker
+    return bool(view.dc) and not (view.being_fenced or any(n.pending or n.unclean for n in view.nodes))
+
+
+def _is_back(name: str, member: Member, earlier: Member) -> bool:
+    """Raises ActionFailed for a difference that does not go away by waiting."""
+
+    def setup(of: Member) -> tuple[object, ...]:
+        return of.conf, of.corosync, of.pacemaker, of.pcsd, of.qnetd
+
+    if setup(member) != setup(earlier):
+        raise _incomplete(
+            Text("corosync.conf or the running cluster services of {node} are different", node=name)
+        )
+    if not (_has_joined(member) and set(member.rest) >= set(earlier.rest)):
+        return False
+    if member.view is None or earlier.view is None:
+        return True
+    # A remote node may return only with its resource.
+    return member.view.healthy >= earlier.view.healthy_members
+
+
+# -- a cluster ------------------------------------------------------------------------------
+
+
+def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
+    """Each step replaces the configuration, even by an equal one.
+
+    A write to the CIB passes through corosync, so it also shows that no node is about to be lost.
+    """
+
+    def observed(script: str = "", configuration: str | None = None) -> Rollback:
+        rollback = Rollback(_state(engine, name, script, configuration), goal)
+        if obstacle := rollback.obstacle():
+            raise _incomplete(obstacle)
+        return rollback
+
+    def after(configuration: str, *commands: Sequence[str]) -> Rollback:
+        lines = [f"{shlex.join(argv)} >/dev/null" for argv in commands]
+        return observed("\n".join([*lines, _until_idle(engine)]), configuration)
+
+    rollback = observed()
+    if rollback.added:
+        rollback = after(
+            rollback.stopping_configuration(), REPLACE_CONFIGURATION, *rollback.stopping_commands()
+        )
+    for _ in range(ROUNDS):
+        commands = (*rollback.preparing_commands(), REPLACE_CONFIGURATION, *rollback.commands())
+        rollback = after(goal.configuration_text, *commands)
+        if not (difference := rollback.difference()):
+            return
+    raise _incomplete(difference)
+
+
+def _until_idle(engine: Engine) -> str:
+    return f"until {IDLE}; do sleep {scaled(POLL_SECONDS, engine):.2f}; done"
+
+
+def _state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:
+    """The state of a node's cluster after a script, from the same command."""
+    argv = ["sh", "-ec", f"{script}\n{CRM_MON_SHELL}\ncibadmin --query"]
+    try:
+        output = engine.node(name).run(argv, stdin=stdin, timeout=IDLE_SECONDS).stdout
+    except TimedOut:
+        raise _incomplete(Text("the cluster is still starting or stopping resources")) from None
+    status, _, cib = output.partition(END_OF_STATUS)
+    view = parse_crm_mon(status + END_OF_STATUS)
+    if view is None:
+        raise _incomplete(Text("Pacemaker is not responding on {node}", node=name))
+    return ClusterState(cib.strip(), view)

@@ -2,7 +2,8 @@
 """Measures labctl against the plain sequence of commands (docs/development/benchmarks.md).
 
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
-    ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--no-plain] [--json FILE]
+    ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--parts PART,…] [--json FILE]
+    ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
@@ -25,6 +26,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -36,7 +38,9 @@ from ci.benchmarks import (
     bench_failover,
     bench_image,
     bench_plain,
+    bench_scale,
     bench_snapshot,
+    bench_subject,
     bench_table,
 )
 from labctl.base.errors import BUG, FAILED, LabError
@@ -48,18 +52,21 @@ from labctl.image.store import ImageStore
 ROOT = Path(__file__).resolve().parents[1]
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = ("up", "compare", "start", "snapshot", "course", "failover", "image")
+BENCHES = ("up", "compare", "scale", "start", "snapshot", "course", "failover", "image")
+PARTS = {"compare": bench_compare.PARTS, "scale": tuple(bench_scale.SIZES)}
 PLAIN, UP = "bench-plain", "bench-up"
 
 
 def main() -> int:
     arguments = _arguments()
     os.environ["LABCTL_ACCEPTANCE"] = "skip"  # it runs once per host, and is no part of a start
+    os.environ["LABCTL_STUDENT"] = UP  # not the record of the user who measures
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         document = {
             "up": _bench_up,
             "compare": _bench_compare,
+            "scale": _bench_scale,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
             "course": _bench_course,
@@ -72,9 +79,13 @@ def main() -> int:
     except LabError as error:
         _note(f"error: {error}")
         return 1
+    _save(arguments, document)
+    return 0
+
+
+def _save(arguments: argparse.Namespace, document: dict[str, Any]) -> None:
     if arguments.json:
         arguments.json.write_text(json.dumps(document, indent=1) + "\n")
-    return 0
 
 
 def _arguments() -> argparse.Namespace:
@@ -85,7 +96,9 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
     parser.add_argument("--scale-rounds", type=int, default=1, help="how often each size (default: 1)")
-    parser.add_argument("--no-plain", action="store_true", help="leave the plain sequence out")
+    parser.add_argument("--no-plain", action="store_true", help="for up: leave the plain sequence out")
+    choices = "; ".join(f"for {bench}: {','.join(parts)}" for bench, parts in PARTS.items())
+    parser.add_argument("--parts", metavar="PART,…", help=f"measure only these; {choices}")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
     parser.add_argument("--commit", help="for compare: the commit to measure against")
     parser.add_argument(
@@ -95,6 +108,12 @@ def _arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
         parser.error("compare needs --commit, and --idle above 0")
+    known = PARTS.get(arguments.what, ())
+    arguments.parts = arguments.parts.split(",") if arguments.parts else known
+    if unknown := set(arguments.parts) - set(known):
+        parser.error(f"{arguments.what} has no part {min(unknown)}; parts {choices}")
+    if arguments.what == "compare" and "check" in arguments.parts and arguments.nodes != 4:
+        parser.error("the part check needs four nodes; select the others with --parts")
     arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
     return arguments
 
@@ -147,7 +166,7 @@ def _labctl(nodes: int, family: str) -> dict[str, Any]:
     """up until pcsd answers, up again, validate, down: each a whole process, its own start included."""
     bench_plain.clear(UP)
     try:
-        start = bench_compare.Subject(lab=UP).start(nodes, family)
+        start = bench_subject.Subject(lab=UP).start(nodes, family)
         again, told = _timed("up", "--lab", UP, "--json")
         if told["changed"]:
             _note(f"up on the healthy lab had something to do: {told['actions']}")
@@ -177,7 +196,9 @@ def _validate() -> float | None:
 def _brief(figures: dict[str, Any]) -> str:
     plain = figures.get("plain")
     words = [f"plain {plain['total']:.1f} s"] if plain else []
-    words += [f"{name} {figures[name]:.2f} s" for name in bench_table.GOALS if figures.get(name) is not None]
+    words += [
+        f"{name} {figures[name]:.2f} s" for name in bench_table.COMMANDS if figures.get(name) is not None
+    ]
     words += [f"{figures['work']:.1f} processor seconds"]
     return ", ".join(words)
 
@@ -186,25 +207,58 @@ def _brief(figures: dict[str, Any]) -> str:
 
 
 def _bench_compare(arguments: argparse.Namespace) -> dict[str, Any]:
-    this, nodes = bench_compare.Subject(lab=UP), arguments.nodes
-    this.prepare(arguments.family)
-    image = find_image(arguments.family, store=ImageStore(image_store()))
-    family = image.family if image else arguments.family
+    this, nodes, parts = bench_subject.Subject(lab=UP), arguments.nodes, set(arguments.parts)
+    family = _prepared(this, arguments.family)
+    loads: list[float] = []
     rounds: list[dict[str, Any]] = []
-    with bench_compare.checked_out(arguments.commit) as other:
+    host = {**_host(), "family": family, "nodes": nodes, "loads": loads}
+    document = {"host": host, "other": arguments.commit, "rounds": rounds}
+    with bench_subject.checked_out(arguments.commit) as other:
         _note(f"preparing {arguments.commit}; the first time, its node image takes minutes")
         other.prepare(family)
         for number in range(arguments.rounds):
-            figures: dict[str, Any] = {"load": bench_table.busy()}
-            sides = [("other", other), ("this", this)]
-            for side, checkout in sides if number % 2 == 0 else reversed(sides):
-                figures[side] = bench_compare.measure(checkout, nodes, family, arguments.idle)
-                _note(f"round {number + 1} of {arguments.rounds}, {side}: {figures[side]}")
-            rounds.append(figures if arguments.no_plain else figures | _plain(nodes, family))
-    host = {**_host(), "family": family, "nodes": nodes, "loads": [one["load"] for one in rounds]}
+            loads.append(bench_table.busy())
+            figures: dict[str, Any] = {"other": {}, "this": {}}
+            sides = ("other", "this", "plain")
+            for side in sides if number % 2 == 0 else reversed(sides):
+                if side == "this":
+                    figures[side] |= bench_compare.measure(this, nodes, family, parts, arguments.idle)
+                elif side == "other" and parts & bench_compare.OF_BOTH:
+                    figures[side] = bench_compare.measure(
+                        other, nodes, family, parts - {"reset"}, arguments.idle
+                    )
+                elif side == "plain" and side in parts:
+                    figures["this"][bench_compare.PLAIN] = {"wall": _plain(nodes, family)["plain"]["total"]}
+            rounds.append(figures)
+            _save(arguments, document)
+            _note(f"after round {number + 1}:\n{bench_compare.goals_table(rounds, arguments.commit)}")
     print(bench_table.caption(host, len(rounds)), end="\n\n")
-    print(bench_compare.table(rounds, arguments.commit))
-    return {"host": host, "other": arguments.commit, "rounds": rounds}
+    print(bench_compare.goals_table(rounds, arguments.commit), end="\n\n")
+    print(bench_compare.figures_table(rounds, arguments.commit))
+    return document
+
+
+def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=UP)
+    family = _prepared(this, arguments.family)
+    sizes: dict[str, Any] = {}
+    host = {**_host(), "family": family, "nodes": "3 to 16", "loads": [bench_table.busy()]}
+    document = {"host": host, "sizes": sizes}
+    with closing(bench_scale.measure(this, family, arguments.parts, arguments.rounds)) as measured:
+        for size, figures in measured:
+            sizes[size] = figures
+            _save(arguments, document)
+            _note(f"{size}: {figures}")
+    print(bench_table.caption(host, arguments.rounds), end="\n\n")
+    print(bench_scale.tables(sizes))
+    return document
+
+
+def _prepared(subject: bench_subject.Subject, family: str) -> str:
+    """Build the node image unless it exists, and return its family."""
+    subject.prepare(family)
+    image = find_image(family, store=ImageStore(image_store()))
+    return image.family if image else family
 
 
 # -- the tool's own start -------------------------------------------------------------------

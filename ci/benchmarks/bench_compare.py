@@ -1,141 +1,136 @@
-"""This checkout against another commit: start, commands on a running lab, and an idle lab.
-
-Processor seconds are those of the labctl process plus those of the lab's cgroup, so they hold on a busy
-machine too.
-"""
+"""This checkout against another commit: the start, commands on a running lab, an idle lab, and the goals."""
 
 from __future__ import annotations
 
-import contextlib
-import json
-import resource
-import tempfile
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from pathlib import Path
-from statistics import median
-from typing import Any
-
-import psutil
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ci.benchmarks import bench_table
-from ci.testing.checkouts import Checkout, check_out
-from labctl.host.cgroups import cgroup2_mounts
+from ci.benchmarks.bench_subject import CHANGED, FIRST, REPEATED, REPEATS, Figures, Subject, middle
+from labctl import Lab
+from labctl.api.cib_reset import record_baseline, reset_cib
 
-REPEATS = 3
-SETTLE_SECONDS = 3.0  # for the fence devices' first monitor
+PARTS = ("start", "status", "commands", "idle", "reset", "check", "plain")
+OF_BOTH = {"start", "commands", "idle", "check"}  # the goals of the other parts need only this checkout
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
-READY = "up until pcsd answers"
-COMMANDS = {"status": ("status",), "why": ("why", "fence-node1"), "up again": ("up",)}
-# pcs's own status is the baseline for ours. Its time includes that of `exec`.
-IN_A_NODE = {"exec": ("exec", "node1", "--", "true"), "pcs status": ("exec", "node1", "--", "pcs", "status")}
-COMMAND_GOAL = 0.5  # of the other commit's time
-IDLE_GOAL = 0.07  # cores
-PCSD_STARTED = ("systemctl", "show", "--property=ActiveEnterTimestampMonotonic", "--value", "pcsd")
-
-Figures = dict[str, Any]
-
-
-@dataclass(frozen=True)
-class Subject(Checkout):
-    """One version of labctl, and the lab that it is measured with."""
-
-    lab: str = "bench-other"
-
-    def cpu(self) -> float:
-        """Processor seconds so far of finished child processes and of the lab (cgroups(7), cpu.stat)."""
-        children = resource.getrusage(resource.RUSAGE_CHILDREN)
-        stats = cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/cpu.stat")
-        return children.ru_utime + children.ru_stime + sum(int(s.read_text().split()[1]) for s in stats) / 1e6
-
-    def memory(self) -> float:
-        """MiB of the lab's processes. Each counts its share of the pages that it has in common (PSS)."""
-        size = 0
-        for processes in cgroup2_mounts()[0].glob(f"labctl/*/{self.lab}/**/cgroup.procs"):
-            with contextlib.suppress(FileNotFoundError):  # the cgroup has ended
-                for pid in processes.read_text().split():
-                    with contextlib.suppress(psutil.NoSuchProcess):
-                        size += psutil.Process(int(pid)).memory_full_info().pss
-        return size / 1024**2
-
-    def timed(self, command: str, *arguments: str) -> Figures:
-        """Wall time and processor seconds of a command on the lab."""
-        cpu, began = self.cpu(), time.monotonic()
-        self.labctl(command, "--lab", self.lab, *arguments)
-        return {"wall": time.monotonic() - began, "cpu": self.cpu() - cpu}
-
-    def start(self, nodes: int, family: str) -> Figures:
-        """Wall time and processor seconds from `up` until pcsd answers on every node, and up's stages.
-
-        Some releases return from `up` earlier. Their `exec` waits for pcsd when the command names it.
-        Containers share the host's monotonic clock, so systemd's timestamps compare with ours.
-        """
-        cpu, began = self.cpu(), time.monotonic()
-        up = self.labctl("up", "--lab", self.lab, "--nodes", str(nodes), "--family", family, "--json")
-        returned, spent = time.monotonic(), self.cpu() - cpu
-        lines = self.labctl("exec", "--all", "--lab", self.lab, "--", *PCSD_STARTED).stdout.splitlines()
-        started = [int(line.split()[-1]) / 1e6 for line in lines]
-        if len(started) != nodes or not all(started):
-            raise RuntimeError(f"pcsd has not started on every node: {lines}")
-        return {
-            "wall": max(returned, *started) - began,
-            "cpu": spent if max(started) <= returned else self.cpu() - cpu,
-            "stages": {stage["name"]: stage["seconds"] for stage in json.loads(up.stdout)["stages"]},
-        }
+READY, PCS, CHECK = "up until pcsd answers", "pcs status in a node", "check --quick"
+RESET, RESTORE, PLAIN, IDLE = "CIB reset", "restore", "plain sequence", "idle lab"
+COMMANDS = {
+    "--version": ("--version",),
+    "exec -- true": ("exec", "node1", "--", "true"),
+    "why": ("why", "fence-node1"),
+    "up again": ("up",),
+}
+EXERCISE = "day2/first-resource"  # it needs four nodes
+# A test's leftovers: a running group of two resources, its constraint, and a node in standby.
+TEST = """
+cibadmin --modify --allow-create --xml-text '<configuration><resources><group id="site">
+  <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2">
+    <instance_attributes id="vip-options"><nvpair id="vip-ip" name="ip" value="192.168.90.210"/>
+    </instance_attributes></primitive>
+  <primitive id="app" class="ocf" provider="pacemaker" type="Dummy"/>
+</group></resources><constraints>
+  <rsc_location id="site-home" rsc="site" node="node2.example.com" score="100"/>
+</constraints></configuration>'
+crm_attribute --node=node1.example.com --name=standby --update=on
+crm_resource --wait
+"""
+UNITS = {"wall": "seconds", "cpu": "CPU seconds", "cores": "cores", "memory": "MiB"}
 
 
-@contextlib.contextmanager
-def checked_out(commit: str) -> Iterator[Subject]:
-    """The commit's files in a temporary directory. Raises UsageError for an unknown commit."""
-    with tempfile.TemporaryDirectory(prefix="labctl-bench-") as directory:
-        checkout = check_out(commit, Path(directory))
-        yield Subject(checkout.source, checkout.state)
+class Goal(NamedTuple):
+    """This checkout's figure, divided by another: `base` of the same round, or else the other commit's."""
+
+    figure: str
+    limit: float
+    base: str = ""
+    unit: str = "wall"
 
 
-def measure(checkout: Subject, nodes: int, family: str, idle_seconds: float) -> Figures:
-    """All figures of one version, on a lab that is created and removed here."""
-    try:
-        checkout.labctl("down", "--lab", checkout.lab)
-        figures: Figures = {READY: checkout.start(nodes, family)}
-        time.sleep(SETTLE_SECONDS)
-        for name, arguments in (COMMANDS | IN_A_NODE).items():
-            runs = [checkout.timed(*arguments) for _ in range(REPEATS)]
-            figures[name] = {key: median(one[key] for one in runs) for key in ("wall", "cpu")}
-        cpu = checkout.cpu()
-        time.sleep(idle_seconds)
-        return figures | {"idle": (checkout.cpu() - cpu) / idle_seconds, "memory": checkout.memory()}
-    finally:
-        checkout.labctl("down", "--lab", checkout.lab)
+GOALS = (
+    *(Goal(name, 0.8, PCS) for name in (FIRST, REPEATED, CHANGED)),
+    *(Goal(name, 0.5) for name in ("exec -- true", "--version", CHECK)),
+    Goal(READY, bench_table.RATIO_GOAL, PLAIN),
+    Goal(READY, 0.75, unit="cpu"),
+    Goal(RESET, 0.2, RESTORE),
+    Goal(IDLE, 1.0, unit="cores"),
+    Goal(IDLE, 1.05, unit="memory"),
+)
 
 
-def table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
-    """Both versions side by side. Ratios are taken within each round."""
+def measure(
+    subject: Subject, nodes: int, family: str, parts: Collection[str], idle_seconds: float
+) -> Figures:
+    """The figures of one version, on one lab that is created and removed here."""
+    with subject.own_lab():
+        figures: Figures = {READY: subject.start(nodes, family), FIRST: subject.first_status()}
+        if "status" in parts:
+            pairs = [(subject.timed("status"), subject.pcs_status()) for _ in range(REPEATS)]
+            figures[REPEATED], figures[PCS] = map(middle, zip(*pairs, strict=True))
+            figures[CHANGED] = subject.status_after_change()
+        if "commands" in parts:
+            figures |= {name: subject.repeated(*arguments) for name, arguments in COMMANDS.items()}
+        if "idle" in parts:
+            figures[IDLE] = _idle(subject, idle_seconds)
+        if "reset" in parts:
+            figures |= _reset(subject)
+        if "check" in parts:
+            subject.on_lab("exercise", EXERCISE, "--reset")
+            subject.on_lab("solve")
+            subject.first_status()  # the exercise's start has ended the helpers
+            figures[CHECK] = subject.repeated("check", "--quick")
+        return figures
 
-    def row(title: str, other: list[float], this: list[float], digits: int, goal: str = "") -> list[str]:
-        ratios = [ours / theirs for ours, theirs in zip(this, other, strict=True)]
-        cells = [bench_table.spread(values, digits=digits) for values in (other, this)]
-        return [title, *cells, bench_table.spread(ratios), goal]
 
-    def judged(values: Sequence[float], limit: float, what: str) -> str:
-        return f"{what} ≤ {limit}: {'yes' if median(values) <= limit else '**no**'}"
+def _idle(subject: Subject, seconds: float) -> Figures:
+    cpu = subject.cpu()
+    time.sleep(seconds)
+    return {"cores": (subject.cpu() - cpu) / seconds, "memory": subject.memory()}
 
-    rows = []
-    for name in (READY, *COMMANDS, *IN_A_NODE):
-        for key, unit in (("wall", "seconds"), ("cpu", "processor seconds")):
-            other, this = ([one[side][name][key] for one in rounds] for side in ("other", "this"))
-            ratios = [ours / theirs for ours, theirs in zip(this, other, strict=True)]
-            goal = judged(ratios, COMMAND_GOAL, "ratio") if name in COMMANDS and key == "wall" else ""
-            rows.append(row(f"{name}, {unit}", other, this, 2, goal))
-    if all("plain" in one for one in rounds):
-        other, this = (
-            [one[side][READY]["wall"] / one["plain"]["total"] for one in rounds] for side in ("other", "this")
-        )
-        plain = bench_table.spread([one["plain"]["total"] for one in rounds], digits=1)
-        goal = judged(this, bench_table.RATIO_GOAL, "this")
-        rows.append(row(f"{READY} / plain sequence of {plain} s", other, this, 3, goal))
-    other, this = ([one[side]["idle"] for one in rounds] for side in ("other", "this"))
-    rows.append(row("idle lab, cores", other, this, 3, judged(this, IDLE_GOAL, "this")))
-    other, this = ([figures[side]["memory"] for figures in rounds] for side in ("other", "this"))
-    rows.append(row("idle lab, MiB", other, this, 0))
-    return bench_table.table(["median (range)", commit, "this", "ratio", "goal"], rows)
+
+def _reset(subject: Subject) -> Figures:
+    """Both in this process, as in the pytest plugin."""
+    lab = Lab.open(subject.lab)
+    baseline, runs = record_baseline(lab), []
+    for _ in range(REPEATS):
+        subject.in_node("sh", "-ec", TEST)
+        began = time.monotonic()
+        reset_cib(lab, baseline)
+        runs.append({"wall": time.monotonic() - began})
+    return {RESET: middle(runs), RESTORE: {"wall": lab.restore_snapshot("fresh").seconds}}
+
+
+def _values(rounds: Sequence[Mapping[str, Any]], side: str, name: str, unit: str) -> list[float]:
+    return [figures[side][name][unit] for figures in rounds if unit in figures[side].get(name, ())]
+
+
+def goals_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
+    """Each goal whose part has run. Ratios are taken within each round."""
+
+    def rows() -> Iterator[list[str]]:
+        for name, limit, base, unit in GOALS:
+            ours = _values(rounds, "this", name, unit)
+            theirs = _values(rounds, "this" if base else "other", base or name, unit)
+            if ours and theirs:
+                ratios = [one / other for one, other in zip(ours, theirs, strict=True)]
+                yield bench_table.goal_row(f"{name} / {base or commit}, {UNITS[unit]}", ratios, limit)
+
+    return bench_table.table(bench_table.GOAL_HEAD, list(rows()))
+
+
+def figures_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
+    """Both versions side by side."""
+    rows = [
+        [
+            f"{name}, {UNITS[unit]}",
+            *(
+                bench_table.spread(_values(rounds, side, name, unit), digits=3 if unit == "cores" else 2)
+                for side in ("other", "this")
+            ),
+        ]
+        for name, figure in rounds[0]["this"].items()
+        for unit in UNITS
+        if unit in figure
+    ]
+    return bench_table.table(["median (range)", commit, "this"], rows)

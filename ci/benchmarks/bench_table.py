@@ -9,10 +9,9 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-# The goals on a machine with two processors: seconds, and a ratio.
-GOALS = {"up": 12.0, "up again": 2.0, "validate": 2.0, "down": 3.0}
-RATIO_GOAL = 0.2
-WORK_GOAL = 30.0  # processor seconds of `up`, which do not depend on how many processors there are
+COMMANDS = ("up", "up again", "validate", "down")
+RATIO_GOAL = 0.2  # of `up` to the plain sequence
+GOAL_HEAD = ("ratio", "median (range)", "goal", "met")
 QUIET = 0.2  # processors that something else may keep busy
 
 
@@ -64,21 +63,22 @@ def caption(host: Mapping[str, Any], count: int) -> str:
     )
 
 
+def goal_row(title: str, ratios: Sequence[float], limit: float) -> list[str]:
+    """A row below GOAL_HEAD."""
+    met = "n/a" if not ratios else "yes" if median(ratios) <= limit else "**no**"
+    return [title, spread(ratios, digits=3), f"≤ {limit}", met]
+
+
 def against_plain(rounds: Sequence[Mapping[str, Any]]) -> str:
-    """The main table: every command against the plain sequence and its goal."""
+    """The main table: every command, and `up` against the plain sequence."""
     plains = [one["plain"]["total"] for one in rounds if one.get("plain")]
     rows = [["plain sequence", spread(plains, digits=1), "", ""]]
-    for name, goal in GOALS.items():
-        values = [one[name] for one in rounds if one.get(name) is not None]
-        met = "n/a" if not values else "yes" if median(values) <= goal else "**no**"
+    for name in COMMANDS:
         title = "labctl up, until pcsd answers" if name == "up" else f"labctl {name}"
-        rows.append([title, spread(values), f"≤ {goal:.0f} s", met])
-    ratios = [one["up"] / one["plain"]["total"] for one in rounds if one.get("plain") and one.get("up")]
-    met = "n/a" if not ratios else "yes" if median(ratios) <= RATIO_GOAL else "**no**"
-    rows.append(["up / plain, pair by pair", spread(ratios, digits=3), f"≤ {RATIO_GOAL}", met])
-    spent = [one["work"] for one in rounds if one.get("work")]
-    met = "n/a" if not spent else "yes" if median(spent) <= WORK_GOAL else "**no**"
-    rows.append(["processor seconds of up", spread(spent, digits=1), f"≤ {WORK_GOAL:.0f}", met])
+        rows.append([title, spread([one[name] for one in rounds if one.get(name) is not None]), "", ""])
+    rows.append(["processor seconds of up", spread([one["work"] for one in rounds], digits=1), "", ""])
+    ratios = [one["up"] / one["plain"]["total"] for one in rounds if one.get("plain")]
+    rows.append(goal_row("up / plain, pair by pair", ratios, RATIO_GOAL))
     return table(["", "seconds: median (range)", "goal", "met"], rows)
 
 
@@ -99,10 +99,10 @@ def by_size(scale: Mapping[int, Sequence[Mapping[str, Any]]]) -> str:
     rows = []
     for count, rounds in sorted(scale.items()):
         cells = [
-            spread([one[name] for one in rounds if one.get(name) is not None], digits=1) for name in GOALS
+            spread([one[name] for one in rounds if one.get(name) is not None], digits=1) for name in COMMANDS
         ]
         rows.append([str(count), *cells])
-    return table(["nodes", *(f"{name} (s)" for name in GOALS)], rows)
+    return table(["nodes", *(f"{name} (s)" for name in COMMANDS)], rows)
 
 
 def own_start(figures: Mapping[str, Sequence[float]]) -> str:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import inspect
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Literal
+from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 import typer
 
@@ -94,8 +96,7 @@ def up(
     if as_json:
         console.document(result.document())
         return
-    for note in result.notes:
-        console.note(note)
+    print_notes(result)
     if dry_run:
         _print_plan(result)
     elif result.changed:
@@ -104,6 +105,28 @@ def up(
     else:
         _print_unchanged(result)
     _print_unrepaired(result)
+    warn_of_no_disks(result)
+
+
+def takes_options_of_up(command: Callable[..., None]) -> Callable[..., None]:
+    """Declare a command's **keywords as the options that `up` passes to the API, except --dry-run."""
+    own = inspect.signature(command, eval_str=True).parameters.values()
+    parameters = [each for each in own if each.kind is not each.VAR_KEYWORD]
+    for name, parameter in inspect.signature(up, eval_str=True).parameters.items():
+        if name not in ("lab", "as_json", "dry_run"):
+            parameters.append(parameter)
+    declared: Any = command
+    declared.__signature__ = inspect.Signature(parameters)
+    declared.__annotations__ = {each.name: each.annotation for each in parameters}
+    return command
+
+
+def print_notes(result: UpResult) -> None:
+    for note in result.notes:
+        console.note(note)
+
+
+def warn_of_no_disks(result: UpResult) -> None:
     if result.summary.no_disks:
         reason, command = result.summary.no_disks
         console.warning(Text("The lab has no shared disks: {reason}.", reason=reason))

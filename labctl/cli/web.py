@@ -8,7 +8,7 @@ import os
 import signal
 import threading
 from contextlib import suppress
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -19,17 +19,24 @@ from labctl.cli import console
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, open_lab, showing_progress
+from labctl.cli.up import print_notes, takes_options_of_up, warn_of_no_disks
 
 if TYPE_CHECKING:
     from labctl.web.instance import Address
 
 
 def register(app: typer.Typer) -> None:
-    examples = ["labctl web", "labctl web --lab demo --port 8080 --no-open"]
+    examples = [
+        "labctl web",
+        "labctl web --nodes 2 --family debian",
+        "labctl web --lab demo --port 8080 --no-open",
+    ]
     add(app, "web", web, result="labctl.web.protocol:Served", examples=examples)
 
 
+@takes_options_of_up
 def web(
+    invocation: typer.Context,
     lab: LabOption = DEFAULT_LAB,
     port: Annotated[
         int | None,
@@ -46,16 +53,22 @@ def web(
     as_json: JsonOption = False,
     lang: LangOption = None,  # noqa: ARG001 - add() reads it
     course: CourseOption = None,
+    **options: Any,
 ) -> None:
     """Serve the lab's web page, with the cluster, terminals and the course, until Ctrl-C.
 
-    The lab is started if it is not running, and keeps running afterwards.
+    The lab is started if it is not running, and keeps running afterwards. The options of `up` have the same
+    effect as there, also on a running lab.
     """
     from labctl.web import server
 
     handle, courses = open_lab(lab), [path.absolute() for path in course or ()]
+    sources = filter(None, map(invocation.get_parameter_source, options))
+    has_options = any(source.name == "COMMANDLINE" for source in sources)
     with server.reserved(handle, port) as served:
         if not served.is_ours:
+            if has_options:
+                _bring_up(lab, options)
             console.note(Text("Another `labctl web` already serves lab {lab}.", lab=lab))
             _announce(lab, served.address, as_json=as_json)
             if browser:
@@ -63,13 +76,13 @@ def web(
             return
         if courses:
             handle.course(courses).exercises()  # reports a wrong directory now
-        with showing_progress(Text("{command}, lab {lab}", command="labctl web", lab=lab)) as context:
+        with showing_progress(_title(lab)) as context:
             files = server.libraries(context.say)
-            if not handle.running:
-                from labctl.api.up import up
-
-                with suppress(Busy):  # another command is starting or restoring it, which the page shows
-                    up(open_lab(lab, context))
+        if has_options:
+            _bring_up(lab, options)
+        elif not handle.running:
+            with suppress(Busy):  # another command is starting or restoring it, which the page shows
+                _bring_up(lab, options)
 
         def ready() -> None:
             _announce(lab, served.address, as_json=as_json)
@@ -83,6 +96,19 @@ def web(
         with suppress(KeyboardInterrupt):
             program = os.environ.get("LABCTL_INVOKED_AS", "labctl")
             served.run(files, courses=courses, program=program, on_ready=ready)
+
+
+def _title(lab: str) -> Text:
+    return Text("{command}, lab {lab}", command="labctl web", lab=lab)
+
+
+def _bring_up(lab: str, options: dict[str, Any]) -> None:
+    from labctl.api.up import up
+
+    with showing_progress(_title(lab)) as context:
+        result = up(open_lab(lab, context), **options)
+    print_notes(result)
+    warn_of_no_disks(result)
 
 
 def _announce(lab: str, address: Address, *, as_json: bool) -> None:

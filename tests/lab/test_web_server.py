@@ -17,14 +17,14 @@ import psutil
 import pytest
 
 from labctl.api.node import transport_of
-from labctl.base.errors import BUSY
+from labctl.base.errors import BUSY, USAGE
 from labctl.base.paths import state_root
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.lab.channel import open_channel
 from labctl.lab.watch.feed import Feed
 from labctl.web.app import STATIC
-from tests.rig.driver import ROOT, TIMEOUT, labctl, refused
+from tests.rig.driver import FAMILY, ROOT, TIMEOUT, labctl, refused
 from tests.rig.page import chromium, new_tab
 from tests.rig.web import Client, serving
 
@@ -288,3 +288,15 @@ def test_the_lab_is_started_and_followed_through_a_restore_a_stop_and_its_remova
         lab.down()
         events.until("state", lambda state: state["phase"] == "absent" and not state["busy"])
         assert not lab.paths.root.exists()
+
+
+def test_web_takes_the_options_of_up(make_lab):
+    lab = make_lab("t-web-options")
+    options = ["--family", FAMILY, "--nodes", "2", "--storage", "none", "--until", "nodes", "--no-snapshot"]
+    with serving(lab.name, *options) as client, client.events() as events:
+        events.until("state", lambda state: len(state["nodes"]) == 2)
+        refused = lab("web", "--no-open", "--nodes", "3", check=False)
+        assert refused.rc == USAGE
+        second = lab("web", "--no-open", "--json", "--until", "all")
+        assert json.loads(second.stdout)["port"] == client.port
+        events.until("state", healthy)

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from pydantic import ValidationError
 
+from ci.generate import reference
 from labctl import Cancellation, Context, Lab
 from labctl.base.errors import FAILED, OK, ActionFailed, UsageError
 from labctl.base.paths import lab_paths
@@ -148,6 +149,14 @@ def test_a_wrong_keyword_or_type_is_refused(requests, option):
 def test_the_command_and_the_python_api_have_the_options_of_the_model():
     parameters = inspect.signature(up_command).parameters.keys() - {"lab", "as_json", "dry_run"}
     assert parameters == UpKeywords.__annotations__.keys() == set(UpOptions.keywords())
+
+
+def test_web_has_the_options_of_up():
+    commands = reference.commands()
+    of_up, of_web = (
+        {(each.name, *each.opts) for each in commands[f"labctl {name}"].params} for name in ("up", "web")
+    )
+    assert of_up - of_web == {("dry_run", "--dry-run")}
 
 
 def test_the_command_and_the_python_api_ask_for_the_same_lab(requests, tmp_path, monkeypatch):

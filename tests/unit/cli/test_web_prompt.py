@@ -51,6 +51,7 @@ def test_what_is_run(line, expected):
         "virsh",
         "work",
         "web",
+        "web --nodes 16 -f a",
         "agent test a",
         "up -f a",
         "up -oa",

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from labctl.base import run
-from labctl.host import callers
+from labctl.host import callers, wsl
 
 ELEVATORS = ("sudo", "doas", "pkexec", "su")
 MAX_ANCESTORS = 20
@@ -29,9 +29,10 @@ def home() -> Path:
 
 @contextlib.contextmanager
 def own_connections() -> Iterator[callers.PeerUidFilter]:
-    """A filter that accepts the loopback connections of this user and of root."""
+    """A filter that accepts the loopback connections of this user, of root, and in WSL of Windows."""
+    kind = callers.WindowsPeerFilter if wsl.shares_loopback() else callers.PeerUidFilter
     with callers.CONNECTIONS.open("rb") as table:
-        yield callers.PeerUidFilter(table.fileno(), frozenset({*callers.callers(), os.getuid()}))
+        yield kind(table.fileno(), frozenset({*callers.callers(), os.getuid()}))
 
 
 def open_browser(url: str) -> bool:
@@ -48,8 +49,9 @@ def open_browser(url: str) -> bool:
 def browser_command(url: str, environment: Mapping[str, str]) -> list[str]:
     """The first installed program of $BROWSER, else the desktop's opener; empty if there is no desktop."""
     candidates = [one for one in environment.get("BROWSER", "").split(os.pathsep) if one.strip()]
-    if environment.get("WSL_DISTRO_NAME"):
-        candidates.append("wslview")
+    # Not wslview: few distributions have it, and it first requests the URL itself, which uses up a ticket.
+    if opener := wsl.windows_program("rundll32.exe"):
+        candidates.append(shlex.join([str(opener), "url.dll,FileProtocolHandler"]))
     if environment.get("DISPLAY") or environment.get("WAYLAND_DISPLAY"):
         candidates += ["xdg-open", "gio open", "sensible-browser"]
     for candidate in candidates:

@@ -11,8 +11,9 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.base.context import Interrupted
 from labctl.base.errors import BadFile, LabError
+from labctl.base.paths import state_root
 from labctl.base.text import Text
-from labctl.host import packages
+from labctl.host import packages, wsl_needs
 from labctl.lab import defaults, down, resolved, storage
 from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
 from labctl.lab.plan import Until
@@ -157,6 +158,7 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
 
 
 def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
+    wsl_needs.require_usable(state_root())
     groups = packages.lab_groups(request.options.mode)
     if not request.dry_run and packages.missing(groups):
         # A mistake in the options or the lab file must not cost an installation.

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base import files
+from labctl.base.context import current
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, HostLacks, TimedOut
 from labctl.base.paths import LabPaths
@@ -24,7 +25,7 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble import apparmor, loops
 from labctl.bubble.settings import BubbleSettings
-from labctl.host import processes
+from labctl.host import processes, wsl
 from labctl.host.cgroups import cgroup2_mounts
 from labctl.host.namespaces import PRIVATE, unshare
 
@@ -157,7 +158,7 @@ def start(
             details=log_file.read_text()[-2000:],
             code="lab.start_failed",
         )
-    _leave_session(paths, bubble)
+    _leave_session(paths, bubble, lasting=lasting)
     process.returncode = 0  # it outlives us, or stop() collects it; Popen is not to ask
     return bubble
 
@@ -197,11 +198,13 @@ def _accepts(path: Path) -> bool:
     return True
 
 
-def _leave_session(paths: LabPaths, bubble: Bubble) -> None:
+def _leave_session(paths: LabPaths, bubble: Bubble, *, lasting: bool) -> None:
     """Take unshare(1) itself out of the caller's cgroup, too: systemd ends a login's at its end."""
     for root in cgroup2_mounts():
         with contextlib.suppress(OSError):
             (root / paths.cgroup / "init" / "cgroup.procs").write_text(str(bubble.outer))
+    if lasting and wsl.version() and not wsl.keep_running(bubble.outer):
+        current().warn(Text("Cannot run wsl.exe, so WSL may stop the lab when you close its last terminal."))
 
 
 def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:

@@ -17,11 +17,11 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from labctl.base import files
+from labctl.base import files, packaged
 from labctl.base.errors import HostLacks, LabError
 from labctl.base.run import run, stream
 from labctl.base.text import ProgressCallback, Text
-from labctl.host import filesystems, needs, packages, processes
+from labctl.host import filesystems, needs, packages, processes, wsl_needs
 from labctl.host.capacity import available_memory
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.limits import has_capability
@@ -40,6 +40,16 @@ _LINKS = (
     "ip link set labctl1 master labctl0 && ip link set labctl0 up"
 )
 _NFT = "table ip labctl { chain out { type nat hook postrouting priority 100; masquerade; }; }"
+# labctl.bubble.faults.nft uses the first of these that the kernel has.
+_FAULT_HOOKS = (
+    "table bridge labctl { chain trial { type filter hook forward priority 0; }; }",
+    'table netdev labctl { chain trial { type filter hook egress device "lo" priority 0; }; }',
+)
+# firewalld does not start without its rule for IPv6_rpfilter. WSL's kernel has it from 6.6.114.1 on.
+_REVERSE_PATH = (
+    "table inet labctl { chain trial { type filter hook prerouting priority 0; "
+    "meta nfproto ipv6 fib saddr . iif oif missing drop; }; }"
+)
 
 
 def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
@@ -59,7 +69,7 @@ def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
         RequirementFinding(name, True, Text("this check is no longer needed"), required=False)
         for name in RETIRED
     ]
-    return findings
+    return wsl_needs.advise(findings, state, packaged.data_file("images"))
 
 
 def fix(findings: Sequence[RequirementFinding], on_line: ProgressCallback) -> None:
@@ -215,13 +225,31 @@ def _kernel(state: Path) -> Iterator[RequirementFinding]:
     yield needs.judge_trial(
         "nftables",
         Text("nftables with NAT"),
-        try_out(["nft", "-f", "-"], stdin=_NFT),
+        _try_rules(_NFT),
         _load("nft_chain_nat nft_masq"),
+    )
+    yield needs.judge_trial(
+        "network-faults",
+        Text("nftables for network faults"),
+        _try_rules(_FAULT_HOOKS[0]) and _try_rules(_FAULT_HOOKS[1]),
+        _load("nf_tables"),
+        required=False,
+    )
+    yield needs.judge_trial(
+        "node-firewall",
+        Text("nftables for firewalld in container nodes"),
+        _try_rules(_REVERSE_PATH),
+        _load("nft_fib_inet"),
+        required=False,
     )
     tun = try_out(["ip", "tuntap", "add", "dev", "labctl0", "mode", "tap"])
     yield needs.judge_trial(
         "tun", Text("TAP device for the nodes' external network access"), tun, _load("tun"), required=False
     )
+
+
+def _try_rules(ruleset: str) -> str | None:
+    return try_out(["nft", "-f", "-"], stdin=ruleset)
 
 
 def _resources(state: Path, nodes: int) -> Iterator[RequirementFinding]:

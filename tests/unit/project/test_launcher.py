@@ -261,7 +261,8 @@ def test_becomes_root_with_settings_and_words(clone: Clone, by: str) -> None:
     assert f"continuing with {by}" in result.stderr
 
 
-def test_variables_of_a_lab_file_come_along_to_root(clone: Clone) -> None:
+@pytest.mark.parametrize("command", ["up", "web"])
+def test_variables_of_a_lab_file_come_along_to_root(clone: Clone, command: str) -> None:
     """Under another name: the file's ${HOME} is the user's, root's own stays."""
     clone.put("id", f'cat "{clone.base}/uid" 2>/dev/null || echo 1000')
     clone.put("sudo", f'echo 0 >"{clone.base}/uid"; unset WORD; HOME=/root; export HOME; exec "$@"')
@@ -270,9 +271,29 @@ def test_variables_of_a_lab_file_come_along_to_root(clone: Clone) -> None:
     file = clone.base / "my lab.yaml"
     file.write_bytes("a: ${HOME}/x $$x\nb: ${LACKS:-${WORD}}\nOTHER: 1".encode("utf-16"))
     words = {"WORD": "it's $1", "HOME": "/home/kim", "OTHER": "2"}
-    told = clone.lab("up", f"--override={file}", **words).stdout.splitlines()
+    told = clone.lab(command, f"--override={file}", **words).stdout.splitlines()
     assert {"LABCTL_FILE_WORD=it's $1", "LABCTL_FILE_HOME=/home/kim", "HOME=/root"} <= set(told)
     assert [line for line in told if line.startswith(("LABCTL_FILE_OTHER", "LABCTL_FILE_LACKS"))] == []
+
+
+@pytest.mark.parametrize("system", ["Darwin", "MINGW64_NT-10.0-26100"])
+def test_another_system_is_refused_before_sudo(clone: Clone, system: str) -> None:
+    clone.put("uname", f"echo {system}")
+    clone.put("id", "echo 1000")
+    clone.put("sudo", "exit 1")
+    result = clone.lab("web")
+    assert result.rc == 69
+    assert "docs/how-to/windows-macos.md" in result.stderr
+
+
+def test_git_for_windows_checks_out_a_launcher_that_runs(clone: Clone) -> None:
+    shutil.copy(ROOT / ".gitattributes", clone.root)
+    git = ["git", "-C", clone.root, "-c", "core.autocrlf=true"]
+    run([*git, "init"], timeout=60)
+    run([*git, "add", "."], timeout=60)
+    (clone.root / "lab").unlink()
+    run([*git, "checkout", "--", "lab"], timeout=60)
+    assert clone.lab("ls").stdout == "labctl[ls]"
 
 
 def test_no_way_to_root_is_77(clone: Clone) -> None:

@@ -1,0 +1,113 @@
+"""What a lab needs of WSL, and the fixes that apply there. Windows' settings are named, never changed.
+
+The settings and their defaults: https://learn.microsoft.com/windows/wsl/wsl-config
+"""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
+from labctl.host import needs, wsl
+from labctl.host.needs import RequirementFinding
+
+# The checks of doctor that depend only on the kernel, which WSL supplies.
+OF_KERNEL = (
+    "cgroups", "bridge", "nftables", "tun", "network-faults", "node-firewall", "filesystems", "fuse", "loop",
+)  # fmt: skip
+
+
+def require_usable(state: Path) -> None:
+    """Raises HostLacks if no lab can run in this distribution with this state directory."""
+    for finding in _essentials(state) if wsl.version() else ():
+        if finding.blocks:
+            code = f"host.{finding.id.replace('-', '_')}_unsupported"
+            raise HostLacks(finding.message, fix=finding.fix, code=code)
+
+
+def advise(general: Sequence[RequirementFinding], state: Path, images: Path) -> list[RequirementFinding]:
+    """WSL's own findings, then the general ones with the fixes for WSL. images: labctl's directory images."""
+    if not wsl.version():
+        return list(general)
+    own = [*_essentials(state), *_source(images), *_disk(), _network()]
+    return [*own, *(each if each.ok else replace(each, fix=_fix(each)) for each in general)]
+
+
+def _essentials(state: Path) -> Iterator[RequirementFinding]:
+    if wsl.version() == 1:
+        yield RequirementFinding(
+            "wsl-version",
+            False,
+            Text("This distribution uses WSL 1, which has no Linux kernel and cannot run containers."),
+            Text("in PowerShell, find its name with `wsl --list`, then run: wsl --set-version NAME 2"),
+        )
+    else:
+        yield RequirementFinding("wsl-version", True, "WSL 2")
+    if drive := wsl.windows_drive(state):
+        yield RequirementFinding(
+            "wsl-state",
+            False,
+            Text(
+                "The state directory {path} is on the Windows drive {drive}, which cannot hold the nodes'"
+                " file systems.",
+                path=state,
+                drive=drive,
+            ),
+            Text("unset LABCTL_STATE, or set it to a directory of the distribution"),
+        )
+
+
+def _source(images: Path) -> Iterator[RequirementFinding]:
+    fix = Text("clone the repository again with the distribution's git, in its home directory (cd ~)")
+    if drive := wsl.windows_drive(images):
+        slow = Text("labctl is on the Windows drive {drive}, which makes every command slow", drive=drive)
+        yield RequirementFinding("wsl-clone", None, slow, fix, required=False)
+    if b"\r\n" in (images / "common" / "install").read_bytes():
+        broken = Text("labctl's scripts have Windows line endings (CR LF), so no node image can be built.")
+        yield RequirementFinding("wsl-line-endings", False, broken, fix)
+
+
+def _disk() -> Iterator[RequirementFinding]:
+    """A distribution reports the limit of its virtual disk, 1 TB, however full the drive below it is."""
+    if drive := wsl.system_drive():
+        space = needs.judge_disk(shutil.disk_usage(drive).free, "C:")
+        fix = "" if space.ok else Text("free up space on C:, unless the distribution is on another drive")
+        yield RequirementFinding("wsl-disk", space.ok or None, space.message, fix, required=False)
+
+
+def _network() -> RequirementFinding:
+    if not wsl.shares_loopback():
+        message = Text("WSL relays connections from Windows to 127.0.0.1, unless localhostForwarding is off")
+        return RequirementFinding("wsl-network", True, message, required=False)
+    return RequirementFinding(
+        "wsl-network",
+        None,
+        Text("WSL does not use NAT, so Windows can open the web page, but not pcsd or other forwarded ports"),
+        _setting("networkingMode=nat"),
+        required=False,
+    )
+
+
+def _fix(finding: RequirementFinding) -> str:
+    if finding.id == "memory":
+        return Text(
+            "WSL gets half of the computer's memory by default. Use --nodes 2, or {setting}",
+            setting=_setting("memory=6GB"),
+        )
+    if finding.id in OF_KERNEL:
+        return Text(
+            "remove a custom kernel from .wslconfig, and run in PowerShell: wsl --update; wsl --shutdown"
+        )
+    return finding.fix
+
+
+def _setting(line: str) -> Text:
+    return Text(
+        "set {line} in the section [wsl2] of {path}, and run in PowerShell: wsl --shutdown",
+        line=line,
+        path="%UserProfile%\\.wslconfig",
+    )

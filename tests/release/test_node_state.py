@@ -11,6 +11,7 @@ import pytest
 from labctl.base.wait import wait_until
 from labctl.nodes.engine.base import State
 from labctl.nodes.probe import probe_node
+from labctl.pacemaker.idle import wait_until_idle
 from tests.rig.cibs import primitive
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver
 
@@ -113,7 +114,7 @@ def assert_seen(lab, change, node):
     """Each of its two steps starts from a quiet cluster whose results the monitors have kept."""
     fact = change.shows.replace("NODE", node)
     for script, is_shown in ((change.do, True), (change.undo, False)):
-        lab.on(node, "crm_resource", "--wait")
+        assert wait_until_idle(lab.engine.node(node), timeout_factor=1.0, timeout=TIMEOUT).ok
         assert (fact in shown(lab)) is not is_shown, f"before `{script}` on {node}"
         sh(lab, node, script)
         assert (fact in (facts := shown(lab))) is is_shown, f"after `{script}` on {node}: {sorted(facts)}"

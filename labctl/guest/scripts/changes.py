@@ -68,8 +68,8 @@ class NetlinkEvents:
 class SystemdEvents:
     """Counts the signals of systemd, which sends them all to each client of its private socket.
 
-    See bus_foreach_bus() in its src/core/dbus.c. The connection ends at the first job and returns with the next
-    question, so a busy systemd has no extra work.
+    See bus_foreach_bus() in its src/core/dbus.c. The connection ends at the first job and returns with the
+    next question, so a busy systemd has no extra work.
     """
 
     def __init__(self, path: str = "/run/systemd/private") -> None:
@@ -144,9 +144,9 @@ class SystemdEvents:
 class DaemonLog:
     """Counts the additions to a daemon's log file.
 
-    Pacemaker's gets the diff of every CIB update (cib_perform_op() in lib/cib/cib_utils.c), and a line whenever
-    the controller stops being idle (do_state_transition() in controld_fsa.c). Corosync's gets a line for each
-    reload, membership and change of a link.
+    Pacemaker's gets the diff of every CIB update (cib_perform_op() in lib/cib/cib_utils.c), and a line
+    whenever the controller stops being idle (do_state_transition() in controld_fsa.c). Corosync's gets a line
+    for each reload, membership and change of a link.
     """
 
     def __init__(self, path: str) -> None:

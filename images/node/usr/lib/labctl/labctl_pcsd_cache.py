@@ -1,0 +1,58 @@
+# ruff: noqa: INP001, PTH123, S102, S302
+"""Makes pcsd's imports cheaper. A .pth file imports this module if the unit sets LABCTL_PCSD_CACHE.
+
+pcs defines several hundred dataclasses. Python generates their methods as text and compiles that at every
+start, because .pyc files do not hold it (Lib/dataclasses.py). The cache maps each text to its code, so an
+entry cannot become stale. Only fill-pcsd-cache writes it.
+"""
+
+import atexit
+import dataclasses
+import gc
+import marshal
+import os
+import sys
+
+CACHE = f"/usr/lib/labctl/pcsd-cache/{sys.implementation.cache_tag}"
+ALLOCATIONS_OF_IMPORTS = 500_000
+
+_is_filling = "LABCTL_FILL_CACHE" in os.environ
+_thresholds = gc.get_threshold()
+
+
+def _load() -> dict[str, bytes]:
+    try:
+        with open(CACHE, "rb") as file:
+            return dict(marshal.loads(file.read()))
+    except (OSError, EOFError, ValueError, TypeError):
+        return {}
+
+
+def _save() -> None:
+    with open(CACHE, "wb") as file:
+        marshal.dump(_codes, file)
+
+
+def _exec(source: str, *namespaces: dict[str, object]) -> None:
+    cached = _codes.get(source)
+    code = marshal.loads(cached) if cached else compile(source, "<string>", "exec", dont_inherit=True)
+    if _is_filling:
+        _codes[source] = marshal.dumps(code)
+    exec(code, *namespaces)
+
+
+def _end_imports() -> None:
+    """pcsd forks its workers after its imports. Frozen objects stay in pages that all of them share."""
+    if gc.get_threshold() != _thresholds:
+        _codes.clear()
+        gc.freeze()
+        gc.set_threshold(*_thresholds)
+
+
+_codes = _load()
+vars(dataclasses)["exec"] = _exec
+if _is_filling:
+    atexit.register(_save)
+else:
+    gc.set_threshold(ALLOCATIONS_OF_IMPORTS)  # imports leave little garbage
+    os.register_at_fork(before=_end_imports)

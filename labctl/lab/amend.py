@@ -120,7 +120,7 @@ def _corosync(context: UpContext, _: LabSpec) -> None:
 
 def _is_edited(context: UpContext, before: LabSpec) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
-    ours = {_conf(context, lab) for lab in (before, context.lab)}
+    ours = {_conf(context, lab, legacy=legacy) for lab in (before, context.lab) for legacy in (False, True)}
     nodes = [context.engine.node(node.name) for node in context.lab.nodes]
     return any(_is_removed(node) or node.get(COROSYNC_CONF) not in ours for node in nodes)
 
@@ -130,9 +130,9 @@ def _is_removed(node: NodeAccess) -> bool:
     return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=SECONDS, check=False).ok
 
 
-def _conf(context: UpContext, lab: LabSpec) -> bytes:
+def _conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
     uuid, log = context.secrets.cluster_uuid, context.family_paths["corosync_log"]
-    return corosync_conf(lab, cluster_uuid=uuid, logfile=log).encode()
+    return corosync_conf(lab, cluster_uuid=uuid, logfile=log, legacy=legacy).encode()
 
 
 def _properties(context: UpContext, before: LabSpec) -> None:

@@ -18,17 +18,18 @@ TOKEN_COEFFICIENT_MS = 650
 # A lost token is sent again four times before it counts as lost, 30 ms apart at least, or corosync ends.
 SHORTEST_TOKEN_MS = 126
 # After each message the token goes round 30 times as fast as it can before it rests, encrypted at every
-# step: half of what corosync costs an emulated machine.
+# step: more than half of corosync's CPU time in a start.
 ROUNDS_BEFORE_REST = 3
 # Containers share the host's scheduler. While a large ring forms, a few corosyncs at real-time priority keep
 # every CPU busy, and starve the nodes and clients that they are waiting for.
 NOT_REAL_TIME = (("sched_rr", "no"), ("priority", -5))
 
 
-def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str) -> str:
+def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool = False) -> str:
     """The whole file. ring N is lab.cluster.links[N], by address: no name can be resolved wrongly.
 
     The layout must stay as it is: labctl.lab.amend takes a node's file that differs for one that was edited.
+    legacy: the file of a lab that an older labctl created.
     """
     totem: list[tuple[str, object]] = [
         ("version", 2),
@@ -40,7 +41,7 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str) -> str:
     ]
     if lab.cluster.token_ms:
         totem.append(("token", lab.cluster.token_ms))
-    if lab.is_large or (lab.cluster.token_ms or 0) > TOKEN_MS:
+    if not legacy or lab.is_large or (lab.cluster.token_ms or 0) > TOKEN_MS:
         totem.append(("seqno_unchanged_const", ROUNDS_BEFORE_REST))
     coefficient_ms = lab.cluster.token_coefficient_ms
     if coefficient_ms is None:

@@ -124,13 +124,16 @@ def test_a_kept_description_is_whole(change) -> None:
     assert differences(before, now).keys() == {"nodes.node1.ports"}
 
 
-def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, monkeypatch) -> None:
+@pytest.mark.parametrize("legacy", [False, True])
+def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, monkeypatch, legacy) -> None:
     before, now = change(BASE, nodes=2).lab, change(ALL, nodes=2)
     engine = FakeEngine(on=["node1", "node2"], strict=False)
     seen = "xml\n<pacemaker-result><summary><current_dc with_quorum='true'/></summary></pacemaker-result>"
     engine.script(["sh"], RunResult((), 0, f"boot running\n{seen}", ""), node="node2")
     made = secrets.load_or_make(paths.secrets, "x")
     conf = corosync_conf(before, cluster_uuid=made.cluster_uuid, logfile="/log").encode()
+    if legacy:  # as release 0.2.0 wrote it
+        conf = b"".join(line for line in conf.splitlines(True) if b"seqno_unchanged_const" not in line)
     for node in ("node1", "node2"):
         engine.node(node).put([File(COROSYNC_CONF, conf)])
     monkeypatch.setattr(amend, "prepare", lambda *_: None)

@@ -53,7 +53,7 @@ def test_corosync_does_less_where_the_token_is_long(lab: LabSpec, token: int | N
     slow = lab.model_copy(update={"cluster": lab.cluster.model_copy(update={"token_ms": token})})
     text = corosync_conf(slow, cluster_uuid="0" * 32, logfile="/var/log/x")
     assert f"knet_ping_interval: {ping}\n" in text
-    assert ("seqno_unchanged_const" in text) == (ping > 200)
+    assert "seqno_unchanged_const: 3\n" in text
 
 
 @pytest.mark.parametrize(
@@ -90,10 +90,10 @@ def test_a_fast_failover_notices_a_loss_as_soon_with_any_number_of_nodes(nodes: 
 
 
 @pytest.mark.parametrize(("nodes", "tuned"), [(6, False), (7, True), (16, True)])
-def test_a_large_cluster_rests_its_token_early_and_probes_no_fence_device(lab, nodes, tuned):
+def test_a_large_cluster_has_no_real_time_priority_and_probes_no_fence_device(lab, nodes, tuned):
     large = resized(lab, nodes)
     conf = corosync_conf(large, cluster_uuid="u", logfile="/l")
-    assert ("seqno_unchanged_const" in conf, "sched_rr: no" in conf) == (tuned, tuned)
+    assert ("sched_rr: no" in conf) == tuned
     cib = ET.fromstring(first_cib(large, "<cib/>"))
     unprobed = cib.findall(".//rsc_location[@resource-discovery='never']")
     assert len(unprobed) == (nodes if tuned else 0)

@@ -3,7 +3,7 @@
 
 pcs defines several hundred dataclasses. Python generates their methods as text and compiles that at every
 start, because .pyc files do not hold it (Lib/dataclasses.py). The cache maps each text to its code, so an
-entry cannot become stale. Only fill-pcsd-cache writes it.
+entry cannot become stale. Only fill_pcsd_cache.py writes it.
 """
 
 import atexit

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+# ruff: noqa: INP001, T201, TID251
 """Fills the caches of pcsd_cache.rb and labctl_pcsd_cache.py, by loading both halves of pcsd once.
 
 Each is then loaded from its cache. If anything fails, the caches are removed, and pcsd starts without them.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import select
 import shlex
 import shutil
 import socket
@@ -37,17 +38,13 @@ def start_ruby(mode: dict[str, str]) -> None:
     address = CACHE / "notify"
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
         listener.bind(str(address))
-        listener.settimeout(0.2)
         environment |= {"NOTIFY_SOCKET": str(address), **mode}
         daemon = subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL)
         end = time.monotonic() + SECONDS
         try:
             while daemon.poll() is None and time.monotonic() < end:
-                try:
-                    if b"READY=1" in listener.recv(4096):
-                        return
-                except socket.timeout:
-                    continue
+                if select.select([listener], [], [], 0.2)[0] and b"READY=1" in listener.recv(4096):
+                    return
             raise OSError("pcsd-ruby did not become ready")
         finally:
             daemon.kill()

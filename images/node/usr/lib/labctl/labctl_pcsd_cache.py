@@ -3,7 +3,7 @@
 
 pcs defines several hundred dataclasses. Python generates their methods as text and compiles that at every
 start, because .pyc files do not hold it (Lib/dataclasses.py). The cache maps each text to its code, so an
-entry cannot become stale. Only fill_pcsd_cache.py writes it.
+entry cannot become stale. Only fill_caches.py writes it.
 """
 
 import atexit
@@ -13,7 +13,7 @@ import marshal
 import os
 import sys
 
-CACHE = f"/usr/lib/labctl/pcsd-cache/{sys.implementation.cache_tag}"
+CACHE = f"/usr/lib/labctl/cache/{sys.implementation.cache_tag}"
 ALLOCATIONS_OF_IMPORTS = 500_000
 
 _is_filling = "LABCTL_FILL_CACHE" in os.environ

@@ -2,9 +2,9 @@
 #
 # Ruby asks InstructionSequence.load_iseq for each file that it loads, and compiles the source if the answer is nil
 # (rb_iseq_load_iseq() in iseq.c). An entry is valid for one version of Ruby, and one size and time of its source.
-# Only fill_pcsd_cache.py writes entries, so a power failure cannot leave a partial one.
+# Only fill_caches.py writes entries, so a power failure cannot leave a partial one.
 class << RubyVM::InstructionSequence
-  DIRECTORY = "/usr/lib/labctl/pcsd-cache/ruby-#{RUBY_VERSION}-#{RUBY_REVISION}"
+  DIRECTORY = "/usr/lib/labctl/cache/ruby-#{RUBY_VERSION}-#{RUBY_REVISION}"
   FILLING = ENV.key?("LABCTL_FILL_CACHE")
 
   def load_iseq(path)

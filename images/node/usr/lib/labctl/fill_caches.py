@@ -1,7 +1,8 @@
 # ruff: noqa: INP001, T201, TID251
-"""Fills the caches of pcsd_cache.rb and labctl_pcsd_cache.py, by loading both halves of pcsd once.
+"""Fills the caches of pcsd_cache.rb, labctl_pcsd_cache.py and labctl_agent_cache.py at the end of a build.
 
-Each is then loaded from its cache. If anything fails, the caches are removed, and pcsd starts without them.
+Both halves of pcsd are loaded twice: to fill their caches, and from them. If anything fails, all caches are
+removed, and nodes start without them.
 """
 
 from __future__ import annotations
@@ -17,7 +18,10 @@ import sys
 import time
 from pathlib import Path
 
-CACHE = Path("/usr/lib/labctl/pcsd-cache")
+import labctl_agent_cache
+
+AGENT = "/usr/sbin/fence_ipmilan"
+CACHE = Path("/usr/lib/labctl/cache")
 SECONDS = 300  # an emulated machine runs this, too
 
 
@@ -60,12 +64,19 @@ def import_python(mode: dict[str, str]) -> None:
     subprocess.run(command, env=environment | mode, check=True, timeout=SECONDS)
 
 
+def record_metadata() -> None:
+    request = labctl_agent_cache.REQUEST
+    result = subprocess.run([AGENT], input=request, capture_output=True, check=True, timeout=SECONDS)
+    Path(labctl_agent_cache.entry_of(AGENT)).write_bytes(result.stdout)
+
+
 shutil.rmtree(CACHE, ignore_errors=True)
 CACHE.mkdir()
 try:
     for mode in ({"LABCTL_FILL_CACHE": "1"}, {}):
         start_ruby(mode)
         import_python(mode)
+    record_metadata()
 except (OSError, LookupError, ValueError, subprocess.SubprocessError) as error:
     shutil.rmtree(CACHE)
-    print(f"labctl: pcsd will start without a cache of its code: {error}")
+    print(f"labctl: nodes will start without caches: {error}")

@@ -1,4 +1,4 @@
-"""pcsd starts from the image's caches of compiled code, and they never hide a change of its source."""
+"""pcsd and the fence agent use the image's caches, which never hide a change of their sources."""
 
 from __future__ import annotations
 
@@ -18,6 +18,9 @@ import pcs.entry_points.daemon
 print(sum("def __init__" in text for text in texts))
 """
 IS_CACHED = "puts !RubyVM::InstructionSequence.load_iseq(ARGV[0]).nil?"
+AGENT = "/usr/sbin/fence_ipmilan"
+# Python lists the modules that it imports on standard error.
+ASK_AGENT = f"printf $0 | PYTHONPROFILEIMPORTTIME=1 {AGENT}"
 
 
 def test_pcsd_compiles_no_methods_of_dataclasses(calm: Driver) -> None:
@@ -47,3 +50,21 @@ def test_pcsd_runs_a_source_that_has_changed(main: Driver) -> None:
     finally:
         on("mv", "/root/remote.rb", source)
         on("rm", "-f", "/root/changed")
+
+
+def test_only_the_metadata_of_an_unchanged_fence_agent_is_cached(main: Driver) -> None:
+    def ask(options: str) -> tuple[str, bool]:
+        """The output for Pacemaker, and whether the agent itself ran."""
+        result = main.on("node2", "bash", "-c", AS_UNIT, "bash", "pacemaker", "sh", "-c", ASK_AGENT, options)
+        return result.stdout, "| fencing\n" in result.stderr
+
+    metadata = main.on("node2", AGENT, "-o", "metadata").stdout
+    assert ask(r"action=metadata\n") == (metadata, False)
+    bmc = r"ip=192.168.122.1\nipport=7753\nlanplus=1\nusername=centos\npassword=centos\n"
+    assert ask(rf"{bmc}action=status\n") == ("Status: ON\n", True)
+    main.on("node2", "touch", "--reference", AGENT, "/root/time")
+    try:
+        main.on("node2", "touch", AGENT)
+        assert ask(r"action=metadata\n") == (metadata, True)
+    finally:
+        main.on("node2", "touch", "--reference", "/root/time", AGENT)

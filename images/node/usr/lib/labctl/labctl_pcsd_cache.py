@@ -14,7 +14,7 @@ import os
 import sys
 
 CACHE = f"/usr/lib/labctl/cache/{sys.implementation.cache_tag}"
-ALLOCATIONS_OF_IMPORTS = 500_000
+ALLOCATIONS_OF_IMPORTS = 200_000
 
 _is_filling = "LABCTL_FILL_CACHE" in os.environ
 _thresholds = gc.get_threshold()
@@ -41,12 +41,19 @@ def _exec(source: str, *namespaces: dict[str, object]) -> None:
     exec(code, *namespaces)
 
 
-def _end_imports() -> None:
-    """pcsd forks its workers after its imports. Frozen objects stay in pages that all of them share."""
-    if gc.get_threshold() != _thresholds:
-        _codes.clear()
-        gc.freeze()
+def _end_imports(*_: object) -> None:
+    """Called at the first collection or fork: pcsd has its modules, and runs with the usual collector."""
+    if _end_imports in gc.callbacks:
+        gc.callbacks.remove(_end_imports)
         gc.set_threshold(*_thresholds)
+        _codes.clear()
+
+
+def _before_fork() -> None:
+    """The collector leaves frozen objects alone, so their pages stay shared with the workers."""
+    if _end_imports in gc.callbacks:
+        _end_imports()
+        gc.freeze()
 
 
 _codes = _load()
@@ -55,4 +62,5 @@ if _is_filling:
     atexit.register(_save)
 else:
     gc.set_threshold(ALLOCATIONS_OF_IMPORTS)  # imports leave little garbage
-    os.register_at_fork(before=_end_imports)
+    gc.callbacks.append(_end_imports)
+    os.register_at_fork(before=_before_fork)

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
+import shlex
+
+from labctl.base.run import RunResult
 from tests.rig.driver import Driver
 
-# Runs its arguments with the environment of a unit's process.
-AS_UNIT = """
-pid=$(systemctl show --property=MainPID --value "$1"); shift
-mapfile -d '' variables <"/proc/$pid/environ"
-exec env -i "${variables[@]}" "$@"
-"""
 COUNT_COMPILED_METHODS = """
 import sys
 texts = []
@@ -23,10 +20,16 @@ AGENT = "/usr/sbin/fence_ipmilan"
 ASK_AGENT = f"printf $0 | PYTHONPROFILEIMPORTTIME=1 {AGENT}"
 
 
+def as_unit(lab: Driver, unit: str, *argv: str) -> RunResult:
+    """Run a command on node2 with the unit's environment variables."""
+    variables = lab.on("node2", "systemctl", "show", "--property=Environment", "--value", unit).stdout
+    return lab.on("node2", "env", *shlex.split(variables), *argv)
+
+
 def test_pcsd_compiles_no_methods_of_dataclasses(calm: Driver) -> None:
     count = ("python3", "-Es", "-c", COUNT_COMPILED_METHODS)
     assert int(calm.on("node2", *count).stdout) > 100
-    assert int(calm.on("node2", "bash", "-c", AS_UNIT, "bash", "pcsd", *count).stdout) == 0
+    assert int(as_unit(calm, "pcsd", *count).stdout) == 0
 
 
 def test_pcsd_runs_a_source_that_has_changed(main: Driver) -> None:
@@ -36,7 +39,7 @@ def test_pcsd_runs_a_source_that_has_changed(main: Driver) -> None:
         return main.on("node2", *argv).stdout.strip()
 
     def is_cached() -> str:
-        return on("bash", "-c", AS_UNIT, "bash", "pcsd-ruby", "ruby", "-e", IS_CACHED, source)
+        return as_unit(main, "pcsd-ruby", "ruby", "-e", IS_CACHED, source).stdout.strip()
 
     source = on("find", "/usr", "-maxdepth", "3", "-path", "*/pcsd/remote.rb")
     assert is_cached() == "true"
@@ -55,7 +58,7 @@ def test_pcsd_runs_a_source_that_has_changed(main: Driver) -> None:
 def test_only_the_metadata_of_an_unchanged_fence_agent_is_cached(main: Driver) -> None:
     def ask(options: str) -> tuple[str, bool]:
         """The output for Pacemaker, and whether the agent itself ran."""
-        result = main.on("node2", "bash", "-c", AS_UNIT, "bash", "pacemaker", "sh", "-c", ASK_AGENT, options)
+        result = as_unit(main, "pacemaker", "sh", "-c", ASK_AGENT, options)
         return result.stdout, "| fencing\n" in result.stderr
 
     metadata = main.on("node2", AGENT, "-o", "metadata").stdout

@@ -36,7 +36,6 @@ from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
 from labctl.nodes.storage.base import LIO
 from labctl.nodes.storage.cut import cut, cut_by_machine
-from labctl.nodes.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.labd")
 
@@ -53,12 +52,12 @@ def main() -> int:
     timeout_factor = 1.0 if settings.machines else settings.pace
     containers = PodmanEngine(settings.lab, Path(settings.socket), timeout_factor=timeout_factor)
     engine = _all_machines(settings, containers)
-    keeper = (
-        LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
-        if settings.storage == LIO and not settings.machines
-        else None
-    )
-    if keeper is not None:
+    keeper = None
+    if settings.storage == LIO and not settings.machines:
+        # It imports the lab file's model, which would be a third of the daemon's memory.
+        from labctl.nodes.storage.lio_daemon import LioKeeper
+
+        keeper = LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
         threading.Thread(target=keeper.watch, args=(stop,), daemon=True).start()
     # One supply for both: a start that a reboot has asked for must not survive a BMC's power-off.
     sever = partial(_cut_everywhere, engine) if settings.machines else cut

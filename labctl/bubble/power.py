@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 import threading
 from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
@@ -15,7 +16,9 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage.cut import cut
-from labctl.nodes.storage.lio_daemon import LioKeeper
+
+if TYPE_CHECKING:
+    from labctl.nodes.storage.lio_daemon import LioKeeper
 
 log = logging.getLogger("labctl.power")
 

@@ -18,7 +18,7 @@ TOKEN_COEFFICIENT_MS = 650
 # A lost token is sent again four times before it counts as lost, 30 ms apart at least, or corosync ends.
 SHORTEST_TOKEN_MS = 126
 # After each message the token goes round 30 times as fast as it can before it rests, encrypted at every
-# step: more than half of corosync's CPU time in a start.
+# step: about half of corosync's CPU time in a start.
 ROUNDS_BEFORE_REST = 3
 # Containers share the host's scheduler. While a large ring forms, a few corosyncs at real-time priority keep
 # every CPU busy, and starve the nodes and clients that they are waiting for.

@@ -23,8 +23,8 @@ tasks:
       node4에서도 클러스터를 시작하세요. hacluster 암호는 {password.hacluster}이고, pcsd는 이미 실행 중입니다.
   - en: When all four nodes are online, remove node3 from the cluster.
     ko: 네 노드가 모두 online이 되면 클러스터에서 node3을 제거하세요.
-  - en: Add node3 again. At the end, all four nodes are online, and the cluster starts on each of them at boot.
-    ko: node3을 다시 추가하세요. 마지막에는 네 노드가 모두 online이고, 부팅할 때 클러스터가 시작되어야 합니다.
+  - en: Add node3 again. Bring all four nodes online, and make the cluster start at boot on each of them.
+    ko: node3을 다시 추가하세요. 네 노드를 모두 online으로 만들고, 각 노드가 부팅할 때 클러스터가 시작되게 하세요.
 hints:
   - en: pcs must know a node before it can add it. Run `pcs host auth` on node1.
     ko: 노드를 추가하기 전에 pcs가 그 노드를 알아야 합니다. node1에서 `pcs host auth` 명령을 실행하세요.

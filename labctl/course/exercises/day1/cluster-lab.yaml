@@ -15,20 +15,20 @@ aim:
     키로 구성원들에 접속할 수 있어야 합니다.
 tasks:
   - en: >-
-      Create a cluster named cluster-lab from node1, node2 and node3, by their full names. It is running, has
-      quorum and starts at boot.
+      Create a cluster named cluster-lab from node1, node2 and node3, by their full names. Start it so that it has
+      quorum, and make it start at boot.
     ko: >-
-      node1, node2, node3으로 cluster-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터가
-      실행 중이고 쿼럼이 있으며, 부팅할 때 시작되어야 합니다.
-  - en: corosync uses only the internal network ({subnet.internal}).
-    ko: corosync는 internal 네트워크({subnet.internal})만 사용해야 합니다.
-  - en: On the three nodes, the password of hacluster is {password.hacluster}, and pcsd starts at boot.
+      node1, node2, node3으로 cluster-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터를
+      시작해 쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
+  - en: Make corosync use only the internal network ({subnet.internal}).
+    ko: corosync가 internal 네트워크({subnet.internal})만 사용하게 하세요.
+  - en: On the three nodes, set the password of hacluster to {password.hacluster}, and make pcsd start at boot.
     ko: 세 노드의 hacluster 암호를 {password.hacluster}로 설정하고, pcsd가 부팅 시 시작되게 하세요.
   - en: >-
-      root on node4 can log in to the three members with an SSH key, by short and by full name. Until the key
-      works, use the root password {password.root}.
+      Let root on node4 log in to the three members with an SSH key, by short and by full name. Until the key works,
+      use the root password {password.root}.
     ko: >-
-      node4의 root 사용자가 SSH 키로 세 구성원에 로그인할 수 있어야 합니다. 짧은 이름과 전체 이름으로 모두 되어야
+      node4의 root 사용자가 SSH 키로 세 구성원에 로그인할 수 있게 하세요. 짧은 이름과 전체 이름으로 모두 되어야
       합니다. 키를 설정하기 전에는 root 암호 {password.root}를 쓰세요.
 hints:
   - en: "The exercises ssh and cluster have shown every step: key, password, pcsd, host auth, setup, start, enable."

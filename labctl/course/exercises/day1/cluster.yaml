@@ -15,11 +15,13 @@ aim:
     인증합니다. 노드가 세 개면 하나를 잃어도 나머지 둘이 과반수이므로 쿼럼을 유지합니다.
 tasks:
   - en: >-
-      On node1, node2 and node3, set the password of the system user hacluster to {password.hacluster}. The user
-      exists already; nodes are authenticated with it. The service pcsd is running there and starts at boot.
+      On node1, node2 and node3, set the password of the existing system user hacluster to {password.hacluster}; pcs
+      authenticates the nodes with it. On the same nodes, start the service pcsd and enable it, so that it also
+      starts at boot.
     ko: >-
-      node1, node2, node3에서 시스템 사용자 hacluster의 암호를 {password.hacluster}로 설정하세요. 사용자는
-      이미 있으며, 노드를 인증할 때 씁니다. pcsd 서비스가 실행 중이고 부팅할 때 시작되게 하세요.
+      node1, node2, node3에서 시스템 사용자 hacluster의 암호를 {password.hacluster}로 설정하세요. 이 사용자는 이미
+      있으며, pcs가 노드를 인증할 때 씁니다. 세 노드에서 pcsd 서비스를 시작하고, 부팅할 때도 시작되도록
+      활성화하세요.
   - en: >-
       Authenticate the three nodes to each other in pcs, as hacluster and by their full names ({node1.hostname}
       and so on). Do this on one node only: the setup of the cluster copies it to the others.
@@ -28,12 +30,12 @@ tasks:
       한 노드에서만 하면 됩니다. 클러스터를 만들 때 다른 노드에도 복사됩니다.
   - en: >-
       Create a cluster named {cluster.name} from node1, node2 and node3, by their full names, and start it on all
-      three. It has quorum.
+      three. It must have quorum.
     ko: >-
       node1, node2, node3으로 {cluster.name}이라는 클러스터를 만들고 세 노드에서 모두 시작하세요. 노드는 전체
       이름으로 지정합니다. 쿼럼이 있어야 합니다.
-  - en: After a reboot of a node, the cluster starts there automatically.
-    ko: 노드를 재부팅하면 그 노드에서 클러스터가 자동으로 시작되어야 합니다.
+  - en: Make the cluster start automatically on each node after a reboot.
+    ko: 노드를 재부팅하면 그 노드에서 클러스터가 자동으로 시작되게 하세요.
 hints:
   - en: >-
       The order is: password, pcsd, `pcs host auth`, `pcs cluster setup`, `pcs cluster start`, `pcs cluster
@@ -41,6 +43,12 @@ hints:
     ko: >-
       다음 순서로 합니다. 암호, pcsd, `pcs host auth`, `pcs cluster setup`, `pcs cluster start`, `pcs cluster
       enable` 명령입니다.
+  - en: >-
+      On each of the three nodes: `passwd hacluster`, then `systemctl enable --now {unit.pcsd}`. Without pcsd, pcs
+      reports "Unable to communicate".
+    ko: >-
+      세 노드에서 각각 `passwd hacluster` 명령과 `systemctl enable --now {unit.pcsd}` 명령을 실행하세요. pcsd가 꺼져
+      있으면 pcs가 "Unable to communicate" 오류를 냅니다.
   - en: >-
       On one of the three nodes: `pcs host auth -u hacluster -p {password.hacluster}`, followed by the three full
       names.

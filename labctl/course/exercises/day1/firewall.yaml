@@ -14,15 +14,15 @@ aim:
     클러스터용으로 미리 정의된 high-availability 서비스가 있습니다. 실행 중인 방화벽에만 추가한 규칙은 다음 reload
     때 사라지고, 영구 설정에만 추가한 규칙은 아직 적용되지 않습니다.
 tasks:
-  - en: firewalld is running on all nodes and starts at boot.
-    ko: 모든 노드에서 firewalld가 실행되고 부팅 시 시작되어야 합니다.
+  - en: On all nodes, start firewalld and make it start at boot.
+    ko: 모든 노드에서 firewalld를 시작하고, 부팅할 때도 시작되게 하세요.
   - en: >-
-      On every node, the default zone allows the service high-availability, both now and permanently. Leave the
+      On every node, allow the service high-availability in the default zone, both now and permanently. Leave the
       interfaces in that zone.
     ko: >-
       모든 노드의 기본 zone에서 high-availability 서비스를 허용하세요. 지금 적용되고 영구 설정에도 있어야 합니다.
       인터페이스는 그 zone에 그대로 두세요.
-  - en: TCP port 8404, which the cluster does not use, stays closed.
+  - en: Keep TCP port 8404, which the cluster does not use, closed.
     ko: 클러스터가 쓰지 않는 TCP 8404 포트는 닫힌 채로 두세요.
 hints:
   - en: >-

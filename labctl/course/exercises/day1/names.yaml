@@ -22,13 +22,13 @@ tasks:
       각 노드의 호스트 이름을 node1.example.com부터 node4.example.com까지 전체 이름으로, 재부팅 후에도 남도록
       설정하세요.
   - en: >-
-      Every node resolves the full and the short names of all nodes to their addresses in the internal network:
-      {node1.internal}, {node2.internal}, {node3.internal} and {node4.internal}. node4 also has the names storage
-      and cli. No name may resolve to any other address, such as 127.0.0.1.
+      Make every node resolve the full and the short names of all nodes to their addresses in the internal network:
+      {node1.internal}, {node2.internal}, {node3.internal} and {node4.internal}. Give node4 the additional names
+      storage and cli. No name may resolve to any other address, such as 127.0.0.1.
     ko: >-
       모든 노드에서 모든 노드의 전체 이름과 짧은 이름이 internal 네트워크의 주소로 해석되게 하세요. 주소는 차례로
-      {node1.internal}, {node2.internal}, {node3.internal}, {node4.internal}입니다.
-      node4에는 storage와 cli라는 이름도 있습니다. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다.
+      {node1.internal}, {node2.internal}, {node3.internal}, {node4.internal}입니다. node4에는 storage와 cli라는
+      이름도 붙이세요. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다.
 hints:
   - en: "`hostnamectl` sets a host name that stays after a reboot. The table of names is in /etc/hosts."
     ko: 재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름 표는 /etc/hosts에 있습니다.

@@ -28,11 +28,11 @@ tasks:
       node2 {node2.storage}, node3 {node3.storage}, node4 {node4.storage}이고, 프리픽스
       길이는 {prefix.storage}입니다.
   - en: >-
-      Use a NetworkManager profile with a fixed (manual) address for each interface. The profiles are stored on
-      disk, connect automatically (autoconnect) and never set a default route (never-default).
+      Use a NetworkManager profile with a fixed (manual) address for each interface. Store the profiles on disk, and
+      make them connect automatically (autoconnect) and never set a default route (never-default).
     ko: >-
-      인터페이스마다 고정 주소(manual)를 쓰는 NetworkManager 프로필을 사용하세요. 프로필은 디스크에 저장되고, 자동으로
-      연결되며(autoconnect), 기본 경로를 만들지 않아야 합니다(never-default).
+      인터페이스마다 고정 주소(manual)를 쓰는 NetworkManager 프로필을 사용하세요. 프로필은 디스크에 저장하고,
+      자동으로 연결되며(autoconnect) 기본 경로는 만들지 않도록(never-default) 설정하세요.
 hints:
   - en: "`nmcli device` shows the interfaces, `nmcli connection add` creates a profile. Do not change eth0."
     ko: >-

@@ -16,11 +16,11 @@ tasks:
   - en: With labctl, outside the nodes, take a snapshot of the lab and name it before-change.
     ko: 노드 밖에서 labctl로 before-change라는 이름의 랩 스냅샷을 만드세요.
   - en: >-
-      Restore the lab from this snapshot. Afterwards node1 has its file /root/notes.txt, even if you have deleted
-      it in between, which is worth trying.
+      Restore the lab from this snapshot. To see the effect, delete /root/notes.txt on node1 first: the restore must
+      bring it back.
     ko: >-
-      랩을 이 스냅샷으로 되돌리세요. 되돌린 뒤에는 node1에 /root/notes.txt 파일이 있어야 합니다. 그 사이에 파일을
-      지웠더라도 돌아오니 직접 시험해 보세요.
+      랩을 이 스냅샷으로 되돌리세요. 효과를 확인하려면 먼저 node1의 /root/notes.txt를 지워 보세요. 되돌린 뒤에는
+      파일이 다시 있어야 합니다.
 hints:
   - en: Snapshots are made on the host by labctl, not inside the nodes. `labctl snapshot --help` lists the commands.
     ko: >-

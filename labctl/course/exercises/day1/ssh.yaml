@@ -18,10 +18,10 @@ tasks:
   - en: On node4, create an SSH key without a passphrase for root. The recommended type is ed25519.
     ko: node4의 root 사용자에게 암호(passphrase) 없는 SSH 키를 만드세요. 형식은 ed25519를 권장합니다.
   - en: >-
-      root on node4 can log in with this key to node1, node2, node3 and node4 itself, by short and by full name.
+      Let root on node4 log in with this key to node1, node2, node3 and node4 itself, by short and by full name.
       Until the key works, use the root password {password.root}.
     ko: >-
-      node4의 root 사용자가 이 키로 node1, node2, node3과 node4 자신에 로그인할 수 있어야 합니다. 짧은 이름과 전체
+      node4의 root 사용자가 이 키로 node1, node2, node3과 node4 자신에 로그인할 수 있게 하세요. 짧은 이름과 전체
       이름으로 모두 되어야 합니다. 키를 설정하기 전에는 root 암호 {password.root}를 쓰세요.
 hints:
   - en: "`ssh-keygen` creates the key, `ssh-copy-id` copies the public key to a node."

@@ -14,13 +14,17 @@ aim:
     시간 서버가 필요하며, 이 랩에서는 이미 설정된 {node4.hostname}이 그 역할을 합니다.
 tasks:
   - en: >-
-      node1, node2 and node3 get their time with chrony from {node4.hostname} only. No other server or pool may
-      stay in the configuration.
+      Configure chrony on node1, node2 and node3 to get the time from {node4.hostname} only. Remove every other
+      server and pool from the configuration.
     ko: >-
-      node1, node2, node3이 chrony로 {node4.hostname}에서만 시간을 받게 하세요. 다른 server나 pool이 설정에 남아
-      있으면 안 됩니다.
-  - en: chronyd is running there, starts at boot, and is synchronised to {node4.hostname}.
-    ko: 세 노드에서 chronyd가 실행 중이고 부팅할 때 시작되며, {node4.hostname}에 동기화되어 있어야 합니다.
+      node1, node2, node3이 chrony로 {node4.hostname}에서만 시간을 받게 하세요. 다른 server나 pool은 설정에서 모두
+      지우세요.
+  - en: >-
+      On these nodes, run chronyd with the new configuration, make it start at boot, and wait until it is
+      synchronised to {node4.hostname}.
+    ko: >-
+      세 노드에서 chronyd를 새 설정으로 실행하고 부팅할 때도 시작되게 하세요. 그런 다음 {node4.hostname}에 동기화될
+      때까지 기다리세요.
 hints:
   - en: >-
       The configuration file is {path.chrony_conf}. Remove the pool in it: its servers are on the internet, which

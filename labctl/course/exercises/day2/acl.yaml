@@ -18,11 +18,11 @@ tasks:
   - en: Create an ACL role read-only that can read the whole CIB, give it to rouser, and enable ACLs.
     ko: CIB 전체를 읽을 수 있는 ACL 역할 read-only를 만들어 rouser에게 주고, ACL을 켜세요.
   - en: >-
-      Practice without instructions: create a second user, cluster-monitor, with the password readworld. It can
-      read the whole CIB and change nothing.
+      Practice without instructions: create a second user, cluster-monitor, with the password readworld. Let it read
+      the whole CIB, but change nothing.
     ko: >-
       단계별 안내 없이 연습합니다. 두 번째 사용자 cluster-monitor를 암호 readworld로 만드세요. CIB 전체를 읽을 수
-      있고 아무것도 바꿀 수 없어야 합니다.
+      있지만 아무것도 바꿀 수 없게 하세요.
 hints:
   - en: >-
       A user must exist twice: in the system (`useradd`) and in the ACLs of the cluster (`pcs acl`). Both use the

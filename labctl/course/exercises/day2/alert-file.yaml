@@ -23,14 +23,14 @@ tasks:
       네 노드 모두에 예제 에이전트 alert_file.sh를 /var/lib/pacemaker/alert_file.sh로 설치하세요. hacluster가
       실행할 수 있어야 합니다.
   - en: >-
-      On all four nodes, create the file /var/log/pcmkn_alert_file.log. hacluster can write to it, and other users
-      cannot read it.
+      On all four nodes, create the file /var/log/pcmkn_alert_file.log. Make it writable for hacluster and
+      unreadable for other users.
     ko: >-
       네 노드 모두에 /var/log/pcmkn_alert_file.log 파일을 만드세요. hacluster가 쓸 수 있고 다른 사용자는 읽을 수
-      없어야 합니다.
+      없게 하세요.
   - en: >-
-      Create an alert in the cluster that runs this agent, with this file as its recipient. Events on a node are
-      then recorded in the file on that node.
+      Create an alert in the cluster that runs this agent, with this file as its recipient. Events on a node must
+      then be recorded in the file on that node.
     ko: >-
       클러스터에 이 에이전트를 실행하고 이 파일을 수신처(recipient)로 쓰는 알림을 만드세요. 노드에서 생긴 이벤트가
       그 노드의 파일에 기록되어야 합니다.

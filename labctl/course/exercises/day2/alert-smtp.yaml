@@ -13,17 +13,17 @@ aim:
     노드 밖으로 나가지 않고, 노드의 메일 서버가 root의 메일함에 배달합니다.
 tasks:
   - en: >-
-      On all four nodes, the mail server postfix is running and starts at boot. Mail to root@localhost arrives in
-      /var/mail/root.
+      On all four nodes, start the mail server postfix and make it start at boot. Mail to root@localhost must arrive
+      in /var/mail/root.
     ko: >-
-      네 노드 모두에서 메일 서버 postfix가 실행 중이고 부팅할 때 시작되어야 합니다. root@localhost로 보낸 메일은
+      네 노드 모두에서 메일 서버 postfix를 시작하고, 부팅할 때도 시작되게 하세요. root@localhost로 보낸 메일은
       /var/mail/root에 도착해야 합니다.
   - en: >-
-      On all four nodes, install the sample agent alert_smtp.sh as /var/lib/pacemaker/alert_smtp.sh. hacluster can
-      run it, and only root can write to it.
+      On all four nodes, install the sample agent alert_smtp.sh as /var/lib/pacemaker/alert_smtp.sh. Make it
+      executable for hacluster and writable only for root.
     ko: >-
-      네 노드 모두에 예제 에이전트 alert_smtp.sh를 /var/lib/pacemaker/alert_smtp.sh로 설치하세요.
-      hacluster가 실행할 수 있고 root만 쓸 수 있어야 합니다.
+      네 노드 모두에 예제 에이전트 alert_smtp.sh를 /var/lib/pacemaker/alert_smtp.sh로 설치하세요. hacluster가 실행할
+      수 있고 root만 쓸 수 있게 하세요.
   - en: Create an alert in the cluster that sends every event to root@localhost.
     ko: 모든 이벤트를 root@localhost로 보내는 클러스터 알림을 만드세요.
 hints:

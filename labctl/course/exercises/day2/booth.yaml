@@ -15,23 +15,27 @@ aim:
     사이트는 티켓을 잃고, 다른 사이트가 사람의 개입 없이 이어받을 수 있습니다.
 tasks:
   - en: >-
-      Booth runs at both sites and on the arbitrator. siteA (node1, node2) has the Booth address {vip.nfs}, siteB (node3,
-      node4) has {vip.mariadb}, and the arbitrator {arbitrator.internal}. Either node of a site can run it, and the
-      arbitrator starts it at every boot.
+      Set up and start Booth at both sites and on the arbitrator. Use the Booth address {vip.nfs} for siteA (node1,
+      node2), {vip.mariadb} for siteB (node3, node4), and {arbitrator.internal} for the arbitrator. Either node of a
+      site must be able to run Booth, and the arbitrator must start it at every boot.
     ko: >-
       두 사이트와 arbitrator에서 Booth를 실행하세요. siteA(node1, node2)의 Booth 주소는 {vip.nfs}, siteB(node3, node4)의
       주소는 {vip.mariadb}, arbitrator의 주소는 {arbitrator.internal}입니다. 사이트에서는 두 노드 중 어느 쪽에서나 실행할 수
       있어야 하고, arbitrator에서는 부팅할 때마다 시작되어야 합니다.
   - en: >-
-      There is a ticket called web. It expires 30 seconds after its last renewal. The other site then waits 15 seconds
+      Create a ticket called web that expires 30 seconds after its last renewal. Make the other site wait 15 seconds
       more before it takes the ticket, so that the first one has time to stop its service.
     ko: >-
       이름이 web인 티켓을 만드세요. 마지막으로 갱신된 뒤 30초가 지나면 만료되어야 합니다. 그다음 다른 사이트는 15초를 더
       기다렸다가 티켓을 가져가야 합니다. 그동안 원래 사이트가 서비스를 멈출 수 있습니다.
-  - en: "Both sites have the address {vip.web} as a resource, which runs only where the ticket is. Grant the ticket to one of the sites."
+  - en: >-
+      At both sites, create a resource for the address {vip.web}, and let it run only where the ticket is. Grant the
+      ticket to one of the sites.
     ko: "두 사이트 모두 주소 {vip.web}를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한 곳에 주세요."
-  - en: When either site loses its connection to the others, the ticket and the address move to the other site, and never are on both.
-    ko: 어느 사이트든 나머지와 끊기면 티켓과 주소가 다른 사이트로 옮겨 가야 하며, 양쪽에 동시에 있으면 안 됩니다.
+  - en: >-
+      Make sure that the ticket and the address move to the other site when either site loses its connection to the
+      others. They must never be on both.
+    ko: 어느 사이트든 나머지와 끊기면 티켓과 주소가 다른 사이트로 옮겨 가게 하세요. 양쪽에 동시에 있으면 안 됩니다.
 hints:
   - en: >-
       On node1: `pcs booth setup sites ADDRESS ADDRESS arbitrators ADDRESS`, then

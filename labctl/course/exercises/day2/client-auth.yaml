@@ -21,10 +21,10 @@ tasks:
     ko: >-
       node4에 사용자 rouser(암호 {password.root}, haclient 그룹, 로그인 셸 없음)가 있고, ACL로 CIB 전체를
       읽을 수 있습니다. 지금은 rouser가 pcs로 클러스터 상태를 조회하면 암호를 묻습니다. 암호 없이 되게 하세요.
-  - en: rouser uses its own token, not a token of hacluster.
-    ko: rouser는 hacluster의 토큰이 아니라 자신의 토큰을 써야 합니다.
-  - en: rouser still cannot change the configuration.
-    ko: rouser는 여전히 설정을 바꿀 수 없어야 합니다.
+  - en: Give rouser its own token, not a token of hacluster.
+    ko: rouser가 hacluster의 토큰이 아니라 자신의 토큰을 쓰게 하세요.
+  - en: Do not let rouser change the configuration.
+    ko: rouser에게 설정을 바꿀 권한은 주지 마세요.
 hints:
   - en: >-
       The token is stored in the home directory of the user who runs `pcs client local-auth`. If root runs it,

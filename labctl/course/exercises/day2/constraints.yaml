@@ -21,11 +21,11 @@ tasks:
     ko: log 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 그것만 삭제하세요.
   - en: db is running on node4. Make it prefer node2, and use node4 only when node2 is not available.
     ko: db는 node4에서 실행 중입니다. node2를 선호하고, node2를 쓸 수 없을 때만 node4에서 실행되게 하세요.
-  - en: web must always run on the same node as vip. An existing constraint says the opposite; delete it, too.
-    ko: web은 항상 vip와 같은 노드에서 실행되어야 합니다. 반대로 지정한 제약 조건이 이미 있으니 그것도 삭제하세요.
-  - en: vip starts before web, and web stops before vip. Then restart vip, so that web restarts with it.
+  - en: Make web always run on the same node as vip. An existing constraint says the opposite; delete it, too.
+    ko: web이 항상 vip와 같은 노드에서 실행되게 하세요. 반대로 지정한 제약 조건이 이미 있으니 그것도 삭제하세요.
+  - en: Make vip start before web, and web stop before vip. Then restart vip, so that web restarts with it.
     ko: >-
-      vip가 web보다 먼저 시작되고, web이 vip보다 먼저 중지되어야 합니다. 그런 다음 vip를 재시작해서 web도 함께
+      vip가 web보다 먼저 시작되고, web이 vip보다 먼저 중지되게 하세요. 그런 다음 vip를 재시작해서 web도 함께
       재시작되게 하세요.
 hints:
   - en: "`pcs constraint config --full` shows all constraints with their ids."

@@ -27,11 +27,11 @@ tasks:
       주 사이트는 리소스 vip로 주소 {vip.web}를 서비스합니다. 복구 사이트에도 같은 주소의 리소스를 준비하되
       비활성(disabled) 상태로 두세요. 이 주소가 양쪽에 동시에 있으면 안 됩니다.
   - en: >-
-      The recovery site can take over. The check stops the primary site and enables what you prepared; the address must
-      answer again.
+      Make sure that the recovery site can take over. The check stops the primary site and enables what you
+      prepared; the address must then answer again.
     ko: >-
-      복구 사이트가 서비스를 이어받을 수 있어야 합니다. 채점할 때 주 사이트를 멈추고 준비해 둔 리소스를 활성화하면 주소가 다시
-      응답해야 합니다.
+      복구 사이트가 서비스를 이어받을 수 있게 하세요. 채점할 때 주 사이트를 멈추고 준비해 둔 리소스를 활성화하면
+      주소가 다시 응답해야 합니다.
 hints:
   - en: "The sites do not know each other yet. On one node of each site, run `pcs host auth` for both nodes of the other site."
     ko: "두 사이트는 아직 서로를 모릅니다. 사이트마다 한 노드에서, 다른 사이트의 두 노드를 지정해 `pcs host auth` 명령을 실행하세요."

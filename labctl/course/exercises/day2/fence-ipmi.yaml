@@ -25,10 +25,10 @@ tasks:
       BMC의 주소는 {bmc.address}이고, 포트는 node1이 {node1.bmc_port}, node2가
       {node2.bmc_port}, node3이 {node3.bmc_port}, node4가 {node4.bmc_port}입니다. 사용자는
       {bmc.user}, 암호는 {bmc.password}, 프로토콜은 IPMI 2.0(lanplus)입니다.
-  - en: No fence device may run on the node that it fences.
-    ko: 펜스 장치는 자신이 펜싱할 노드에서 실행되지 않아야 합니다.
-  - en: Fencing is enabled, and all four fence devices are started.
-    ko: 펜싱이 켜져 있고, 네 펜스 장치가 모두 시작되어 있어야 합니다.
+  - en: Keep each fence device from running on the node that it fences.
+    ko: 펜스 장치가 자신이 펜싱할 노드에서는 실행되지 않게 하세요.
+  - en: Enable fencing, and make sure that all four fence devices are started.
+    ko: 펜싱을 켜고, 네 펜스 장치가 모두 시작되었는지 확인하세요.
 hints:
   - en: >-
       `pcs stonith describe fence_ipmilan` lists the options. Test a BMC by hand first: `fence_ipmilan -P -a

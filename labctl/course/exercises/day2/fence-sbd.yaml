@@ -25,11 +25,11 @@ tasks:
       {disk.sdb} 디스크에 SBD 헤더와 슬롯을 만드세요. 워치독 제한 시간은 {pace.watchdog}초, msgwait는
       {pace.msgwait}초입니다.
   - en: >-
-      On every node, sbd watches this disk (configured with exactly this name) and uses the watchdog
-      /dev/watchdog. It starts together with the cluster, also at boot.
+      On every node, make sbd watch this disk (configure it with exactly this name) and use the watchdog
+      /dev/watchdog. Make sbd start together with the cluster, also at boot.
     ko: >-
       모든 노드에서 sbd가 이 디스크를 감시하고 /dev/watchdog 워치독을 쓰게 하세요. 디스크는 정확히 이 이름으로
-      지정합니다. sbd는 부팅할 때도 클러스터와 함께 시작되어야 합니다.
+      지정합니다. sbd는 부팅할 때도 클러스터와 함께 시작되게 하세요.
   - en: >-
       After a reset, a node must not join the cluster before its fencing is finished. So delay the start of sbd by
       more than the sum of corosync's token timeout, its consensus timeout and msgwait.
@@ -37,17 +37,17 @@ tasks:
       리셋된 노드는 자신에 대한 펜싱이 끝나기 전에 클러스터에 들어오면 안 됩니다. 그러려면 corosync의 token 시간,
       consensus 시간, msgwait를 더한 것보다 오래 sbd의 시작을 늦추세요.
   - en: >-
-      Create a fence device fence-sbd (agent fence_sbd) that fences all four nodes through the disk. The cluster
-      uses only this device: remove the fencing levels of the BMC devices.
+      Create a fence device fence-sbd (agent fence_sbd) that fences all four nodes through the disk. Make the
+      cluster use only this device: remove the fencing levels of the BMC devices.
     ko: >-
       디스크로 네 노드를 모두 펜싱하는 펜스 장치 fence-sbd(fence_sbd 에이전트)를 만드세요. 클러스터가 이 장치만
       쓰도록 BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      stonith-timeout must be longer than msgwait. Leave stonith-watchdog-timeout unset or 0, because nodes are
-      fenced by a message on the disk.
+      Make sure that stonith-timeout is longer than msgwait. Leave stonith-watchdog-timeout unset or 0, because
+      nodes are fenced by a message on the disk.
     ko: >-
-      stonith-timeout은 msgwait보다 길어야 합니다. 디스크의 메시지로 펜싱하므로 stonith-watchdog-timeout은
-      설정하지 않거나 0으로 두세요.
+      stonith-timeout은 msgwait보다 길게 잡으세요. 디스크의 메시지로 펜싱하므로 stonith-watchdog-timeout은 설정하지
+      않거나 0으로 두세요.
 hints:
   - en: >-
       In this order: create the header once, on one node. Edit {path.sysconfig}/sbd and enable the service on

@@ -21,12 +21,13 @@ tasks:
     ko: >-
       {disk.sdb} 디스크에 대해 네 노드를 펜싱하고 unfencing도 하는 펜스 장치 scsi-shooter(fence_scsi 에이전트)를
       만드세요.
-  - en: "The cluster uses only scsi-shooter for fencing: remove the fencing levels of the BMC devices."
+  - en: >-
+      Make the cluster use only scsi-shooter for fencing: remove the fencing levels of the BMC devices.
     ko: 클러스터가 scsi-shooter로만 펜싱하게 하세요. BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      The disk has four keys and the reservation "Write Exclusive, registrants only". Every node can write to the
-      disk.
-    ko: 디스크에 키 네 개와 "Write Exclusive, registrants only" 예약이 있고, 모든 노드가 디스크에 쓸 수 있어야 합니다.
+      Make sure that the disk has four keys and the reservation "Write Exclusive, registrants only", and that every
+      node can write to it.
+    ko: 디스크에 키 네 개와 "Write Exclusive, registrants only" 예약이 있고, 모든 노드가 디스크에 쓸 수 있게 하세요.
 hints:
   - en: >-
       Use the disk's name below /dev/disk/by-id: only this one is the same on every node. The device needs the

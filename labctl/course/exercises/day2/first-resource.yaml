@@ -16,18 +16,18 @@ aim:
     배울 내용은 모두 이런 리소스를 바탕으로 합니다.
 tasks:
   - en: >-
-      Create a resource named vip for the address {vip.nfs}. The address answers a ping, and the cluster monitors
-      it.
+      Create a resource named vip for the address {vip.nfs}. The address must answer a ping, and the cluster must
+      monitor it.
     ko: 주소 {vip.nfs}에 대한 리소스 vip를 만드세요. 주소가 ping에 응답하고, 클러스터가 주소를 감시해야 합니다.
-  - en: Move vip to node3. After the move, it can still run on any of the four nodes.
+  - en: Move vip to node3. After the move, it must still be able to run on any of the four nodes.
     ko: vip를 node3으로 옮기세요. 옮긴 뒤에도 네 노드 어디에서나 실행될 수 있어야 합니다.
   - en: >-
-      While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. The cluster fences
-      node3 and starts vip on another node, where it stays. At the end, all four nodes are online again.
+      While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. Watch the cluster
+      fence node3 and start vip on another node, and leave vip there. Wait until all four nodes are online again.
     ko: >-
-      vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋합니다. 클러스터가
-      node3을 펜싱하고 vip를 다른 노드에서 시작합니다. vip는 그 노드에 머물러야
-      하고, 마지막에는 네 노드가 모두 다시 online이어야 합니다.
+      vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋합니다. 클러스터가 node3을
+      펜싱하고 vip를 다른 노드에서 시작하는 것을 지켜보세요. vip는 그 노드에 그대로 두고, 네 노드가 모두 다시
+      online이 될 때까지 기다리세요.
 hints:
   - en: "`pcs resource describe ocf:heartbeat:IPaddr2` lists the options. Only ip is required."
     ko: "`pcs resource describe ocf:heartbeat:IPaddr2` 명령으로 옵션을 볼 수 있습니다. ip만 반드시 필요합니다."

@@ -15,25 +15,29 @@ aim:
     메모리에 가진 값은 corosync-cmapctl, 투표는 corosync-quorumtool, 지난 이벤트는 저널(journal)로 확인합니다.
 tasks:
   - en: >-
-      Write your answers to the questions below into /root/answers.txt on node4, one line name=value for each.
-      They are compared with the state of the cluster at the moment of the check.
+      Write your answers to the questions below into /root/answers.txt on node4, one line name=value for each, with
+      the name given in parentheses. They are compared with the state of the cluster at the moment of the check.
     ko: >-
-      node4의 /root/answers.txt 파일에 질문마다 이름=값 형식으로 한 줄씩 답하세요. 채점할 때의 클러스터
-      상태와 비교합니다.
-  - en: "node_id: the number of node4 in corosync. ring0: the address that node4 uses on link 0."
-    ko: "node_id: corosync에서 node4의 번호. ring0: node4가 링크 0에서 쓰는 주소입니다."
+      node4의 /root/answers.txt 파일에 질문마다 이름=값 형식으로 한 줄씩 답하세요. 이름은 괄호 안에 있는 것을
+      씁니다. 채점할 때의 클러스터 상태와 비교합니다.
+  - en: Find the number of node4 in corosync (node_id), and the address that node4 uses on link 0 (ring0).
+    ko: corosync에서 node4의 번호(node_id)와 node4가 링크 0에서 쓰는 주소(ring0)를 찾으세요.
   - en: >-
-      member3: the address of member number 3 on link 0. token: the time in milliseconds after which corosync
-      treats the token as lost.
-    ko: "member3: 3번 구성원의 링크 0 주소. token: corosync가 토큰을 잃었다고 판단하기까지의 시간(밀리초)입니다."
-  - en: "expected: the number of votes that the cluster expects. quorum: the number of votes needed for quorum."
-    ko: "expected: 예상 투표수. quorum: 쿼럼에 필요한 투표수입니다."
-  - en: "dc: the full name of the node that is the DC, where Pacemaker decides for the whole cluster."
-    ko: "dc: 클러스터 전체의 결정을 맡은 노드(DC)의 전체 이름입니다."
+      Find the address of member number 3 on link 0 (member3), and the time in milliseconds after which corosync
+      treats the token as lost (token).
+    ko: >-
+      3번 구성원의 링크 0 주소(member3)와 corosync가 토큰을 잃었다고 판단하기까지의 밀리초 단위 시간(token)을
+      찾으세요.
   - en: >-
-      left: the number of the member that was the last to leave the cluster. It is already back, so you find it
-      only in the log.
-    ko: "left: 마지막으로 클러스터에서 나갔던 구성원의 번호입니다. 이미 돌아왔으므로 로그에만 남아 있습니다."
+      Find the number of votes that the cluster expects (expected), and the number of votes needed for quorum
+      (quorum).
+    ko: 예상 투표수(expected)와 쿼럼에 필요한 투표수(quorum)를 찾으세요.
+  - en: Find the full name of the DC, the node where Pacemaker decides for the whole cluster (dc).
+    ko: 클러스터 전체의 결정을 맡은 노드인 DC의 전체 이름(dc)을 찾으세요.
+  - en: >-
+      Find the number of the member that was the last to leave the cluster (left). It is already back, so look in
+      the log.
+    ko: 마지막으로 클러스터에서 나갔던 구성원의 번호(left)를 찾으세요. 이미 돌아왔으므로 로그에만 남아 있습니다.
 hints:
   - en: "`corosync-cfgtool -s`, `corosync-quorumtool -s` and `crmadmin --dc_lookup` answer half of the questions."
     ko: "`corosync-cfgtool -s`, `corosync-quorumtool -s`, `crmadmin --dc_lookup` 명령으로 절반은 답할 수 있습니다."

@@ -18,8 +18,8 @@ tasks:
     ko: >-
       node4({node4.storage})의 타깃이 node1과 node2에 디스크 세 개를 제공합니다. 타깃이 두 노드에 CHAP을 요구하게
       하세요. 사용자는 username, 암호는 password입니다. 타깃의 설정도 저장하세요.
-  - en: node1 and node2 are logged in with this user and password, and each has its three disks.
-    ko: node1과 node2가 이 사용자와 암호로 로그인해 있고, 각각 디스크 세 개를 가지고 있어야 합니다.
+  - en: Log node1 and node2 in with this user and password, so that each has its three disks.
+    ko: node1과 node2에서 이 사용자와 암호로 로그인해 각각 디스크 세 개를 연결하세요.
 hints:
   - en: >-
       Set the password on both sides: on the target in the ACL of each node, and on each node in its record of the

@@ -20,8 +20,8 @@ tasks:
     ko: >-
       node4의 {target.name} 타깃에 네 번째 디스크 sde를 추가하세요. 크기는 2GiB, 파일은
       /var/lib/iscsi_disks/sde_disk.img입니다. 타깃의 설정도 저장하세요.
-  - en: node1 and node2 see the new disk in their current sessions, without logging in again.
-    ko: node1과 node2가 다시 로그인하지 않고 지금의 세션에서 새 디스크를 볼 수 있어야 합니다.
+  - en: Make node1 and node2 see the new disk in their current sessions, without logging in again.
+    ko: node1과 node2가 다시 로그인하지 않고 지금의 세션에서 새 디스크를 볼 수 있게 하세요.
 hints:
   - en: >-
       On node4, do the same as for the first three disks: create a backstore, then a LUN. All ACLs get it

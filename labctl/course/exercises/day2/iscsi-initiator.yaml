@@ -21,13 +21,13 @@ tasks:
       각 노드에 고유한 이니시에이터 이름을 지정하세요. node1은 {node1.initiator}이고, node4의
       {node4.initiator}까지 같은 방식입니다.
   - en: >-
-      Each node is logged in to the target {target.name} at {node4.storage} (node4 in the storage network), and
-      has three disks of 2 GiB from it.
+      Log each node in to the target {target.name} at {node4.storage} (node4 in the storage network), so that it has
+      three disks of 2 GiB from it.
     ko: >-
-      각 노드가 {node4.storage}(storage 네트워크의 node4)에서 {target.name} 타깃에 로그인해 있고, 2GiB 디스크 세
-      개를 가지고 있어야 합니다.
-  - en: After a reboot, each node connects its disks again automatically.
-    ko: 재부팅하면 각 노드에 디스크가 자동으로 다시 연결되어야 합니다.
+      각 노드에서 {node4.storage}(storage 네트워크의 node4)의 {target.name} 타깃에 로그인해 2GiB 디스크 세 개를
+      연결하세요.
+  - en: Make each node connect its disks again automatically after a reboot.
+    ko: 재부팅하면 각 노드에 디스크가 자동으로 다시 연결되게 하세요.
 hints:
   - en: >-
       The name is in {path.initiatorname}. iscsid reads this file only when it starts, so restart it after the

@@ -22,14 +22,12 @@ tasks:
       node1과 node2는 node4({node4.storage})의 디스크를 세 개씩 써야 하는데, 타깃이 서로 다른 이유로 두 노드를
       거부합니다. 두 원인을 모두 고쳐서, 두 노드가 올바른 이니시에이터 이름인 {node1.initiator}과
       {node2.initiator}으로 로그인해 있게 하세요.
-  - en: Both nodes can read and write their three disks.
-    ko: 두 노드가 디스크 세 개를 모두 읽고 쓸 수 있어야 합니다.
+  - en: Make sure that both nodes can read and write their three disks.
+    ko: 두 노드가 디스크 세 개를 모두 읽고 쓸 수 있는지 확인하세요.
   - en: >-
-      The target still accepts only the initiators in its list (its ACLs), and the corrected list is still there
-      after a restart of the target's service.
-    ko: >-
-      타깃은 여전히 목록(ACL)에 있는 이니시에이터만 받아들여야 하고, 고친 목록은 타깃 서비스를 재시작해도 남아
-      있어야 합니다.
+      Keep the target restricted to the initiators in its list (its ACLs), and make the corrected list survive a
+      restart of the target's service.
+    ko: 타깃이 계속 목록(ACL)에 있는 이니시에이터만 받아들이게 하고, 고친 목록이 타깃 서비스를 재시작해도 남게 하세요.
 hints:
   - en: >-
       See the rejection yourself: run `iscsiadm -m node --login` on both nodes. Then compare the name that each

@@ -17,16 +17,18 @@ aim:
 tasks:
   - en: >-
       On node4, create the target {target.name} with three disks of 2 GiB each: sdb, sdc and sdd, as LUNs in this
-      order. Each disk is a file in /var/lib/iscsi_disks.
+      order. Store each disk as a file in /var/lib/iscsi_disks.
     ko: >-
       node4에 {target.name} 타깃을 만들고 2GiB 디스크 sdb, sdc, sdd를 이 순서의 LUN으로 제공하세요. 각 디스크는
-      /var/lib/iscsi_disks에 있는 파일입니다.
-  - en: The initiators {node1.initiator} to {node4.initiator} can see all three disks. Any other initiator sees none.
+      /var/lib/iscsi_disks에 파일로 만드세요.
+  - en: >-
+      Let the initiators {node1.initiator} to {node4.initiator} see all three disks. Any other initiator must see
+      none.
     ko: >-
       {node1.initiator}부터 {node4.initiator}까지의 이니시에이터는 세 디스크를 모두 볼 수 있고, 다른
-      이니시에이터에는 아무것도 보이지 않아야 합니다.
-  - en: The target starts at boot, and after a restart of its service everything is still there.
-    ko: 타깃이 부팅할 때 시작되고, 타깃 서비스를 재시작해도 모두 그대로 있어야 합니다.
+      이니시에이터에는 아무것도 보이지 않게 하세요.
+  - en: Make the target start at boot, and make its configuration survive a restart of its service.
+    ko: 타깃이 부팅할 때 시작되고, 타깃 서비스를 재시작해도 설정이 모두 남게 하세요.
 hints:
   - en: >-
       In targetcli you create three kinds of objects: a backstore (where the data is stored), a LUN (a disk of the

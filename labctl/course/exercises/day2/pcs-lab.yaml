@@ -13,25 +13,25 @@ aim:
     쉬운 이름을 붙이면 나중에 파일 시스템, NFS, GFS2에 쓸 디스크를 쉽게 찾을 수 있습니다.
 tasks:
   - en: >-
-      Create a cluster named pcs-lab from node1, node3 and node4, by their full names. It is running, has quorum
-      and starts at boot.
+      Create a cluster named pcs-lab from node1, node3 and node4, by their full names. Start it so that it has
+      quorum, and make it start at boot.
     ko: >-
-      node1, node3, node4로 pcs-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터가 실행
-      중이고 쿼럼이 있으며, 부팅할 때 시작되어야 합니다.
+      node1, node3, node4로 pcs-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터를 시작해
+      쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
   - en: >-
       On node4, create the target {target.name} with three disks of 2 GiB each: file-block, nfs-block and
-      gfs2-block. Their files are file-block.raw, nfs-block.raw and gfs2-block.raw in /var/lib/iscsi_disks. The
-      configuration of the target is saved, and its service starts at boot.
+      gfs2-block. Store them as file-block.raw, nfs-block.raw and gfs2-block.raw in /var/lib/iscsi_disks. Save the
+      configuration of the target, and make its service start at boot.
     ko: >-
-      node4에 {target.name} 타깃을 만들고 2GiB 디스크 file-block, nfs-block, gfs2-block을
-      제공하세요. 파일은 /var/lib/iscsi_disks의 file-block.raw, nfs-block.raw,
-      gfs2-block.raw입니다. 타깃의 설정이 저장되어 있고, 타깃 서비스가 부팅할 때 시작되어야 합니다.
+      node4에 {target.name} 타깃을 만들고 2GiB 디스크 file-block, nfs-block, gfs2-block을 제공하세요. 파일은
+      /var/lib/iscsi_disks의 file-block.raw, nfs-block.raw, gfs2-block.raw입니다. 타깃의 설정을 저장하고, 타깃
+      서비스가 부팅할 때 시작되게 하세요.
   - en: >-
-      Only the three members of the cluster can log in to the target. Each of them is logged in at
-      {node4.storage}, has the three disks, and logs in automatically at boot.
+      Let only the three members of the cluster log in to the target. Log each of them in at {node4.storage}, so
+      that it has the three disks, and make it log in automatically at boot.
     ko: >-
-      클러스터의 세 구성원만 타깃에 로그인할 수 있어야 합니다. 각 구성원은 {node4.storage}에 로그인해 있고, 디스크
-      세 개를 가지고 있으며, 부팅할 때 자동으로 로그인해야 합니다.
+      클러스터의 세 구성원만 타깃에 로그인할 수 있게 하세요. 각 구성원에서 {node4.storage}에 로그인해 디스크 세 개를
+      연결하고, 부팅할 때 자동으로 로그인하게 하세요.
 hints:
   - en: >-
       Earlier exercises have shown every step: cluster (host auth, setup, start, enable), iscsi-target and

@@ -19,11 +19,11 @@ tasks:
       reset it.
     ko: web과 db에 문제가 없는데도 실행되지 않습니다. 원인이 되는 속성을 찾아 되돌리세요.
   - en: >-
-      When a part of the cluster loses quorum, it must keep its running resources and start no new ones (freeze),
-      instead of stopping all of them.
+      Configure the cluster so that a part that loses quorum keeps its running resources and starts no new ones
+      (freeze), instead of stopping all of them.
     ko: >-
-      클러스터의 일부가 쿼럼을 잃으면, 리소스를 모두 멈추는 대신 실행 중인 것은 유지하고 새로 시작하지는 않아야
-      합니다(freeze).
+      클러스터의 일부가 쿼럼을 잃으면, 리소스를 모두 멈추는 대신 실행 중인 것은 유지하고 새로 시작하지는
+      않도록(freeze) 설정하세요.
   - en: >-
       Stop and restart Pacemaker on node2, as you would for an update. web is running there and must not be
       interrupted. Use maintenance-mode, and end it when node2 is online again.

@@ -16,11 +16,11 @@ aim:
     corosync-qdevice가 이 표를 요청합니다. lms 알고리즘에서는 장치의 표가 많아서 노드 하나만 남아도 쿼럼을
     유지합니다.
 tasks:
-  - en: On the host qdevice, corosync-qnetd is running and starts at boot.
-    ko: qdevice 호스트에서 corosync-qnetd가 실행 중이고 부팅할 때 시작되게 하세요.
+  - en: On the host qdevice, set up and start corosync-qnetd, and make it start at boot.
+    ko: qdevice 호스트에서 corosync-qnetd를 설정해 시작하고, 부팅할 때도 시작되게 하세요.
   - en: >-
-      The cluster uses this host as its quorum device. When the nodes split into two and two, exactly one half
-      keeps quorum.
+      Make the cluster use this host as its quorum device. When the nodes split into two and two, exactly one half
+      must keep quorum.
     ko: >-
       클러스터가 이 호스트를 쿼럼 장치로 쓰게 하세요. 노드가 둘씩 나뉘면 정확히 한쪽만 쿼럼을 유지해야 합니다.
   - en: Choose the algorithm of the device so that a single node also keeps quorum when the other three are down.

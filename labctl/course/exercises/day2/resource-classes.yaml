@@ -15,9 +15,9 @@ aim:
     에이전트가 없는 서비스는 서른 줄 정도로 직접 만들 수 있고, ocf-tester로 규칙을 지키는지 검사할 수 있습니다.
 tasks:
   - en: >-
-      The web server ({value.web_server}) and the mail server (postfix) are running on every node and start at
-      boot. From now on the cluster controls them: on no node do they start at boot, and each of them runs on one
-      node only.
+      The web server ({value.web_server}) and the mail server (postfix) are running on every node and start at boot.
+      Hand them over to the cluster: they must not start at boot on any node, and each of them must run on one node
+      only.
     ko: >-
       웹 서버({value.web_server})와 메일 서버(postfix)가 모든 노드에서 실행 중이고 부팅할 때 시작됩니다. 이제 클러스터가
       제어하게 하세요. 어느 노드에서도 부팅할 때 시작되면 안 되고, 각각 한 노드에서만 실행되어야 합니다.
@@ -28,15 +28,15 @@ tasks:
       web 리소스를 systemd 클래스({value.web_server} 유닛)로, mail 리소스를 service 클래스({value.mail_server}
       유닛)로 만드세요.
   - en: >-
-      Write an OCF agent ocf:course:greeter and install it on every node. While a resource of this agent is
-      running, a file contains the name of the node. The agent's parameter file sets the path of this file; the
-      default is /run/greeter. The agent passes ocf-tester.
+      Write an OCF agent ocf:course:greeter and install it on every node. While a resource of this agent is running,
+      a file must contain the name of the node. Give the agent a parameter file that sets the path of this file,
+      with the default /run/greeter. The agent must pass ocf-tester.
     ko: >-
       OCF 에이전트 ocf:course:greeter를 만들어 모든 노드에 설치하세요. 이 에이전트의 리소스가 실행 중이면 파일에
       노드 이름이 들어 있어야 합니다. 파일의 경로는 매개변수 file로 지정하며 기본값은 /run/greeter입니다.
       에이전트는 ocf-tester를 통과해야 합니다.
-  - en: Create a resource greeter with this agent. It is running.
-    ko: 이 에이전트로 greeter 리소스를 만드세요. 리소스가 실행 중이어야 합니다.
+  - en: Create a resource greeter with this agent, and make sure that it starts.
+    ko: 이 에이전트로 greeter 리소스를 만들고, 시작되는지 확인하세요.
 hints:
   - en: Run `systemctl disable --now` for both units on every node, before you create the resources.
     ko: 리소스를 만들기 전에 모든 노드에서 두 유닛에 `systemctl disable --now` 명령을 실행하세요.

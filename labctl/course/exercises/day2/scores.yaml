@@ -22,18 +22,23 @@ tasks:
     ko: >-
       클러스터에 리소스 A(priority 5)와 B(priority 50)가 있습니다. 아래 네 경우에 두 리소스가 각각 어느 노드에서 실행될지
       먼저 예측하세요. 예측을 node1의 /root/scores에 경우마다 한 줄씩 "1 A=node3 B=node4" 형식으로 쓰세요.
-  - en: "Case 1: A has a score of 100 on node1 and 10 on node2. B has a score of 1000 on node2."
-    ko: "경우 1: A의 점수는 node1에서 100, node2에서 10이고, B의 점수는 node2에서 1000입니다."
-  - en: "Case 2: like case 1, and B must run on the same node as A (colocation of B with A, score INFINITY)."
-    ko: "경우 2: 경우 1에 더해, B는 반드시 A와 같은 노드에서 실행되어야 합니다(B를 A와 공동 배치, 점수 INFINITY)."
-  - en: "Case 3: like case 2, but the colocation has a score of only 5000."
-    ko: "경우 3: 경우 2와 같지만 공동 배치의 점수가 5000뿐입니다."
   - en: >-
-      Case 4: like case 2, and both resources have a resource-stickiness of 500. node2 was put into standby for a
-      while and is available again.
+      Predict case 1: A has a score of 100 on node1 and 10 on node2. B has a score of 1000 on node2.
+    ko: 경우 1을 예측하세요. A의 점수는 node1에서 100, node2에서 10이고, B의 점수는 node2에서 1000입니다.
+  - en: >-
+      Predict case 2: like case 1, and B must run on the same node as A (colocation of B with A, score INFINITY).
     ko: >-
-      경우 4: 경우 2에 더해 두 리소스의 resource-stickiness가 500입니다. node2를 잠시 standby로 바꿨다가 해제한
-      뒤의 위치를 예측하세요.
+      경우 2를 예측하세요. 경우 1에 더해, B는 반드시 A와 같은 노드에서 실행되어야 합니다(B를 A와 공동 배치, 점수
+      INFINITY).
+  - en: >-
+      Predict case 3: like case 2, but the colocation has a score of only 5000.
+    ko: 경우 3을 예측하세요. 경우 2와 같지만 공동 배치의 점수가 5000뿐입니다.
+  - en: >-
+      Predict case 4: like case 2, and both resources have a resource-stickiness of 500. node2 was put into standby
+      for a while and is available again.
+    ko: >-
+      경우 4를 예측하세요. 경우 2에 더해 두 리소스의 resource-stickiness가 500입니다. node2를 잠시 standby로
+      바꿨다가 해제한 상태입니다.
   - en: >-
       Now configure case 4 on the cluster, and put node2 into standby and back. Correct your
       predictions where they were wrong.

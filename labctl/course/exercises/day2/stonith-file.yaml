@@ -14,20 +14,20 @@ aim:
     있습니다. 대신 설정(CIB)을 파일로 복사해서 바꾸고 시험한 다음, 모든 변경을 한 번에 적용할 수 있습니다.
 tasks:
   - en: >-
-      Fencing is disabled, and only node1, node2 and node3 have fence devices. Prepare the rest on node1 in the
-      file /root/stonith_cfg. The file contains the whole configuration of the cluster.
+      Fencing is disabled, and only node1, node2 and node3 have fence devices. Prepare the rest on node1 in the file
+      /root/stonith_cfg. The file must contain the whole configuration of the cluster.
     ko: >-
       펜싱이 꺼져 있고, node1, node2, node3에만 펜스 장치가 있습니다. 나머지를 node1의 /root/stonith_cfg
       파일에 준비하세요. 이 파일에는 클러스터의 전체 설정이 있어야 합니다.
   - en: >-
-      In this file, add a fence device fence-node4 for node4, which does not run on node4, and enable fencing. The
-      agent is fence_ipmilan, the address of the BMC {bmc.address}, the port {node4.bmc_port}, the user
-      {bmc.user}, the password {bmc.password}, with lanplus.
+      In this file, add a fence device fence-node4 for node4, keep it from running on node4, and enable fencing. The
+      agent is fence_ipmilan, the address of the BMC {bmc.address}, the port {node4.bmc_port}, the user {bmc.user},
+      the password {bmc.password}, with lanplus.
     ko: >-
       이 파일에 node4용 펜스 장치 fence-node4를 추가하고 펜싱을 켜세요. 장치는 node4에서 실행되지 않아야 합니다.
       에이전트는 fence_ipmilan, BMC 주소는 {bmc.address}, 포트는 {node4.bmc_port}, 사용자는 {bmc.user}, 암호는
       {bmc.password}이고 lanplus를 씁니다.
-  - en: Apply the file. At the end, the file and the cluster have the same configuration.
+  - en: Apply the file. At the end, the file and the cluster must have the same configuration.
     ko: 파일을 적용하세요. 마지막에는 파일과 클러스터의 설정이 같아야 합니다.
 hints:
   - en: >-

@@ -21,8 +21,8 @@ tasks:
       node4에서 node1의 pcsd에 hacluster(암호 {password.hacluster})로 로그인하세요. /remote/auth에 username과 password를
       POST로 보내면 토큰을 돌려줍니다. 토큰을 node4의 /root/pcsd.token에 저장하고 root만 읽을 수 있게 하세요.
   - en: >-
-      Request /remote/status?version=2 from node1, with the token in a cookie named token. Save the answer (JSON)
-      on node4 as /root/cluster.json. It contains the current nodes and resources of the cluster.
+      Request /remote/status?version=2 from node1, with the token in a cookie named token. Save the answer (JSON) on
+      node4 as /root/cluster.json. It must contain the current nodes and resources of the cluster.
     ko: >-
       토큰을 token이라는 이름의 쿠키로 보내 node1에서 /remote/status?version=2를 요청하세요. 응답(JSON)을
       node4의 /root/cluster.json에 저장하세요. 클러스터의 현재 노드와 리소스가 들어 있어야 합니다.

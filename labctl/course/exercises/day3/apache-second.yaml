@@ -21,14 +21,18 @@ tasks:
     ko: >-
       ha_httpd 그룹이 이미 sdb 디스크의 페이지를 http://{vip.web}/ 로 제공하고 있습니다. {vip.web_exercise} 주소의
       웹 서버가 있는 두 번째 그룹을 추가하세요.
-  - en: Its page contains Hello ApACHE and is on the disk sdc ({disk.sdc}), which is mounted at a separate directory.
+  - en: >-
+      Put its page, which must contain Hello ApACHE, on the disk sdc ({disk.sdc}). Have the cluster mount this disk
+      at a separate directory.
     ko: >-
-      페이지에는 Hello ApACHE라는 내용이 있고, 페이지는 sdc 디스크({disk.sdc})에 있어야 합니다. 디스크는 별도의
-      디렉터리에 마운트합니다.
-  - en: As long as at least two nodes are available, both sites answer node4, each with its own page.
-    ko: 쓸 수 있는 노드가 두 개 이상이면 두 사이트가 모두 node4에 각자의 페이지로 응답해야 합니다.
-  - en: When only one node is left, the first site keeps running without interruption. The second site may stop.
-    ko: 노드가 하나만 남으면 첫 번째 사이트는 중단 없이 계속되어야 합니다. 두 번째 사이트는 멈춰도 됩니다.
+      Hello ApACHE라는 내용의 페이지를 sdc 디스크({disk.sdc})에 두세요. 이 디스크는 클러스터가 별도의 디렉터리에
+      마운트하게 하세요.
+  - en: Make both sites answer node4, each with its own page, as long as at least two nodes are available.
+    ko: 쓸 수 있는 노드가 두 개 이상이면 두 사이트가 모두 node4에 각자의 페이지로 응답하게 하세요.
+  - en: >-
+      Make the first site keep running without interruption when only one node is left. The second site may stop
+      then.
+    ko: 노드가 하나만 남으면 첫 번째 사이트는 중단 없이 계속되게 하세요. 두 번째 사이트는 멈춰도 됩니다.
 hints:
   - en: >-
       Create the same three resources as in the exercise apache, with other names, another disk, directory,

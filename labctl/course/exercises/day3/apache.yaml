@@ -24,17 +24,17 @@ tasks:
       리소스 세 개로 그룹을 만드세요. {path.web_root}에 마운트하는 이 파일 시스템, {vip.web} 주소, 웹
       서버(ocf:heartbeat:apache)입니다.
   - en: >-
-      The cluster monitors the web server through its status page, {value.web_status_url}. Set this page up on
-      every node that can run the web server.
+      Make the cluster monitor the web server through its status page, {value.web_status_url}. On every node that
+      can run the web server, set this page up unless the default configuration already has it.
     ko: >-
-      클러스터가 상태 페이지 {value.web_status_url}로 웹 서버를 감시해야 합니다. 웹 서버가 실행될 수 있는 모든
-      노드에 이 페이지를 설정하세요.
+      클러스터가 상태 페이지 {value.web_status_url}로 웹 서버를 감시하게 하세요. 기본 설정에 이 페이지가 없으면 웹
+      서버가 실행될 수 있는 모든 노드에 설정하세요.
   - en: >-
-      node4 gets the page at http://{vip.web}/, also after the group has moved to another node. systemd does not
-      start the web server.
+      Make sure that node4 gets the page at http://{vip.web}/, also after the group has moved to another node. Do
+      not let systemd start the web server or mount sdb at boot.
     ko: >-
-      node4에서 http://{vip.web}/ 페이지가 나와야 하며, 그룹을 다른 노드로 옮긴 뒤에도 마찬가지입니다. systemd가
-      웹 서버를 시작하면 안 됩니다.
+      그룹을 다른 노드로 옮긴 뒤에도 node4에서 http://{vip.web}/ 페이지가 나오게 하세요. 부팅할 때 systemd가 웹
+      서버를 시작하거나 sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
       On one node, create the file system, mount it at /mnt, write the page, and unmount it. After that, only the

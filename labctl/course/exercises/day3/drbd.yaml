@@ -15,32 +15,32 @@ aim:
     시스템은 승격된 사본이 있는 노드에서 실행됩니다.
 tasks:
   - en: >-
-      Create the DRBD resource r0 (/dev/drbd0). It replicates {disk.sdb} on node1 and {disk.sdc} on node2 to each
-      other over the storage network, on port 7789. (Here these two disks take the place of local disks.) Both
-      copies are up to date.
+      Create the DRBD resource r0 (/dev/drbd0). Make it replicate {disk.sdb} on node1 and {disk.sdc} on node2 to
+      each other over the storage network, on port 7789. (Here these two disks take the place of local disks.) Both
+      copies must be up to date.
     ko: >-
       DRBD 리소스 r0(/dev/drbd0)을 만드세요. storage 네트워크의 7789 포트로 node1의 {disk.sdb}와 node2의
-      {disk.sdc}를 서로 복제합니다(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
+      {disk.sdc}를 서로 복제하게 하세요(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
       최신이어야 합니다.
   - en: >-
-      When the connection between the two nodes fails, DRBD stops writing and asks the cluster to prevent the
-      promotion of the outdated copy. It continues only after the cluster has confirmed this (fencing
-      resource-and-stonith).
+      Configure DRBD to stop writing when the connection between the two nodes fails, and to ask the cluster to
+      prevent the promotion of the outdated copy. It must continue only after the cluster has confirmed this
+      (fencing resource-and-stonith).
     ko: >-
-      두 노드 사이의 연결이 끊기면 DRBD가 쓰기를 멈추고, 오래된 사본이 승격되지 않게 해 달라고 클러스터에 요청해야
-      합니다. 클러스터가 확인해 준 뒤에만 계속합니다(fencing resource-and-stonith).
+      두 노드 사이의 연결이 끊기면 DRBD가 쓰기를 멈추고, 오래된 사본이 승격되지 않게 해 달라고 클러스터에 요청하도록
+      설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(fencing resource-and-stonith).
   - en: >-
-      In the cluster, create the resource drbd_r0 as a promotable clone, drbd_r0-clone. It runs on node1 and node2
-      only, and one of the two copies is promoted.
+      In the cluster, create the resource drbd_r0 as a promotable clone, drbd_r0-clone. Let it run on node1 and
+      node2 only, with one of the two copies promoted.
     ko: >-
       클러스터에 drbd_r0 리소스를 promotable 클론 drbd_r0-clone으로 만드세요. node1과 node2에서만 실행되고, 두
       사본 중 하나만 승격되어야 합니다.
   - en: >-
-      Create the resource drbd_fs, which mounts /dev/drbd0 (XFS) at /srv/drbd. It starts after the promotion, on
-      the node with the promoted copy. The directory contains a file hello.txt with the text "Hello".
+      Create the resource drbd_fs, which mounts /dev/drbd0 (XFS) at /srv/drbd. Make it start after the promotion, on
+      the node with the promoted copy. In this directory, create a file hello.txt with the text "Hello".
     ko: >-
       /dev/drbd0(XFS)을 /srv/drbd에 마운트하는 drbd_fs 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는 노드에서
-      시작되어야 합니다. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일이 있어야 합니다.
+      시작되게 하세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일을 만드세요.
 hints:
   - en: >-
       /etc/drbd.d/r0.res is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then

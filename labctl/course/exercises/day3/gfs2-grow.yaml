@@ -18,9 +18,9 @@ tasks:
       node1, node2 and node3 have mounted the GFS2 on vg_gfs2/lv_gfs2 at /gfs2-share. On each of them, the service
       lab-writer is writing to it. Do not interrupt this service in the following steps.
     ko: >-
-      node1, node2, node3이 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서
-      lab-writer 서비스가 여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스가 중단되면 안 됩니다.
-  - en: Enlarge the volume lv_gfs2 from 1 GiB to at least 1.5 GiB. All nodes that use it see the new size.
+      node1, node2, node3이 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서 lab-writer 서비스가
+      여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스를 중단하지 마세요.
+  - en: Enlarge the volume lv_gfs2 from 1 GiB to at least 1.5 GiB. All nodes that use it must see the new size.
     ko: lv_gfs2 볼륨을 1GiB에서 1.5GiB 이상으로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다.
   - en: Enlarge the file system to the size of the volume.
     ko: 파일 시스템도 볼륨 크기만큼 늘리세요.

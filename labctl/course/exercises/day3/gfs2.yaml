@@ -15,18 +15,18 @@ aim:
     나면 나머지 노드는 그 노드가 펜싱될 때까지 기다렸다가 저널을 재생하고 계속합니다.
 tasks:
   - en: >-
-      DLM and lvmlockd are running on all nodes, as a cloned group named locking. Without quorum, the cluster
-      keeps its running resources and starts no new ones (freeze).
+      Run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure the cluster to keep its running
+      resources and start no new ones without quorum (freeze).
     ko: >-
       모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만듭니다. 쿼럼이 없으면 클러스터가
-      실행 중인 리소스를 유지하고 새로 시작하지 않아야 합니다(freeze).
+      실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
     ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."
   - en: Create a GFS2 file system on this volume, with a journal for every node and the lock table {cluster.name}:gfs2disk.
     ko: 이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은 {cluster.name}:gfs2disk입니다.
   - en: >-
-      The cluster mounts the file system at /gfs2-share on all nodes, with a cloned group named shared_vg. From
-      every node, create a file there: its name and its content are the full host name of the node.
+      Make the cluster mount the file system at /gfs2-share on all nodes, with a cloned group named shared_vg. From
+      every node, create a file there: use the full host name of the node as its name and as its content.
     ko: >-
       클러스터가 shared_vg 그룹의 클론으로 모든 노드의 /gfs2-share에 파일 시스템을 마운트하게 하세요. 노드마다
       거기에 파일을 하나씩 만드세요. 파일의 이름과 내용은 그 노드의 전체 호스트 이름입니다.

@@ -14,7 +14,7 @@ aim:
     노드의 시스템 ID가 기록되고, 다른 노드는 그 볼륨 그룹을 쓰지 않습니다. 클러스터는 서비스를 옮길 때 소유자를
     바꿉니다.
 tasks:
-  - en: On all nodes, LVM uses the name of the node as its system ID.
+  - en: On all nodes, make LVM use the name of the node as its system ID.
     ko: 모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요.
   - en: >-
       Create a volume group vg_ha_lvm on the disk {disk.sdb}, with one volume lv_ha_lvm that uses all of its
@@ -24,16 +24,16 @@ tasks:
       파일 시스템을 만드세요.
   - en: >-
       Create a resource group ha_lvm_group that activates the volume group (with system_id) and mounts the file
-      system at /home/lvm_directory. The directory contains a file hello.txt with the text "Hello".
+      system at /home/lvm_directory. In this directory, create a file hello.txt with the text "Hello".
     ko: >-
-      볼륨 그룹을 활성화하고(system_id) 파일 시스템을 /home/lvm_directory에 마운트하는 리소스 그룹
-      ha_lvm_group을 만드세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일이 있어야 합니다.
+      볼륨 그룹을 활성화하고(system_id) 파일 시스템을 /home/lvm_directory에 마운트하는 리소스 그룹 ha_lvm_group을
+      만드세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일을 만드세요.
   - en: >-
       Practice: do the same from node3, with the disk {disk.sdc}, the volume group ha_lvm_vg_sdc and the volume
-      ha_lvm_lv_sdc. The resource group ha_lvm_sdc mounts it at /home/lvm_sdc and prefers node3.
+      ha_lvm_lv_sdc. Create a resource group ha_lvm_sdc that mounts it at /home/lvm_sdc and prefers node3.
     ko: >-
-      연습: node3에서 {disk.sdc} 디스크, ha_lvm_vg_sdc 볼륨 그룹, ha_lvm_lv_sdc 볼륨으로 똑같이 해 보세요.
-      리소스 그룹 ha_lvm_sdc가 /home/lvm_sdc에 마운트하고 node3을 선호해야 합니다.
+      연습: node3에서 {disk.sdc} 디스크, ha_lvm_vg_sdc 볼륨 그룹, ha_lvm_lv_sdc 볼륨으로 똑같이 해 보세요. 이 볼륨을
+      /home/lvm_sdc에 마운트하고 node3을 선호하는 리소스 그룹 ha_lvm_sdc를 만드세요.
 hints:
   - en: >-
       In /etc/lvm/lvm.conf, set system_id_source = "uname" before you create the volume group. `vgs -o+systemid`

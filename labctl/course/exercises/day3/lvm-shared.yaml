@@ -14,17 +14,17 @@ aim:
     관리자(DLM)가 노드 사이의 잠금을 조정합니다. 그래서 한 볼륨을 모든 노드에서 동시에 활성화할 수 있으며, 이는
     클러스터 파일 시스템에 필요한 조건입니다.
 tasks:
-  - en: LVM uses lvmlockd on all four nodes.
+  - en: Make LVM use lvmlockd on all four nodes.
     ko: 네 노드 모두에서 LVM이 lvmlockd를 쓰게 하세요.
   - en: >-
-      The cluster runs DLM and lvmlockd on all nodes, as a cloned group named locking. Without quorum, it keeps
-      its running resources and starts no new ones (freeze).
+      Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure it to keep its
+      running resources and start no new ones without quorum (freeze).
     ko: >-
       클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만듭니다. 쿼럼이 없으면
-      실행 중인 리소스를 유지하고 새로 시작하지 않아야 합니다(freeze).
+      실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_shared on the disk {disk.sdb}, with a volume lv_shared of 1 GiB.
     ko: "{disk.sdb} 디스크에 공유 볼륨 그룹 vg_shared를 만들고, 그 안에 1GiB 볼륨 lv_shared를 만드세요."
-  - en: The cluster activates lv_shared on all nodes in shared mode, after the group locking has started.
+  - en: Make the cluster activate lv_shared on all nodes in shared mode, after the group locking has started.
     ko: locking 그룹이 시작된 다음에 클러스터가 lv_shared를 모든 노드에서 공유 모드로 활성화하게 하세요.
 hints:
   - en: >-

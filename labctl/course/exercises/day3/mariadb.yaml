@@ -19,20 +19,20 @@ tasks:
     ko: >-
       리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 {path.mariadb_data}에 마운트하는 sdb
       디스크({disk.sdb}), {vip.mariadb} 주소, 서버(systemd:mariadb)입니다.
-  - en: The server listens only on the address {vip.mariadb}, port 3306.
-    ko: 서버는 {vip.mariadb} 주소의 3306 포트에서만 접속을 받아야 합니다.
+  - en: Make the server listen only on the address {vip.mariadb}, port 3306.
+    ko: 서버가 {vip.mariadb} 주소의 3306 포트에서만 접속을 받게 하세요.
   - en: >-
       Create the database course with the table visits, which has the columns id (auto-increment) and note. Create
-      the user course with the password course. From any machine, this user can do everything in this database.
+      the user course with the password course. Let this user do everything in this database, from any machine.
     ko: >-
-      course 데이터베이스와 visits 테이블을 만드세요. 테이블에는 id(자동 증가)와 note 열이 있습니다. 사용자 course를 암호
-      course로 만드세요. 이 사용자는 어느 서버에서든 이 데이터베이스에서 모든 작업을 할 수 있어야 합니다.
+      course 데이터베이스와 visits 테이블을 만드세요. 테이블에는 id(자동 증가)와 note 열이 있습니다. 사용자 course를
+      암호 course로 만드세요. 이 사용자가 어느 서버에서든 이 데이터베이스에서 모든 작업을 할 수 있게 하세요.
   - en: >-
-      After the node of the server is fenced, all committed rows are still there. systemd does not start the
-      server at boot.
+      Make sure that all committed rows are still there after the node of the server is fenced. Do not let systemd
+      start the server or mount sdb at boot.
     ko: >-
-      서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 모두 남아 있어야 합니다. 부팅할 때 systemd가 서버를
-      시작하면 안 됩니다.
+      서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나
+      sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
       Prepare the disk before you create the resources: create the file system, mount it at /mnt, change its owner

@@ -15,27 +15,27 @@ aim:
     때문입니다. 그러려면 서버가 클라이언트에 대한 정보를 함께 옮겨 가는 디스크에 저장해야 합니다.
 tasks:
   - en: >-
-      On all nodes, LVM uses the name of the node as its system ID. On {disk.sdc}, create a volume group vg_nfs
+      On all nodes, make LVM use the name of the node as its system ID. On {disk.sdc}, create a volume group vg_nfs
       with one volume lv_nfs that uses all of its space, and an XFS file system on it.
     ko: >-
       모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. {disk.sdc}에 볼륨 그룹 vg_nfs와 전체 공간을 쓰는
       볼륨 lv_nfs를 만들고, 그 위에 XFS 파일 시스템을 만드세요.
   - en: >-
-      Create a resource group nfs_iscsi_group. It mounts the file system at /nfs-share and runs the NFS server,
-      which stores its state in /nfs-share/nfs_iscsi. It exports /nfs-share/nfs_root (fsid 0) and
+      Create a resource group nfs_iscsi_group that mounts the file system at /nfs-share and runs the NFS server,
+      with its state in /nfs-share/nfs_iscsi. Make the group export /nfs-share/nfs_root (fsid 0) and
       /nfs-share/nfs_root/nfs_share02 (fsid 1) to {subnet.internal}.
     ko: >-
-      리소스 그룹 nfs_iscsi_group을 만드세요. 파일 시스템을 /nfs-share에 마운트하고, 상태를
-      /nfs-share/nfs_iscsi에 저장하는 NFS 서버를 실행합니다. /nfs-share/nfs_root(fsid 0)와
-      /nfs-share/nfs_root/nfs_share02(fsid 1)를 {subnet.internal}에 export합니다.
-  - en: All nodes resolve the name nfs to {vip.nfs}.
+      리소스 그룹 nfs_iscsi_group을 만드세요. 파일 시스템을 /nfs-share에 마운트하고, 상태를 /nfs-share/nfs_iscsi에
+      저장하는 NFS 서버를 실행해야 합니다. /nfs-share/nfs_root(fsid 0)와 /nfs-share/nfs_root/nfs_share02(fsid 1)를
+      {subnet.internal}에 export하게 하세요.
+  - en: Make all nodes resolve the name nfs to {vip.nfs}.
     ko: 모든 노드에서 nfs라는 이름이 {vip.nfs}로 해석되게 하세요.
   - en: >-
-      The last two resources of the group are the address {vip.nfs} and nfsnotify, which needs the name nfs. The
-      group never runs on node4.
+      Add the address {vip.nfs} and nfsnotify, which needs the name nfs, as the last two resources of the group.
+      Keep the group from ever running on node4.
     ko: >-
-      그룹의 마지막 두 리소스는 {vip.nfs} 주소와 nfsnotify이며, nfsnotify에는 nfs라는 이름이 필요합니다. 그룹이
-      node4에서 실행되면 안 됩니다.
+      그룹의 마지막 두 리소스로 {vip.nfs} 주소와 nfsnotify를 추가하세요. nfsnotify에는 nfs라는 이름이 필요합니다.
+      그룹이 node4에서는 실행되지 않게 하세요.
   - en: "node4 is the client: mount {vip.nfs}:/nfs_share02 there at /mnt/test_nfs."
     ko: node4는 클라이언트입니다. node4에서 {vip.nfs}:/nfs_share02를 /mnt/test_nfs에 마운트하세요.
 hints:

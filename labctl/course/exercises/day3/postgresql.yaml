@@ -20,21 +20,23 @@ tasks:
       리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 {path.postgresql_data}에 마운트하는 sdb
       디스크({disk.sdb}), {vip.mariadb} 주소, 서버(ocf:heartbeat:pgsql)입니다.
   - en: >-
-      The configuration of the server is on the same disk. The server listens only on the address {vip.mariadb},
-      port 5432.
-    ko: 서버의 설정도 같은 디스크에 있어야 합니다. 서버는 {vip.mariadb} 주소의 5432 포트에서만 접속을 받아야 합니다.
+      Keep the configuration of the server on the same disk. Make the server listen only on the address
+      {vip.mariadb}, port 5432.
+    ko: 서버의 설정도 같은 디스크에 두세요. 서버가 {vip.mariadb} 주소의 5432 포트에서만 접속을 받게 하세요.
   - en: >-
-      Create the user course with the password course, and the database course, owned by this user. The database
-      has a table visits with the columns id (auto-increment) and note. The user can log in from {subnet.internal}
-      with the password.
+      Create the user course with the password course, and the database course, owned by this user. In the database,
+      create a table visits with the columns id (auto-increment) and note. Let the user log in from
+      {subnet.internal} with the password.
     ko: >-
-      사용자 course를 암호 course로 만들고, 이 사용자가 소유한 course 데이터베이스를 만드세요. 데이터베이스에는 id(자동
-      증가)와 note 열이 있는 visits 테이블이 있어야 합니다. 이 사용자는 {subnet.internal}에서 암호로 로그인할 수 있어야
-      합니다.
+      사용자 course를 암호 course로 만들고, 이 사용자가 소유한 course 데이터베이스를 만드세요. 데이터베이스에는
+      id(자동 증가)와 note 열이 있는 visits 테이블을 만드세요. 이 사용자가 {subnet.internal}에서 암호로 로그인할 수
+      있게 하세요.
   - en: >-
-      After the group has moved to another node, all committed rows are still there. systemd does not start the
-      server at boot.
-    ko: 그룹을 다른 노드로 옮긴 뒤에도 커밋한 행이 모두 남아 있어야 합니다. 부팅할 때 systemd가 서버를 시작하면 안 됩니다.
+      Make sure that all committed rows are still there after the group has moved to another node. Do not let
+      systemd start the server or mount sdb at boot.
+    ko: >-
+      그룹을 다른 노드로 옮긴 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나 sdb를
+      마운트하면 안 됩니다.
 hints:
   - en: >-
       Prepare the disk before you create the resources: create the file system, mount it at /mnt, and change its

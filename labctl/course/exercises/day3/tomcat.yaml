@@ -15,19 +15,23 @@ aim:
     있는 모든 노드에 같은 애플리케이션이 있어야 하고, 서버에 장애가 나면 클러스터가 알아차려야 합니다.
 tasks:
   - en: >-
-      At http://{vip.web}:8080/course/, Tomcat shows node4 a page with the full name of the node that answers. The
-      page determines this name itself.
+      Make Tomcat show node4 a page at http://{vip.web}:8080/course/ with the full name of the node that answers.
+      The page must determine this name itself.
     ko: >-
-      node4에서 http://{vip.web}:8080/course/ 에 접속하면 Tomcat의 페이지에 응답하는 노드의 전체 이름이 나와야
-      합니다. 이름은 페이지가 직접 알아내야 합니다.
+      node4에서 http://{vip.web}:8080/course/ 에 접속하면 Tomcat의 페이지에 응답하는 노드의 전체 이름이 나오게
+      하세요. 이름은 페이지가 직접 알아내야 합니다.
   - en: >-
-      The cluster runs the address and the server on node1, node2 or node3, and the page is available on each of
-      them. systemd does not start Tomcat at boot.
+      Make the cluster run the address and the server on node1, node2 or node3, and provide the page on each of
+      them. Do not let systemd start Tomcat at boot.
     ko: >-
-      클러스터가 주소와 서버를 node1, node2, node3 중 하나에서 실행하고, 어느 노드에서든 페이지가 나와야 합니다.
-      부팅할 때 systemd가 Tomcat을 시작하면 안 됩니다.
-  - en: The resource for the server is named tomcat. The cluster monitors it and restarts a server that has failed.
-    ko: 서버의 리소스 이름은 tomcat입니다. 클러스터가 감시하고, 서버가 실패하면 다시 시작해야 합니다.
+      클러스터가 주소와 서버를 node1, node2, node3 중 하나에서 실행하게 하고, 어느 노드에서든 페이지가 나오게
+      하세요. 부팅할 때 systemd가 Tomcat을 시작하면 안 됩니다.
+  - en: >-
+      Create the server's resource, named tomcat, so that the cluster monitors it and restarts a server that has
+      failed.
+    ko: >-
+      서버의 리소스는 tomcat이라는 이름으로 만드세요. 클러스터가 이 리소스를 감시하고, 서버가 실패하면 다시 시작하게
+      하세요.
 hints:
   - en: >-
       An application is a folder in {path.tomcat_webapps}. The name of the folder is the path in the URL. Which

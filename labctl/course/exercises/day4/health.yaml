@@ -15,18 +15,19 @@ aim:
     돌아올 수 있습니다. ScanCore도 자기 클러스터에서 같은 일을 합니다.
 tasks:
   - en: >-
-      Every node checks the free space of /srv/spool every 10 seconds. With less than 16 MB its health is red,
-      otherwise green. The check must also continue on a node that is already red.
+      Make every node check the free space of /srv/spool every 10 seconds. With less than 16 MB its health must be
+      red, otherwise green. The check must also continue on a node that is already red.
     ko: >-
       모든 노드가 10초마다 /srv/spool의 남은 공간을 확인하게 하세요. 16 MB보다 적으면 노드의 상태가 red, 아니면
       green이어야 합니다. 이미 red인 노드에서도 확인이 계속되어야 합니다.
   - en: >-
-      The cluster runs no service on a node with red health, whatever the reason for red is. So web moves away
-      from node2, where /srv/spool is full.
+      Keep the cluster from running services on a node with red health, whatever the reason for red is. web must
+      then move away from node2, where /srv/spool is full.
     ko: >-
       원인이 무엇이든 상태가 red인 노드에서는 클러스터가 서비스를 실행하지 않게 하세요. 그러면 /srv/spool이 가득
       찬 node2에서 web이 다른 노드로 옮겨 가야 합니다.
-  - en: "Free the space on node2: delete /srv/spool/old.log. web prefers node2 and returns there automatically."
+  - en: >-
+      Free the space on node2: delete /srv/spool/old.log. web prefers node2 and must return there automatically.
     ko: node2의 /srv/spool/old.log를 지워 공간을 확보하세요. node2를 선호하는 web이 자동으로 돌아와야 합니다.
   - en: >-
       The data centre calls: the processor of node3 is overheating. None of your agents can detect this. Set the

@@ -15,15 +15,17 @@ aim:
     auto_tie_breaker까지 쓰면 한 대로도 계속 동작합니다.
 tasks:
   - en: >-
-      The cluster keeps its quorum when node4, node3 and node2 leave one after the other and only node1 remains. It
-      counts the votes again 5 seconds after each loss.
+      Make the cluster keep its quorum when node4, node3 and node2 leave one after the other and only node1 remains.
+      It must count the votes again 5 seconds after each loss.
     ko: >-
       node4, node3, node2가 차례로 나가고 node1만 남아도 클러스터가 쿼럼을 유지하게 하세요. 노드를 잃을 때마다 5초 뒤에 표를
       다시 세어야 합니다.
-  - en: After all nodes were stopped, the cluster has no quorum until all four have been there at the same time.
-    ko: 모든 노드를 멈췄다가 시작하면, 네 노드가 동시에 모일 때까지 쿼럼이 없어야 합니다.
-  - en: All four nodes are online with these options.
-    ko: 네 노드가 모두 이 옵션이 적용된 상태로 online이어야 합니다.
+  - en: >-
+      Make the cluster wait after all nodes were stopped: it must have no quorum until all four have been there at
+      the same time.
+    ko: 모든 노드를 멈췄다가 시작하면, 네 노드가 동시에 모일 때까지 쿼럼을 갖지 않게 하세요.
+  - en: Bring all four nodes online with these options.
+    ko: 이 옵션을 적용한 상태에서 네 노드가 모두 online이 되게 하세요.
 hints:
   - en: "`man 5 votequorum` explains the options, `pcs quorum update --help` lists them. The window is in milliseconds."
     ko: "각 옵션은 `man 5 votequorum` 명령으로, 옵션 목록은 `pcs quorum update --help` 명령으로 볼 수 있습니다. window의 단위는 밀리초입니다."

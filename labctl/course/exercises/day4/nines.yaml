@@ -25,11 +25,11 @@ tasks:
       시각과 함께 /var/log/probe.log에 기록합니다. vip가 실행 중인 노드의 전원을 끄세요. 주소가 다시 응답하면 중단된
       시간(초)을 node4의 /root/downtime에 before=20.5처럼 한 줄로 쓰세요.
   - en: >-
-      On all nodes, corosync detects a lost node within 6 seconds (token and consensus timeouts together). For
+      On all nodes, make corosync detect a lost node within 6 seconds (token and consensus timeouts together). For
       this, reduce the token timeout from its default of 3000 ms to 1000 ms.
     ko: >-
       모든 노드에서 corosync가 6초(token 시간과 consensus 시간의 합) 안에 노드를 잃은 것을 감지하게 하세요. 그러려면
-      기본값이 3000 ms인 token을 1000 ms로 줄입니다.
+      기본값이 3000 ms인 token을 1000 ms로 줄이세요.
   - en: "Switch off the power of the node that runs vip once more, and add a second line with the new time: after=…"
     ko: vip가 실행 중인 노드의 전원을 한 번 더 끄고, 새로 측정한 시간을 둘째 줄에 after=… 형식으로 추가하세요.
   - en: >-

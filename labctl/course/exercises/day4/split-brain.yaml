@@ -12,13 +12,15 @@ aim:
     노드가 두 개인 클러스터에서 서로 연결이 끊기면 양쪽 모두 쿼럼을 유지한 채 상대를 펜싱합니다. 속도가 같으면 둘 다 꺼지고
     서비스도 멈춥니다. 한쪽의 펜싱을 늦추면 누가 이길지 미리 정할 수 있습니다.
 tasks:
-  - en: While db is stopped, the nodes are equal. If they then lose sight of each other, node1 survives, and node2 is fenced.
+  - en: >-
+      While db is stopped, the nodes are equal. Make sure that node1 survives and node2 is fenced if they then lose
+      sight of each other.
     ko: db가 중지되어 있으면 두 노드의 중요도는 같습니다. 이때 서로 연결이 끊기면 node1이 살아남고 node2가 펜싱되게 하세요.
-  - en: While db runs, the node that runs it survives, whichever of the two it is.
+  - en: While db runs, make the node that runs it survive, whichever of the two it is.
     ko: db가 실행 중이면 두 노드 중 어디에 있든 그 노드가 살아남게 하세요.
   - en: >-
-      Try it. db runs on node2. Cut the two nodes off from each other until node1 has been fenced, then connect them again.
-      db must keep running without interruption. At the end, both nodes are online.
+      Try it. db runs on node2. Cut the two nodes off from each other until node1 has been fenced, then connect them
+      again. db must keep running without interruption. At the end, both nodes must be online.
     ko: >-
       직접 확인하세요. db는 node2에서 실행 중입니다. node1이 펜싱될 때까지 두 노드의 연결을 끊었다가 다시 연결하세요. db는
       중단 없이 계속 실행되고, 두 노드가 모두 online이어야 합니다.

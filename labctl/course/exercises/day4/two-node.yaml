@@ -22,14 +22,18 @@ tasks:
     ko: >-
       클러스터 두 개를 만들어 시작하세요. 첫째는 node1과 node2, 둘째는 node3과 node4로 만들고, 노드는 전체 이름으로
       지정합니다. hacluster 암호는 {password.hacluster}이고 pcsd는 이미 실행 중입니다.
-  - en: In the first cluster, either node continues when the other one fails (two_node).
-    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작해야 합니다(two_node).
+  - en: In the first cluster, let either node continue when the other one fails (two_node).
+    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작하게 하세요(two_node).
   - en: >-
-      In the second cluster, only node3 continues when the nodes lose the connection to each other; node4 does not
-      (auto_tie_breaker).
-    ko: 둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속 동작하고 node4는 계속 동작하지 않아야 합니다(auto_tie_breaker).
-  - en: In both clusters, a node that starts alone has no quorum until it has seen the other node (wait_for_all).
-    ko: "두 클러스터 모두, 혼자 시작한 노드는 다른 노드를 볼 때까지 쿼럼이 없어야 합니다(wait_for_all)."
+      In the second cluster, let only node3 continue when the nodes lose the connection to each other; node4 must
+      not (auto_tie_breaker).
+    ko: >-
+      둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속 동작하고 node4는 계속 동작하지 않게
+      하세요(auto_tie_breaker).
+  - en: >-
+      In both clusters, make a node that starts alone wait without quorum until it has seen the other node
+      (wait_for_all).
+    ko: 두 클러스터 모두, 혼자 시작한 노드는 다른 노드를 볼 때까지 쿼럼을 갖지 않게 하세요(wait_for_all).
 hints:
   - en: On one node of each pair, run `pcs host auth`, then `pcs cluster setup NAME NODE NODE --start`.
     ko: >-

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from labctl.base.paths import for_lab
@@ -31,6 +31,7 @@ from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.corosync_status import Corosync
 
 MAX_PROBLEMS = 4
+MAX_CAUSES = 3
 
 
 @dataclass(frozen=True)
@@ -59,13 +60,26 @@ class ExerciseFacts:
 
 @dataclass(frozen=True)
 class PointResult(CheckResult):
-    """The result of an exercise's check. task: the number of its task."""
+    """The result of an exercise's check.
+
+    task: the number of its task.  causes: how many of the first findings are about the cluster, not the node.
+    """
 
     task: int | None = None
+    causes: int = 0
 
 
-def result(observed: ExerciseFacts, check: BaseCheck, node: str | None, problems: list[str]) -> PointResult:
-    """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
+def result(
+    observed: ExerciseFacts,
+    check: BaseCheck,
+    node: str | None,
+    problems: list[str],
+    causes: Sequence[str] = (),
+) -> PointResult:
+    """A passed result if there are no problems; otherwise "Expected: ... Found: ...".
+
+    causes: what may explain the problems; they are named first.
+    """
     point = check.point.text
     if not problems:
         return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
@@ -74,13 +88,23 @@ def result(observed: ExerciseFacts, check: BaseCheck, node: str | None, problems
     shown = problems[:MAX_PROBLEMS]
     if more := len(problems) - len(shown):
         shown.append(Text("and {count} more", count=more))
+    causes = causes[:MAX_CAUSES]
+    shown[:0] = causes
     message = Text(
         "Expected: {expected} Found: {found}",
         expected=Joined("", [point], end="."),
         found=Joined("; ", shown, end="."),
     )
     return PointResult(
-        check.id, node, CheckStatus.FAILED, message, hint, expected=point, found=tuple(shown), task=check.task
+        check.id,
+        node,
+        CheckStatus.FAILED,
+        message,
+        hint,
+        expected=point,
+        found=tuple(shown),
+        task=check.task,
+        causes=len(causes),
     )
 
 

@@ -10,6 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.course.environment import ExerciseEnv
+from labctl.course.failed_actions import describe
 from labctl.course.resource_names import resource_of
 from labctl.diagnose.checks.resource_state import short
 from labctl.nodes.engine.base import NodeAccess
@@ -63,7 +64,8 @@ def move_through_nodes(
                 return  # it has run on every eligible node
             where = Text("on {node}", node=short(at)) if at else Text("after the move")
             found = judged() if at else [Text("{resource} is not running on any node", resource=resource)]
-            for problem in [*found, *(_failures(node) if found else ())]:
+            causes = _failures(node) if found else []
+            for problem in [*(cause for cause in causes if cause not in "".join(found)), *found]:
                 yield Joined(": ", [where, problem])
     except (LabError, ET.ParseError) as error:
         reason = error.message if isinstance(error, LabError) else error
@@ -104,13 +106,7 @@ def _located(node: NodeAccess, resource: str) -> str:
     return node.run(argv, timeout=SECONDS).stdout.strip()
 
 
-def _failures(node: NodeAccess) -> Iterator[str]:
-    """The failed actions that the cluster has recorded."""
+def _failures(node: NodeAccess) -> list[str]:
+    """The failed actions that the cluster has recorded, also of resources that it has recovered elsewhere."""
     view = parse_crm_mon(node.run(CRM_MON, timeout=SECONDS, check=False).stdout)
-    for failure in view.failures if view else ():
-        yield Text(
-            "{action} on {node} failed: {reason}",
-            action=failure.key,
-            node=short(failure.node),
-            reason=failure.reason or failure.status,
-        )
+    return describe(view.failures if view else ())

@@ -15,8 +15,9 @@ from labctl.course.check_types import Check, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
+from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
-from labctl.course.observe import gather_facts, pause
+from labctl.course.observe import gather_facts, observe, pause
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
 from labctl.nodes.facts import NodeFacts
@@ -44,7 +45,7 @@ def prove(
             )
         else:
             if failure := _disturb_all(env, check, nodes, say):
-                return result(observed, check, None, [failure])
+                return result(observed, check, None, [failure], unrecovered(observe(env, exercise)))
             after = _after(env, check)
             problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
     finally:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
@@ -26,6 +26,7 @@ from labctl.course.check_types import (
 )
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent
+from labctl.course.failed_actions import unrecovered
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
@@ -63,14 +64,14 @@ def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[Po
     if isinstance(check, CibCheck):
         return [result(observed, check, None, _cib(env, observed, check))]
     if isinstance(check, SchedulerCheck):
-        return [result(observed, check, None, _scheduler(env, observed, check))]
+        return [result(observed, check, None, _scheduler(env, observed, check), unrecovered(observed))]
     if isinstance(check, EventsCheck):
         found = event_checks.problems(env, observed, check, _members(observed, check))
         return [result(observed, check, None, found)]
     if isinstance(check, RestoredCheck):
         return [result(observed, check, None, _restored(env, observed, check))]
     if isinstance(check, CommandCheck):
-        results = _each(observed, check, lambda name: _command(env, observed, check, name))
+        results = in_parallel(lambda name: _command(env, observed, check, name), observed.targets(check))
         return [_any(observed, check, results)] if check.any else results
     if isinstance(check, PasswordCheck):
         return _each(observed, check, lambda name: _password(env, check, name))
@@ -91,13 +92,21 @@ def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list
 
 def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
     """One result that fails only if the check has failed on every node."""
-    found = (
-        [problem for one in results for problem in one.found] if all(one.failed for one in results) else []
-    )
-    return result(observed, check, None, list(dict.fromkeys(found)))
+    if not all(each.failed for each in results):
+        return result(observed, check, None, [])
+    findings = dict.fromkeys(problem for each in results for problem in each.found[each.causes :])
+    causes = dict.fromkeys(cause for each in results for cause in each.found[: each.causes])
+    return result(observed, check, None, list(findings), list(causes))
 
 
-def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> list[str]:
+def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
+    """A failure begins with the resources that are down, unless the command has named its own `problem`."""
+
+    def failed(problem: str, causes: Sequence[str] = ()) -> PointResult:
+        return result(observed, check, node, [problem], causes)
+
+    if why := silent(observed, node):
+        return failed(why)
     command = env.fill(check.run)
     short = command if "\n" not in command and len(command) <= 60 else ""
     what = Text("`{run}`", run=short) if short else Text("the check's command")
@@ -109,24 +118,24 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
     except LabError as error:
         if isinstance(error, TimedOut):  # the node ends the command itself, so the host is overloaded
             observed.late.add(node)
-        return [Text("{node} does not answer: {reason}", node=node, reason=error.message)]
+        return failed(Text("{node} does not answer: {reason}", node=node, reason=error.message))
     if cut_off(answer, time.monotonic() - began, check.timeout):
         seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
-        return [
-            Text(
-                "{what} timed out after {seconds} s; the lab is busy, so run the check again",
-                what=what,
-                seconds=seconds,
-            )
-        ]
+        late = Text(
+            "{what} timed out after {seconds} s; the lab is busy, so run the check again",
+            what=what,
+            seconds=seconds,
+        )
+        return failed(late, unrecovered(observed))
     if problem := reported(answer.stderr):
-        return [problem]
+        return failed(problem)
     if check.rc is not None and answer.rc != check.rc:
-        return [_found(check, what, right, answer.stderr.strip() or answer.stdout, answer.rc)]
+        output = answer.stderr.strip() or answer.stdout
+        return failed(_found(check, what, right, output, answer.rc), unrecovered(observed))
     if any(_differs(env, check, answer.stdout)):
-        return [_found(check, what, right, answer.stdout, None)]
-    return []
+        return failed(_found(check, what, right, answer.stdout, None), unrecovered(observed))
+    return result(observed, check, node, [])
 
 
 def cut_off(answer: RunResult, seconds: float, limit: float) -> bool:

@@ -73,10 +73,10 @@ def _problems(checks: Sequence[PointResult]) -> list[results.Problem]:
 
 
 def _found(failed: Sequence[PointResult]) -> list[str]:
-    """Each finding once, after the nodes to which it applies."""
-    nodes: dict[str, list[str]] = {}
+    """Each finding once, after the nodes to which it applies. The causes come first, and name their nodes."""
+    nodes: dict[str, list[str]] = {cause: [] for one in failed for cause in one.found[: one.causes]}
     for one in failed:
-        for finding in one.found:
+        for finding in one.found[one.causes :]:
             nodes.setdefault(finding, []).extend(filter(None, [one.node]))
     return [
         Joined(": ", [", ".join(names), finding]) if names and not _begins(finding, names) else finding

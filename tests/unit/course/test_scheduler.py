@@ -237,8 +237,8 @@ def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]
 def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:
     found = on_tour(engine, ["node1", "node2", "node3", ""])
     assert found == [
+        "on node3: the start operation of web failed on node3 (port taken)",
         "on node3: the page does not answer",
-        "on node3: web_start_0 on node3 failed: port taken",
     ]
     back = [call.arguments[0] for call in engine.calls if "--delete" in str(call.arguments)]
     assert [words[2] for words in back if isinstance(words, tuple)] == NODES[:3], "all of them may work again"
@@ -246,7 +246,7 @@ def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:
 
 def test_a_service_that_could_run_and_does_not(engine: FakeEngine) -> None:
     found = on_tour(engine, ["node1", ""], then="node2")
-    assert found[0] == "after the move: vip is not running on any node"
+    assert found[1:] == ["after the move: vip is not running on any node"]
 
 
 def test_a_stopped_service_does_not_pass(engine: FakeEngine) -> None:

@@ -1,0 +1,71 @@
+"""A failed check names the resources that are down after a failure, on the recorded status of a real lab."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from labctl.api.course.marks import of_checks
+from labctl.base.run import run
+from labctl.course.environment import ExerciseEnv
+from labctl.course.fact_checks import ExerciseFacts
+from labctl.course.failed_actions import unrecovered
+from labctl.course.query_checks import ask
+from labctl.pacemaker.status import parse_crm_mon
+from tests.fakes import recorded
+from tests.fakes.course import FakeHost
+from tests.fakes.engine import FakeEngine
+from tests.unit.course.test_attempt import ALL, LAB, check, made
+
+FAULTS = parse_crm_mon((recorded.FOLDER / "many-faults.crm_mon.xml").read_text())
+REASON = "systemd unit cron not found"  # of web, on node1 to node3
+
+
+def observed(**changes) -> ExerciseFacts:
+    view = replace(FAULTS, **changes)
+    return ExerciseFacts(LAB, ALL, recorded.edited(lambda facts: replace(facts, cluster=view)), {})
+
+
+def graded(**keys):
+    """The results of a command check on all nodes, and what its task shows."""
+    engine = FakeEngine(on=ALL)
+    engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
+    env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
+    exercise = made(checks=[check("page", "command", task=1, **keys)])
+    results = ask(env, observed(), exercise.checks[0])
+    [task] = of_checks(env, exercise, results).tasks
+    return results, [finding for problem in task.problems for finding in problem.found]
+
+
+@pytest.mark.parametrize("anywhere", [False, True])
+def test_the_failed_resource_comes_once_and_before_its_consequence(anywhere: bool) -> None:
+    results, shown = graded(run="false", found={"en": "no answer"}, any=anywhere)
+    [cause] = [finding for finding in shown if REASON in finding]
+    assert "web" in cause
+    assert "node1, node2, node3" in cause
+    assert "node4" not in cause
+    assert shown[-1].endswith("no answer")
+    assert all(result.message.index(REASON) < result.message.index("no answer") for result in results)
+
+
+def test_a_command_that_names_its_problem_gets_no_other_cause() -> None:
+    results, _ = graded(run="problem 'no file system'")
+    assert {result.found for result in results} == {("no file system",)}
+
+
+def test_a_check_that_passes_names_no_failure() -> None:
+    results, shown = graded(run="true")
+    assert not any(result.failed or result.found for result in results)
+    assert shown == []
+
+
+@pytest.mark.parametrize("state", [{"role": "Started"}, {"role": "Stopped", "disabled": True}])
+def test_the_old_failure_of_a_recovered_or_disabled_resource_is_no_cause(state) -> None:
+    resources = tuple(replace(resource, failed=False, **state) for resource in FAULTS.resources)
+    assert unrecovered(observed())
+    assert unrecovered(observed(resources=resources)) == []
+
+
+def test_without_quorum_a_failure_is_not_the_cause() -> None:
+    assert unrecovered(observed(quorate=False)) == []

@@ -38,3 +38,8 @@ class Bilingual(Frozen):
     @property
     def text(self) -> InlineTranslation:
         return InlineTranslation(self.en, ko=self.ko or self.en)
+
+    def followed_by(self, other: Bilingual) -> Bilingual:
+        """Both texts as one paragraph."""
+        korean = f"{self.ko or self.en} {other.ko or other.en}" if self.ko or other.ko else None
+        return Bilingual(en=f"{self.en} {other.en}", ko=korean)

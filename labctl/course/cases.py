@@ -18,6 +18,7 @@ from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item, MappingEntry
 from labctl.course.exercise import Case, Exercise
 from labctl.course.progress import CourseProgress
+from labctl.course.variables import VARIABLE
 
 FOLDER: Final = ".cases"  # day4/break-fix.cases/ has the cases of day4/break-fix.yaml
 KEY: Final = "cases"
@@ -54,6 +55,8 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
 def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
     """Translate a key path of Exercise.in_case() into the key path of the value in its file."""
     key, *rest = at
+    if key == "aim" and (aim := exercise.cases[case].aim) and VARIABLE.search(f"{aim.en} {aim.ko}"):
+        return (KEY, case, *at)
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
         return at
     number, own = rest[0], len(getattr(exercise, str(key)))

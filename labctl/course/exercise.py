@@ -93,8 +93,12 @@ class LessonTexts(Frozen):
 
 
 class Case(Frozen):
-    """The additions of one variant of an exercise, such as one fault to find."""
+    """The additions of one variant of an exercise, such as one fault to find.
 
+    aim: continues the exercise's aim, e.g. with the symptom.
+    """
+
+    aim: Bilingual | None = None
     notes: tuple[ExerciseNote, ...] = ()
     hints: tuple[Bilingual, ...] = ()
     prepare: tuple[ExerciseStep, ...] = ()
@@ -156,8 +160,10 @@ class Exercise(Frozen):
 
     def in_case(self, name: str) -> Exercise:
         """The exercise with the additions of one case. Idempotent."""
-        added = {key: (*getattr(self, key), *getattr(self.cases[name], key)) for key in Case.model_fields}
-        whole = self.model_copy(update={**added, "cases": {name: Case()}}).model_dump_json()
+        case = self.cases[name]
+        added = {key: (*getattr(self, key), *items) for key, items in case if isinstance(items, tuple)}
+        aim = self.aim.followed_by(case.aim) if case.aim else self.aim
+        whole = self.model_copy(update={**added, "aim": aim, "cases": {name: Case()}}).model_dump_json()
         told = whole.replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
         return Exercise.model_validate_json(told)
 

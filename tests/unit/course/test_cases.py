@@ -60,6 +60,17 @@ def test_a_case_adds_to_its_exercise(exercise: Exercise) -> None:
     assert exercise.in_case(exercise.case) == exercise, "in a case already, nothing is added again"
 
 
+def test_the_symptom_of_a_case_continues_the_aim() -> None:
+    symptom, aim = FAULTS.cases["ban"].aim, FAULTS.in_case("ban").aim
+    assert (aim.en, aim.ko) == (f"{FAULTS.aim.en} {symptom.en}", f"{FAULTS.aim.ko} {symptom.ko}")
+
+
+def test_an_unknown_variable_in_a_cases_aim_is_reported_in_its_file(faults: Path) -> None:
+    (cases_of(faults) / "typo.yaml").write_text("aim: {en: '{vip.wbe} is silent.'}\n")
+    [mistake] = lint([faults.parent], variables=VARIABLES).mistakes
+    assert (Path(mistake.where.file).name, mistake.code) == ("typo.yaml", "variable")
+
+
 def test_the_cause_that_is_asked_for_is_the_name_of_the_case() -> None:
     [asked] = [check for check in FAULTS.in_case("ban").checks if check.id == "cause"]
     assert getattr(asked, "equals", None) == "ban"

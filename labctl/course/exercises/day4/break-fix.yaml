@@ -6,25 +6,26 @@ title:
 minutes: 30
 aim:
   en: >-
-    In real life nobody tells you what is broken, and a restart hides the cause. Look first, name the cause, and change only
-    that.
+    In real life nobody tells you what is broken, and a restart hides the cause. Look first, name the cause, and
+    change only that. A small shop runs on this cluster, and something is wrong.
   ko: >-
-    실제로는 무엇이 고장 났는지 아무도 알려 주지 않으며, 다시 시작하면 원인이 가려집니다. 먼저 살펴보고, 원인을 밝힌 다음, 그것만
-    고치세요.
+    실제로는 무엇이 고장 났는지 아무도 알려 주지 않으며, 다시 시작하면 원인이 가려집니다. 먼저 살펴보고, 원인을 밝힌
+    다음, 그것만 고치세요. 이 클러스터에서는 작은 쇼핑몰을 운영하는데, 문제가 생겼습니다.
 tasks:
   - en: >-
-      A small shop runs on this cluster, and something is wrong. Find the cause, and write one of these words into /root/cause on
-      node1: {case.names}.
+      Investigate the problem, and find its cause. Then choose the word that fits it best, and write it into
+      /root/cause on node1: {case.names}.
     ko: >-
-      이 클러스터에서 작은 쇼핑몰을 운영하는데 무언가 잘못되었습니다. 원인을 찾아 다음 중 한 단어를 node1의 /root/cause에
+      문제를 조사해 원인을 찾으세요. 그런 다음 원인에 가장 잘 맞는 단어를 다음 중에서 골라 node1의 /root/cause에
       쓰세요: {case.names}
   - en: >-
-      Repair it. Customers reach http://{vip.web}:8000/orders, the service runs on node1, and the cluster starts, watches and stops
-      it as it should. All four nodes are members, also after a reboot, each can reach all others by pcs, and fencing is on.
+      Repair it. Customers must reach http://{vip.web}:8000/orders, the service must run on node1, and the cluster
+      must start, monitor and stop it correctly. All four nodes must be members, also after a reboot, and reach each
+      other by pcs. Fencing must be enabled.
     ko: >-
       고치세요. 고객이 http://{vip.web}:8000/orders 주소로 접속할 수 있고, 서비스는 node1에서 실행되며, 클러스터가 제대로 시작하고
       감시하고 중지해야 합니다. 네 노드가 재부팅 후에도 모두 구성원이고, 각 노드의 pcs가 모든 노드와 통신하며, 펜싱이 켜져 있어야 합니다.
-  - en: Lose nothing. All 500 orders are still in /var/lib/shop/orders on every node.
+  - en: Lose nothing. Keep all 500 orders in /var/lib/shop/orders on every node.
     ko: 아무것도 잃지 마세요. 모든 노드의 /var/lib/shop/orders에 주문 500건이 그대로 있어야 합니다.
 hints:
   - en: "Begin with the whole picture: `pcs status --full` shows who is missing, what has failed and where, `pcs stonith history` who was fenced."
@@ -41,11 +42,13 @@ notes:
         끝내느라 중지하는 데 4초가 걸립니다. vip는 node1을 선호합니다.
   - text:
       en: >-
-        There is more than one fault to find: after `labctl finish`, `labctl exercise day4/break-fix` brings the next one, and
-        `labctl exercise day4/break-fix/7` always the same.
+        The problem has a single cause. To practise with another fault, run `labctl finish` and then `labctl
+        exercise day4/break-fix`. With a number, as in `labctl exercise day4/break-fix/7`, you always get the same
+        one.
       ko: >-
-        고장은 여러 가지입니다. `labctl finish` 명령 뒤에 `labctl exercise day4/break-fix` 명령을 실행하면 다음 고장이 나오고,
-        `labctl exercise day4/break-fix/7` 명령은 항상 같은 고장을 냅니다.
+        문제의 원인은 하나뿐입니다. 다른 고장으로 연습하려면 `labctl finish` 명령 뒤에 `labctl exercise
+        day4/break-fix` 명령을 실행하세요. `labctl exercise day4/break-fix/7`처럼 번호를 붙이면 항상 같은 고장이
+        나옵니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:

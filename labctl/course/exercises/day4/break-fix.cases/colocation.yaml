@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: Somebody has tidied up the constraints. All resources are started, but customers get no answer.
-      ko: 누군가 제약 조건을 정리했습니다. 모든 리소스가 Started인데 고객이 응답을 받지 못합니다.
+aim:
+  en: Somebody has tidied up the constraints. All resources are started, but customers get no answer.
+  ko: 누군가 제약 조건을 정리했습니다. 모든 리소스가 Started인데 고객이 응답을 받지 못합니다.
 hints:
   - en: "On which node is vip, and on which one shop? `pcs constraint colocation config` tells why, if you read every character."
     ko: "vip와 shop은 각각 어느 노드에 있나요? `pcs constraint colocation config` 명령의 출력을 한 글자씩 읽어 보면 이유가 보입니다."

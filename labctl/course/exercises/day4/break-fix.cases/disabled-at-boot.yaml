@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: node3 was rebooted for a new kernel. The shop runs, but the cluster has one node less.
-      ko: 새 커널을 쓰려고 node3을 재부팅했습니다. 쇼핑몰은 실행되지만 클러스터에 노드가 하나 줄었습니다.
+aim:
+  en: node3 was rebooted for a new kernel. The shop runs, but the cluster has one node less.
+  ko: 새 커널을 쓰려고 node3을 재부팅했습니다. 쇼핑몰은 실행되지만 클러스터에 노드가 하나 줄었습니다.
 hints:
   - en: "On node3, `systemctl status corosync pacemaker` says inactive, and in the second line why they did not start by themselves."
     ko: "node3에서 `systemctl status corosync pacemaker` 명령을 실행하면 inactive이고, 둘째 줄에 스스로 시작하지 않은 이유가 보입니다."

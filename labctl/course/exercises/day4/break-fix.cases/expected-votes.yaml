@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: Somebody copied a setting from a larger cluster. Since then nothing runs, although all four nodes are up.
-      ko: 누군가 더 큰 클러스터의 설정을 복사했습니다. 그 뒤로 네 노드가 모두 켜져 있는데도 아무것도 실행되지 않습니다.
+aim:
+  en: Somebody copied a setting from a larger cluster. Since then nothing runs, although all four nodes are up.
+  ko: 누군가 더 큰 클러스터의 설정을 복사했습니다. 그 뒤로 네 노드가 모두 켜져 있는데도 아무것도 실행되지 않습니다.
 hints:
   - en: "The cluster has no quorum. `pcs quorum status` shows how many votes there are, and how many it expects."
     ko: "클러스터에 쿼럼이 없습니다. `pcs quorum status` 명령으로 실제 투표수와 예상 투표수를 볼 수 있습니다."

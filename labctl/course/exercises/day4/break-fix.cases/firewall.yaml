@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The security team has been here. For the cluster all is well, but customers get no answer.
-      ko: 보안 팀이 다녀갔습니다. 클러스터는 정상으로 보이지만 고객이 응답을 받지 못합니다.
+aim:
+  en: The security team has been here. For the cluster all is well, but customers get no answer.
+  ko: 보안 팀이 다녀갔습니다. 클러스터는 정상으로 보이지만 고객이 응답을 받지 못합니다.
 hints:
   - en: Ask the shop from node1 itself, then from node4. What lies between the two?
     ko: node1에서 직접 쇼핑몰에 접속해 보고, node4에서도 접속해 보세요. 둘 사이에 무엇이 있을까요?

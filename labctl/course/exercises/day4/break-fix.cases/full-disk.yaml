@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The developers have switched on debugging. An hour later the shop moved to another node, which is slower.
-      ko: 개발자들이 디버깅을 켰습니다. 한 시간 뒤 쇼핑몰이 더 느린 다른 노드로 옮겨 갔습니다.
+aim:
+  en: The developers have switched on debugging. An hour later the shop moved to another node, which is slower.
+  ko: 개발자들이 디버깅을 켰습니다. 한 시간 뒤 쇼핑몰이 더 느린 다른 노드로 옮겨 갔습니다.
 hints:
   - en: "`pcs status` shows a failed start on node1. `journalctl -u shop` there has the reason."
     ko: "`pcs status` 명령에서 node1의 시작 실패가 보입니다. 이유는 node1에서 `journalctl -u shop` 명령으로 볼 수 있습니다."

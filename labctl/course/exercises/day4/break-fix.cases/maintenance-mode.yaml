@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: Yesterday somebody restarted the database by hand. Today the shop has stopped, and it does not come back.
-      ko: 어제 누군가 데이터베이스를 직접 다시 시작했습니다. 오늘은 쇼핑몰이 멈췄는데 다시 시작되지 않습니다.
+aim:
+  en: Yesterday somebody restarted the shop by hand. Today it has stopped, and it does not come back.
+  ko: 어제 누군가 쇼핑몰을 직접 다시 시작했습니다. 오늘은 쇼핑몰이 멈췄는데 다시 시작되지 않습니다.
 hints:
   - en: "`pcs status` calls all resources unmanaged. `pcs property` tells why."
     ko: "`pcs status` 명령에서 모든 리소스가 unmanaged입니다. 이유는 `pcs property` 명령으로 볼 수 있습니다."

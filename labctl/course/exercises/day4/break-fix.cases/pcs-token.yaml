@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The shop runs. But on node2 every pcs command that concerns another node fails.
-      ko: 쇼핑몰은 실행됩니다. 그런데 node2에서는 다른 노드에 관한 pcs 명령이 모두 실패합니다.
+aim:
+  en: The shop runs. But on node2 every pcs command that concerns another node fails.
+  ko: 쇼핑몰은 실행됩니다. 그런데 node2에서는 다른 노드에 관한 pcs 명령이 모두 실패합니다.
 hints:
   - en: "`pcs status pcsd` on node2, and the same on node1. The difference is in /var/lib/pcsd."
     ko: "node2와 node1에서 각각 `pcs status pcsd` 명령을 실행해 비교하세요. 차이는 /var/lib/pcsd에 있습니다."

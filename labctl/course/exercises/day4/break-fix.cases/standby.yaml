@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The night shift has installed updates. Since then the shop runs on another node, which is slower.
-      ko: 야간 근무자가 업데이트를 설치했습니다. 그 뒤로 쇼핑몰이 더 느린 다른 노드에서 실행됩니다.
+aim:
+  en: The night shift has installed updates. Since then the shop runs on another node, which is slower.
+  ko: 야간 근무자가 업데이트를 설치했습니다. 그 뒤로 쇼핑몰이 더 느린 다른 노드에서 실행됩니다.
 hints:
   - en: "`pcs status nodes` sorts the nodes by their state."
     ko: "`pcs status nodes` 명령은 노드를 상태별로 보여 줍니다."

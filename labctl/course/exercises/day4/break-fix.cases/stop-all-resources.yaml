@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The shop was closed for the holidays. It should be open again, but nothing runs.
-      ko: 연휴 동안 쇼핑몰을 닫았습니다. 다시 열어야 하는데 아무것도 실행되지 않습니다.
+aim:
+  en: The shop was closed for the holidays. It should be open again, but nothing runs.
+  ko: 연휴 동안 쇼핑몰을 닫았습니다. 다시 열어야 하는데 아무것도 실행되지 않습니다.
 hints:
   - en: "Not only the shop is stopped, the fence devices are, too. What concerns everything is a property: `pcs property`."
     ko: "쇼핑몰뿐만 아니라 펜스 장치도 중지되어 있습니다. 전체에 적용되는 설정은 속성입니다. `pcs property` 명령을 보세요."

@@ -1,7 +1,8 @@
-notes:
-  - text:
-      en: All is well now. But last night a node was switched off, although nobody had touched it and nothing was wrong with it.
-      ko: 지금은 모두 정상입니다. 그런데 어젯밤 아무도 건드리지 않았고 문제도 없던 노드의 전원이 꺼졌습니다.
+aim:
+  en: >-
+    All is well now. But last night a node was switched off, although nobody had touched it and nothing was wrong
+    with it.
+  ko: 지금은 모두 정상입니다. 그런데 어젯밤 아무도 건드리지 않았고 문제도 없던 노드의 전원이 꺼졌습니다.
 hints:
   - en: "`pcs stonith history` shows which node was fenced, and when. Who decided that? Look into `journalctl -u pacemaker` on the DC before that time."
     ko: "`pcs stonith history` 명령으로 어느 노드가 언제 펜싱되었는지 볼 수 있습니다. 왜 그랬을까요? DC에서 `journalctl -u pacemaker` 명령으로 그 직전의 로그를 보세요."

@@ -1,7 +1,6 @@
-notes:
-  - text:
-      en: The developers have looked into shop on node1. Now customers get no answer, although the address is there.
-      ko: 개발자들이 node1에서 shop을 살펴보았습니다. 지금은 주소가 있는데도 고객이 응답을 받지 못합니다.
+aim:
+  en: The developers have looked into shop on node1. Now customers get no answer, although the address is there.
+  ko: 개발자들이 node1에서 shop을 살펴보았습니다. 지금은 주소가 있는데도 고객이 응답을 받지 못합니다.
 hints:
   - en: "Compare the two resources in `pcs resource status`, then look at `pcs resource config shop`, at its meta attributes."
     ko: "`pcs resource status` 명령에서 두 리소스를 비교하고, `pcs resource config shop` 명령에서 메타 속성을 보세요."

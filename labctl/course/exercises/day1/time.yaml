@@ -102,26 +102,12 @@ checks:
     type: command
     task: 1
     on: [node1, node2, node3]
-    run: |
-      # of a pool whose name cannot be resolved only the activity knows; after a start every name takes a moment
-      for try in $(seq 6); do [ "$(chronyc -c activity | cut -d, -f5)" = 0 ] && break; sleep 0.5; done
-      chronyc -n -c sources | cut -d, -f3
-      chronyc -c activity | cut -d, -f5
-    equals: |
-      {node4.internal}
-      0
+    script: scripts/time-check-sources.sh
     requires: [source]
-    found:
-      en: >-
-        another source is configured, or one whose name cannot be resolved, such as the old pool (after a change
-        to the file, restart chronyd)
-      ko: >-
-        다른 소스가 있거나, 예전 pool처럼 이름을 해석할 수 없는 소스가 설정에 남아 있습니다(파일을 바꾼 뒤에는
-        chronyd를 재시작하세요)
     point:
       en: chronyd has no other source
       ko: chronyd에 다른 소스가 없습니다
-    look: "labctl exec {node} -- chronyc -n sources -a"
+    look: "labctl exec {node} -- chronyc -N sources -a"
   - id: restart
     type: again
     task: 2
@@ -155,6 +141,15 @@ also_right:
           printf '%s\n' 'server {node4.hostname}' 'makestep 1.0 3' >{path.chrony_conf}
           systemctl restart {unit.chrony}
           until [ "$(chronyc -c activity | cut -d, -f5)" = 0 ] && chronyc burst 4/4; do sleep 0.5; done
+  - why:
+      en: Only the name in the pool line was changed, so the pool consists of node4.
+      ko: pool 줄에서 이름만 바꿔서 pool에 node4만 들어 있습니다.
+    proofs: true
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          sed -i s/2.pool.ntp.org/{node4.hostname}/ {path.chrony_conf}
+          systemctl restart {unit.chrony}
 near_miss:
   - why:
       en: The server name was copied from the slides, but no machine in this lab has that name.
@@ -178,7 +173,7 @@ near_miss:
           systemctl restart {unit.chrony}
           printf 'pool 2.pool.ntp.org iburst\nmakestep 1.0 3\n' >{path.chrony_conf}
     fails: restart
-    says: such as the old pool
+    says: the source 2.pool.ntp.org
 debrief:
   remember:
     en: >-

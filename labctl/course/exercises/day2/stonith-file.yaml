@@ -114,22 +114,7 @@ checks:
     type: command
     task: 2
     on: node1
-    run: |
-      export CIB_file=/root/stonith_cfg
-      crm_verify -x $CIB_file &&
-      cibadmin --query --xpath "//primitive[@id='fence-node4'][@type='fence_ipmilan']" &&
-      crm_resource --resource fence-node4 --get-parameter pcmk_host_list --quiet | grep -qw {node4.hostname} &&
-      crm_resource --resource fence-node4 --get-parameter ipport --quiet | grep -qx {node4.bmc_port} &&
-      crm_simulate -sL -x $CIB_file | grep -q 'fence-node4 allocation score on {node4.hostname}: -INFINITY' &&
-      crm_attribute --type crm_config --name stonith-enabled --query --quiet --default true | grep -qixE 'true|on|yes|y|1'
-    found:
-      en: >-
-        /root/stonith_cfg is missing or invalid, or one of these is missing in it: fence-node4 with the right
-        agent, ipport and pcmk_host_list (full name), a constraint that keeps it away from node4, stonith-enabled=true
-      ko: >-
-        /root/stonith_cfg가 없거나 올바르지 않습니다. 또는 파일에 다음 중 하나가 없습니다: 에이전트, ipport,
-        pcmk_host_list(전체 이름)가 맞는 fence-node4, node4에서 실행되지 않게 하는 제약 조건,
-        stonith-enabled=true
+    script: scripts/stonith-file-check-file.sh
     point:
       en: The file is a valid configuration with fencing enabled and a device fence-node4 that does not run on node4
       ko: 파일이 올바른 설정이고, 펜싱이 켜져 있으며, node4에서 실행되지 않는 fence-node4 장치가 있습니다
@@ -150,6 +135,22 @@ checks:
       en: In the running cluster, fence-node4 is started and fencing is enabled
       ko: 실행 중인 클러스터에서 fence-node4가 시작되었고 펜싱이 켜져 있습니다
     look: labctl exec node1 -- pcs stonith status
+  - id: only
+    type: command
+    task: 3
+    on: node1
+    requires: [live]
+    timeout: 30
+    run: |
+      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
+        ! stonith_admin --list $node | grep -x fence-node4 ||
+          problem "the cluster may also use fence-node4 for $node, and would switch off node4 instead" \
+            "클러스터가 $node 노드에도 fence-node4를 쓸 수 있어서 node4가 대신 꺼지게 됩니다"
+      done
+    point:
+      en: The cluster uses fence-node4 only to fence node4
+      ko: 클러스터가 fence-node4를 node4의 펜싱에만 씁니다
+    look: labctl exec node1 -- pcs stonith config fence-node4
   - id: same
     type: command
     task: 3
@@ -180,6 +181,16 @@ also_right:
           pcs -f stonith_cfg constraint location fence-node4 rule score=-INFINITY '#uname' eq {node4.hostname}
           pcs cluster cib-push stonith_cfg diff-against=before --wait={pace.operation}
         timeout: 240
+  - why:
+      en: pcmk_host_map names the node, instead of pcmk_host_list.
+      ko: pcmk_host_list 대신 pcmk_host_map으로 노드를 지정했습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs -f /root/stonith_cfg stonith update fence-node4 pcmk_host_list= pcmk_host_map={node4.hostname}:node4
+          pcs cluster cib-push /root/stonith_cfg --config
+        settle: true
 near_miss:
   - why:
       en: The file is changed again after it was applied.
@@ -190,6 +201,18 @@ near_miss:
         run: pcs -f /root/stonith_cfg property set stonith-timeout=90s
     fails: same
     says: the configuration in /root/stonith_cfg differs from that of the cluster
+  - why:
+      en: The device lists all nodes, although its BMC controls only node4.
+      ko: BMC는 node4만 제어하는데 장치에 모든 노드를 적었습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs stonith update fence-node4 pcmk_host_map= \
+            pcmk_host_list={node1.hostname},{node2.hostname},{node3.hostname},{node4.hostname}
+        settle: true
+    fails: only
+    says: would switch off node4 instead
 debrief:
   remember:
     en: >-
@@ -210,7 +233,7 @@ debrief:
     ko: >-
       사본이 설정 전체를 대체하므로 동료의 변경이 사라집니다. diff-against=원본파일을 지정하면 직접 바꾼 부분만
       적용됩니다.
-slide: A prepared fencing configuration (STONITH COMMAND, stonith_cfg)
+slide: A prepared fencing configuration (펜싱 설정 준비, STONITH COMMAND, stonith_cfg)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Administration/html/configuring.html
   - https://github.com/ClusterLabs/pcs

@@ -184,6 +184,18 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: starts
+    type: scheduler
+    task: 2
+    requires: [agent]
+    where: {apache: somewhere}
+    found:
+      en: the web server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
+      ko: 웹 서버가 어느 노드에서도 시작될 수 없습니다. 실패의 원인을 고친 뒤에는 `pcs resource cleanup` 명령을 실행하세요
+    point:
+      en: The cluster can start the web server
+      ko: 클러스터가 웹 서버를 시작할 수 있습니다
+    look: labctl exec node1 -- pcs status
   - id: page
     type: command
     task: 4
@@ -262,6 +274,14 @@ checks:
       en: systemd does not start the web server at boot
       ko: 부팅할 때 systemd가 웹 서버를 시작하지 않습니다
     look: labctl exec {node} -- systemctl status {unit.web}
+  - id: fstab
+    type: command
+    task: 4
+    script: scripts/check-fstab.sh {disk.sdb}
+    point:
+      en: Only the cluster mounts the shared disk
+      ko: 공유 디스크는 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
   - id: fencing
     type: command
     on: node1
@@ -286,7 +306,7 @@ checks:
       done
       crm_resource --wait --timeout={pace.operation}
     checks: [page, together]
-    requires: [agent, boot]
+    requires: [agent, boot, fstab]
     point:
       en: >-
         When its node is put into standby, the service moves with its page, and clients notice only a short
@@ -330,6 +350,12 @@ also_right:
           pcs -f /root/x.xml resource create disk ocf:heartbeat:Filesystem device={disk.sdb} directory={path.web_root} fstype=xfs --group www --before ip
           pcs -f /root/x.xml constraint location www avoids {node3.hostname}
           pcs cluster cib-push /root/x.xml --config --wait={pace.operation}
+  - why:
+      en: /etc/fstab has the disk with the option noauto, so it is not mounted at boot.
+      ko: /etc/fstab에 디스크가 있지만 noauto 옵션이 있어서 부팅할 때 마운트되지 않습니다.
+    after: solution
+    steps:
+      - {on: node1, run: "echo {disk.sdb} /mnt xfs noauto 0 0 >>/etc/fstab"}
 near_miss:
   - why:
       en: The group has the web server first. It answers, but at each start it has no page for a moment.
@@ -402,6 +428,29 @@ near_miss:
       - {on: node1, run: pcs resource group remove ha_httpd website, settle: true}
     fails: group
     says: no group has all three resources
+  - why:
+      en: The disk is also in /etc/fstab, so a node mounts it at boot, without the cluster.
+      ko: 디스크를 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo {disk.sdb} {path.web_root} xfs defaults 0 0 >>/etc/fstab
+    fails: fstab
+    says: /etc/fstab mounts
+  - why:
+      en: configfile has the path of another distribution, so the web server fails on every node.
+      ko: configfile에 다른 배포판의 경로를 적어서 웹 서버가 모든 노드에서 실패합니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs resource disable website
+          crm_resource --wait --timeout={pace.operation}
+          pcs resource update website configfile=/usr/local/apache2/conf/httpd.conf
+          pcs resource enable website
+        settle: true
+    fails: starts
+    says: operation of website failed on
 debrief:
   remember:
     en: >-

@@ -83,10 +83,10 @@ checks:
   - id: agent
     type: command
     task: 1
-    run: runuser -u hacluster -- test -x /var/lib/pacemaker/alert_file.sh
-    found:
-      en: hacluster cannot run /var/lib/pacemaker/alert_file.sh
-      ko: hacluster가 /var/lib/pacemaker/alert_file.sh를 실행할 수 없습니다
+    run: |
+      file=/var/lib/pacemaker/alert_file.sh
+      test -f $file || problem "$file does not exist" "$file 파일이 없습니다"
+      runuser -u hacluster -- test -x $file || problem "hacluster cannot run $file" "hacluster가 $file 파일을 실행할 수 없습니다"
     point:
       en: hacluster can run the agent
       ko: hacluster가 에이전트를 실행할 수 있습니다
@@ -95,11 +95,10 @@ checks:
     type: command
     task: 2
     run: |
-      runuser -u hacluster -- test -w /var/log/pcmkn_alert_file.log &&
-      ! runuser -u nobody -- test -r /var/log/pcmkn_alert_file.log
-    found:
-      en: hacluster cannot write to /var/log/pcmkn_alert_file.log, or every user can read it
-      ko: hacluster가 /var/log/pcmkn_alert_file.log에 쓸 수 없거나, 누구나 읽을 수 있습니다
+      file=/var/log/pcmkn_alert_file.log
+      test -f $file || problem "$file does not exist" "$file 파일이 없습니다"
+      runuser -u hacluster -- test -w $file || problem "hacluster cannot write to $file" "hacluster가 $file 파일에 쓸 수 없습니다"
+      ! runuser -u nobody -- test -r $file || problem "every user can read $file" "모든 사용자가 $file 파일을 읽을 수 있습니다"
     point:
       en: hacluster can write to the file, and other users cannot read it
       ko: hacluster가 파일에 쓸 수 있고, 다른 사용자는 읽을 수 없습니다
@@ -189,7 +188,7 @@ near_miss:
     steps:
       - {on: [node1, node2, node3], run: rm /var/log/pcmkn_alert_file.log}
     fails: log
-    says: hacluster cannot write to /var/log/pcmkn_alert_file.log
+    says: /var/log/pcmkn_alert_file.log does not exist
   - why:
       en: The alert is limited to resources, so the loss of a node is not recorded.
       ko: 알림을 리소스로 한정해서 노드를 잃어도 기록되지 않습니다.
@@ -213,7 +212,7 @@ debrief:
     ko: >-
       평소처럼 리소스를 복구합니다. 알림이 실패한 사실은 node3의 로그에만 남으므로 아무도 이벤트를 모르게 됩니다.
       알림은 모든 노드에서 시험하세요.
-slide: ALERT, alert_file (ALERT)
+slide: ALERT, alert_file (파일 알림, ALERT)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/alerts.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Administration/html/alerts.html

@@ -199,19 +199,7 @@ checks:
     type: command
     task: 1
     requires: [web, mail, greeter]
-    run: |
-      set -e
-      here() { test "$(crm_resource --resource $1 --locate --quiet)" = "$(crm_node --name)"; }
-      answer() { if "$@"; then echo yes; else echo no; fi; }
-      test $(answer here web) = $(answer systemctl --quiet is-active {unit.web})
-      test $(answer here mail) = $(answer systemctl --quiet is-active {value.mail_server})
-      file=$(cibadmin --query --xpath "//primitive[@id='greeter']/instance_attributes/nvpair[@name='file']" 2>/dev/null |
-        sed -n '1s/.* value="\([^"]*\)".*/\1/p')
-      file=${file:-/run/greeter}
-      if here greeter; then grep --quiet "$(hostname -s)" "$file"; else test ! -e "$file"; fi
-    found:
-      en: a service is running on this node, but the cluster runs it on another one, or the other way round
-      ko: 클러스터는 서비스를 다른 노드에서 실행하는데 이 노드에서도 실행 중이거나, 그 반대입니다
+    script: scripts/resource-classes-check-once.sh
     point:
       en: Each service runs only on the node that the cluster has chosen
       ko: 각 서비스가 클러스터가 정한 노드에서만 실행됩니다
@@ -290,6 +278,14 @@ near_miss:
       - {on: all, run: "sed -i 's/OCF_NOT_RUNNING/OCF_ERR_GENERIC/' /usr/lib/ocf/resource.d/course/greeter"}
     fails: tester
     says: should return 7
+  - why:
+      en: web is cloned, so it runs on every node.
+      ko: web을 클론으로 만들어서 모든 노드에서 실행됩니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs resource clone web, settle: true}
+    fails: once
+    says: web is cloned
 debrief:
   remember:
     en: systemd must not start a service that the cluster runs. Disable the unit on every node.
@@ -304,7 +300,7 @@ debrief:
     ko: >-
       7은 "실행 중 아님"이므로 그 노드에서 서비스를 시작해도 된다는 뜻입니다. 1은 "실패"입니다. 클러스터는
       리소스를 시작하기 전에 모든 노드에서 확인하므로, 1을 반환하면 모든 노드에서 실패로 판단합니다.
-slide: Resource classes, OCF, systemd, LSB, service (RESOURCE)
+slide: Resource classes, OCF, systemd, LSB, service (리소스 클래스, RESOURCE)
 links:
   - https://github.com/ClusterLabs/OCF-spec
   - https://github.com/ClusterLabs/resource-agents/blob/main/doc/dev-guides/ra-dev-guide.asc

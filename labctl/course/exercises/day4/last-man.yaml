@@ -93,8 +93,12 @@ checks:
     rc: null
     matches: '^Flags:[^\n]*\bLastManStanding\b.*last_man_standing_window \(u32\) = 5000$'
     found:
-      en: last_man_standing is not in force, or its window is not 5 seconds
-      ko: last_man_standing이 적용되지 않았거나 window가 5초가 아닙니다
+      en: >-
+        last_man_standing is not in force, or its window is not 5 seconds; corosync reads this option only at its
+        start, so stop the cluster on all nodes and start it again after a change
+      ko: >-
+        last_man_standing이 적용되지 않았거나 window가 5초가 아닙니다. corosync는 이 옵션을 시작할 때만 읽으므로,
+        바꾼 뒤에는 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요
     point:
       en: The votes are counted again 5 seconds after a loss
       ko: 노드를 잃고 5초가 지나면 표를 다시 셉니다
@@ -107,8 +111,12 @@ checks:
     rc: null
     matches: '^Flags:[^\n]*\bAutoTieBreaker\b'
     found:
-      en: auto_tie_breaker is not in force, so neither of the last two nodes could continue alone
-      ko: auto_tie_breaker가 적용되지 않아, 마지막 두 노드 중 어느 쪽도 혼자 계속 동작할 수 없습니다
+      en: >-
+        auto_tie_breaker is not in force, so neither of the last two nodes could continue alone; corosync reads this
+        option only at its start, so stop the cluster on all nodes and start it again after a change
+      ko: >-
+        auto_tie_breaker가 적용되지 않아, 마지막 두 노드 중 어느 쪽도 혼자 계속 동작할 수 없습니다. corosync는 이
+        옵션을 시작할 때만 읽으므로, 바꾼 뒤에는 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요
     point:
       en: One of the last two nodes continues alone
       ko: 마지막 두 노드 중 하나가 혼자 계속 동작합니다
@@ -121,8 +129,12 @@ checks:
     rc: null
     matches: '^Flags:[^\n]*\bWaitForAll\b'
     found:
-      en: wait_for_all is not in force
-      ko: wait_for_all이 적용되지 않았습니다
+      en: >-
+        wait_for_all is not in force; corosync reads this option only at its start, so stop the cluster on all nodes
+        and start it again after a change
+      ko: >-
+        wait_for_all이 적용되지 않았습니다. corosync는 이 옵션을 시작할 때만 읽으므로, 바꾼 뒤에는 모든 노드에서
+        클러스터를 멈췄다가 다시 시작하세요
     point:
       en: After a stop of all nodes the cluster waits for all of them
       ko: 모두 멈췄다가 시작하면 모든 노드를 기다립니다
@@ -207,7 +219,7 @@ debrief:
     ko: >-
       wait_for_all 때문입니다. node1이 아직 서비스를 실행 중이거나 더 새로운 데이터를 가지고 있을 수 있으므로, 네 노드가 모두
       모일 때까지 쿼럼이 없습니다. node1이 돌아오지 않는다면 꺼져 있는지 확인한 다음 `pcs quorum unblock` 명령을 실행하세요.
-slide: Two nodes (TWO NODE), pcs quorum update, last_man_standing
+slide: Two nodes, pcs quorum update, last_man_standing (노드 두 대, TWO NODE, last_man_standing)
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html
   - https://manpages.debian.org/bookworm/pcs/pcs.8.en.html

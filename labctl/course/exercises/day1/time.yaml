@@ -14,13 +14,17 @@ aim:
     시간 서버가 필요하며, 이 랩에서는 이미 설정된 {node4.hostname}이 그 역할을 합니다.
 tasks:
   - en: >-
-      node1, node2 and node3 get their time with chrony from {node4.hostname} only. No other server or pool may
-      stay in the configuration.
+      Configure chrony on node1, node2 and node3 to get the time from {node4.hostname} only. Remove every other
+      server and pool from the configuration.
     ko: >-
-      node1, node2, node3이 chrony로 {node4.hostname}에서만 시간을 받게 하세요. 다른 server나 pool이 설정에 남아
-      있으면 안 됩니다.
-  - en: chronyd is running there, starts at boot, and is synchronised to {node4.hostname}.
-    ko: 세 노드에서 chronyd가 실행 중이고 부팅할 때 시작되며, {node4.hostname}에 동기화되어 있어야 합니다.
+      node1, node2, node3이 chrony로 {node4.hostname}에서만 시간을 받게 하세요. 다른 server나 pool은 설정에서 모두
+      지우세요.
+  - en: >-
+      On these nodes, run chronyd with the new configuration, make it start at boot, and wait until it is
+      synchronised to {node4.hostname}.
+    ko: >-
+      세 노드에서 chronyd를 새 설정으로 실행하고 부팅할 때도 시작되게 하세요. 그런 다음 {node4.hostname}에 동기화될
+      때까지 기다리세요.
 hints:
   - en: >-
       The configuration file is {path.chrony_conf}. Remove the pool in it: its servers are on the internet, which
@@ -98,26 +102,12 @@ checks:
     type: command
     task: 1
     on: [node1, node2, node3]
-    run: |
-      # of a pool whose name cannot be resolved only the activity knows; after a start every name takes a moment
-      for try in $(seq 6); do [ "$(chronyc -c activity | cut -d, -f5)" = 0 ] && break; sleep 0.5; done
-      chronyc -n -c sources | cut -d, -f3
-      chronyc -c activity | cut -d, -f5
-    equals: |
-      {node4.internal}
-      0
+    script: scripts/time-check-sources.sh
     requires: [source]
-    found:
-      en: >-
-        another source is configured, or one whose name cannot be resolved, such as the old pool (after a change
-        to the file, restart chronyd)
-      ko: >-
-        다른 소스가 있거나, 예전 pool처럼 이름을 해석할 수 없는 소스가 설정에 남아 있습니다(파일을 바꾼 뒤에는
-        chronyd를 재시작하세요)
     point:
       en: chronyd has no other source
       ko: chronyd에 다른 소스가 없습니다
-    look: "labctl exec {node} -- chronyc -n sources -a"
+    look: "labctl exec {node} -- chronyc -N sources -a"
   - id: restart
     type: again
     task: 2
@@ -151,6 +141,15 @@ also_right:
           printf '%s\n' 'server {node4.hostname}' 'makestep 1.0 3' >{path.chrony_conf}
           systemctl restart {unit.chrony}
           until [ "$(chronyc -c activity | cut -d, -f5)" = 0 ] && chronyc burst 4/4; do sleep 0.5; done
+  - why:
+      en: Only the name in the pool line was changed, so the pool consists of node4.
+      ko: pool 줄에서 이름만 바꿔서 pool에 node4만 들어 있습니다.
+    proofs: true
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          sed -i s/2.pool.ntp.org/{node4.hostname}/ {path.chrony_conf}
+          systemctl restart {unit.chrony}
 near_miss:
   - why:
       en: The server name was copied from the slides, but no machine in this lab has that name.
@@ -174,7 +173,7 @@ near_miss:
           systemctl restart {unit.chrony}
           printf 'pool 2.pool.ntp.org iburst\nmakestep 1.0 3\n' >{path.chrony_conf}
     fails: restart
-    says: such as the old pool
+    says: the source 2.pool.ntp.org
 debrief:
   remember:
     en: >-

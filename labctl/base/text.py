@@ -52,7 +52,12 @@ class Text(str):
         template = language.translate(self.template)
         if not self.values:
             return template
-        return template.format(**{name: translate(value, language) for name, value in self.values.items()})
+        values = {name: translate(value, language) for name, value in self.values.items()}
+        if language.code == "ko":
+            from labctl.base.particles import with_particles
+
+            template = with_particles(template, values)
+        return template.format(**values)
 
 
 def _made(template: str, values: Mapping[str, Any]) -> Text:

@@ -16,8 +16,8 @@ from labctl.course.variables import fill
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.model import LabSpec
 
-# The slide's Korean heading, in parentheses at the end of an exercise's `slide`.
-KOREAN_HEADING = re.compile(r"^[^(]*\((.*[가-힣].*)\)$")
+# The slide's own heading, in Korean or in capitals, in parentheses at the end of an exercise's `slide`.
+KOREAN_HEADING = re.compile(r"^[^(]*\((.*(?:[가-힣]|[A-Z]{4}).*)\)$")
 
 
 def exercise_list(

@@ -253,7 +253,7 @@ def test_build_speaks_korean_and_what_podman_says_stays(
     monkeypatch.setattr(build, "build", built)
     assert run(["build"]) == 0
     told = capsys.readouterr()
-    assert "localhost/base을(를) 받는 중입니다" in told.err
+    assert "localhost/base를 받는 중입니다" in told.err
     [log] = image_store().glob("logs/build-*.log")
     assert "STEP 1/9: FROM base" in log.read_text()
     assert "빌드 단계를 실행하는 중입니다" in told.err

@@ -167,7 +167,7 @@ def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.Captu
         (["hint"], USAGE, "진행 중인 실습이 없습니다"),
         (["check"], FAILED, "실행되고 있지 않습니다"),
         (["check", "--lab", "none"], USAGE, "'none' 랩이 없습니다"),
-        (["guide", "day11"], USAGE, "안내서 'day11'이(가) 없습니다"),
+        (["guide", "day11"], USAGE, "안내서 'day11'이 없습니다"),
     ],
 )
 def test_errors_are_told_in_the_learners_language(

@@ -308,7 +308,7 @@ def test_the_words_are_korean_when_asked() -> None:
     [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
         translate(result.message, load("ko"))
-        == "목표: 항목. 현재: 호스트 이름이 node1.example.com이(가) 아니라 x입니다."
+        == "목표: 항목. 현재: 호스트 이름이 node1.example.com이 아니라 x입니다."
     )
 
 

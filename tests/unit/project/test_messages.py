@@ -9,7 +9,7 @@ from babel.messages.pofile import read_po
 
 from ci.generate import messages
 from labctl.base.language import load
-from labctl.base.text import InlineTranslation, Joined, MappedText, Text, recognised, translate
+from labctl.base.text import InlineTranslation, Joined, Language, MappedText, Text, recognised, translate
 from labctl.course.bilingual import HANGUL
 
 LABCTL = Path(__file__).parents[3] / "labctl"
@@ -77,9 +77,9 @@ def test_a_text_is_the_english_string():
 
 def test_values_that_are_texts_are_told():
     off = Text("{node} does not answer: {reason}", node="node1", reason=Text("it is switched off"))
-    assert translate(off, KOREAN) == "node1이(가) 응답하지 않습니다: 전원이 꺼져 있습니다"
+    assert translate(off, KOREAN) == "node1이 응답하지 않습니다: 전원이 꺼져 있습니다"
     assert translate(Joined("; ", [off, "x."], end="."), KOREAN).endswith("꺼져 있습니다; x.")
-    assert translate(MappedText(off, str.upper), KOREAN).startswith("NODE1이(가)")
+    assert translate(MappedText(off, str.upper), KOREAN).startswith("NODE1이")
     assert translate(InlineTranslation("a", ko="가"), KOREAN) == "가"
 
 
@@ -94,6 +94,24 @@ def test_a_librarys_words_are_recognised(words, korean):
     from labctl.cli.usage import SENTENCES
 
     assert translate(recognised(words, SENTENCES), KOREAN) == korean
+
+
+@pytest.mark.parametrize(
+    "sentence",
+    [
+        "node1|이(가)|이", "node2|이(가)|가", "node3|은(는)|은", "node1.example.com|이(가)|이",
+        "--nodes 2|(으)로|로", "node1|(으)로|로", "10|(으)로|으로", "디스크|을(를)|를", "파일|(으)로|로",
+        "'db'|와(과)|와", "가상 머신 (lvm)|이(가)|이", "vip|이(가)|이(가)", "|을(를)|을(를)",
+    ],
+)  # fmt: skip
+def test_a_particle_fits_the_value_before_it(sentence):
+    value, both, expected = sentence.split("|")
+    korean = Language("ko", lambda _: "{value}" + both)
+    assert translate(Text("{value}", value=value), korean) == value + expected
+
+
+def test_a_particle_in_a_value_is_the_users_text():
+    assert "x1이(가)" in translate(Text("{node} lost power", node="x1이(가)"), KOREAN)
 
 
 def test_korean_is_korean():

@@ -12,7 +12,7 @@ aim:
     names in /etc/hosts.
   ko: >-
     클러스터는 구성원을 이름으로 구분합니다. 한 노드만 이름을 다른 주소로 해석해도 corosync가 엉뚱한 네트워크를
-    쓰거나 아예 시작하지 못합니다. 랩에는 DNS 서버가 없으므로 모든 노드의 /etc/hosts에 같은 이름 표가 있어야
+    쓰거나 아예 시작하지 못합니다. 랩에는 DNS 서버가 없으므로 모든 노드의 /etc/hosts에 같은 이름과 주소 목록이 있어야
     합니다.
 tasks:
   - en: >-
@@ -31,7 +31,7 @@ tasks:
       node4에는 storage와 cli라는 이름도 있습니다. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다.
 hints:
   - en: "`hostnamectl` sets a host name that stays after a reboot. The table of names is in /etc/hosts."
-    ko: 재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름 표는 /etc/hosts에 있습니다.
+    ko: 재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름과 주소 목록은 /etc/hosts에 있습니다.
   - en: >-
       A line of /etc/hosts has the address, the full name and the short names, for example: {node1.internal}
       {node1.hostname} node1

@@ -205,7 +205,7 @@ debrief:
     ko: >-
       wait_for_all 때문입니다. node1이 아직 서비스를 실행 중이거나 더 새로운 데이터를 가지고 있을 수 있으므로, 네 노드가 모두
       모일 때까지 쿼럼이 없습니다. node1이 돌아오지 않는다면 꺼져 있는지 확인한 다음 `pcs quorum unblock` 명령을 실행하세요.
-slide: Two nodes (TWO NODE), pcs quorum update, last_man_standing
+slide: Two nodes, pcs quorum update, last_man_standing (TWO NODE)
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html
   - https://manpages.debian.org/bookworm/pcs/pcs.8.en.html

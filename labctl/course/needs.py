@@ -14,7 +14,9 @@ from types import MappingProxyType
 from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
+from labctl.course.check_types import ClusterCheck
 from labctl.course.exercise import Exercise
+from labctl.course.variables import of_lab, used
 from labctl.labfile.family import auto_families, families, load_family
 from labctl.labfile.model import LabSpec
 
@@ -30,6 +32,8 @@ NEED_SCENARIO = {
 }
 # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
 MACHINES = {"mode": "vm", "storage": "auto"}
+FOUR_NODES = frozenset({"node1", "node2", "node3", "node4"})  # the cluster of the built-in lab
+NUMBERED_NODE = re.compile(r"node\d+")
 MAX_PREFIX = 19  # leaves room for "-nodes-16-99" in a lab name of 31 characters
 # The labs of this host by name; None for one that cannot be used.
 Labs = Mapping[str, LabSpec | None]
@@ -48,9 +52,11 @@ def unmet(exercise: Exercise, lab: LabSpec) -> str:
         lacks.append(Text("shared disks"))
     missing = _missing_nodes(exercise, lab)
     if not (scenario := _scenario(exercise)):
-        lacks += missing
+        lacks += missing or filter(None, [_missing_cluster(exercise, lab)])
     elif missing or not _has(lab, scenario):
         lacks.append(NEED_SCENARIO[scenario])
+    if not lacks and (undefined := _undefined_variables(exercise, lab)):
+        lacks.append(Text("the addresses of the built-in lab ({names})", names=", ".join(undefined)))
     return Joined(", ", lacks) if lacks else ""
 
 
@@ -141,10 +147,12 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     if scenario := _scenario(exercise):
         names.append(scenario)
         options["scenario"] = scenario
-    elif _missing_nodes(exercise, lab):
+    elif _missing_nodes(exercise, lab) or _missing_cluster(exercise, lab):
         count = _nodes_up_to(exercise)
         names.append(f"nodes-{count}")
         options["nodes"] = count
+    if not names and _undefined_variables(exercise, lab):
+        names.append("built-in")
     return next(iter(names), ""), options
 
 
@@ -164,7 +172,45 @@ def _scenario(exercise: Exercise) -> str:
 
 def _missing_nodes(exercise: Exercise, lab: LabSpec) -> list[str]:
     present = {node.name for node in lab.nodes}
-    return [name for name in exercise.nodes if name not in present]
+    return [name for name in _nodes(exercise) if name not in present]
+
+
+def _nodes(exercise: Exercise) -> list[str]:
+    """Its own nodes, and those that only a variable, a step or a check names."""
+    named = [name.partition(".")[0] for name in _variables(exercise)]
+    named += [name for check in exercise.checks if isinstance(check, ClusterCheck) for name in check.members]
+    named += [
+        name for part in (*exercise.prepare, *exercise.solution, *exercise.checks) for name in part.on or ()
+    ]
+    return list(dict.fromkeys([*exercise.nodes, *sorted(filter(NUMBERED_NODE.fullmatch, named))]))
+
+
+def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
+    """The cluster with which the exercise starts, if the lab's is different."""
+    if exercise.start == "nodes":
+        return ""
+    wanted = set(filter(NUMBERED_NODE.fullmatch, _nodes(exercise)))
+    exact = any(
+        isinstance(check, ClusterCheck) and set(check.members) == FOUR_NODES for check in exercise.checks
+    )
+    for cluster in lab.clusters:
+        members = {node.name for node in cluster.members}
+        if members == FOUR_NODES if exact else wanted <= members:
+            return ""
+    if exact:
+        return Text("a cluster of exactly four nodes")
+    return Text("a cluster with {nodes}", nodes=", ".join(sorted(wanted)))
+
+
+def _variables(exercise: Exercise) -> set[str]:
+    return set(used(exercise.model_dump_json(exclude={"also_right", "near_miss"})))
+
+
+def _undefined_variables(exercise: Exercise, lab: LabSpec) -> list[str]:
+    """A lab file may leave out networks, disks and virtual addresses."""
+    known = {*of_lab(lab, {}), *(f"disk.{disk.name}" for disk in lab.storage.disks)}
+    kinds = {"vip", "subnet", "prefix", "interface", "disk", *(node.name for node in lab.nodes)}
+    return sorted(name for name in _variables(exercise) - known if name.partition(".")[0] in kinds)
 
 
 def _has(lab: LabSpec, scenario: str) -> bool:
@@ -179,5 +225,5 @@ def _has(lab: LabSpec, scenario: str) -> bool:
 
 def _nodes_up_to(exercise: Exercise) -> int:
     """The smallest --nodes that includes all nodes of the exercise."""
-    numbers = [int(found[0]) for name in exercise.nodes if (found := re.search(r"\d+$", name))]
+    numbers = [int(found[0]) for name in _nodes(exercise) if (found := re.search(r"\d+$", name))]
     return max([len(exercise.nodes), *numbers])

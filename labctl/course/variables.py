@@ -16,7 +16,7 @@ from labctl.base.errors import did_you_mean
 from labctl.base.text import Text
 from labctl.labfile.model import LabSpec
 
-VARIABLE: Final = re.compile(r"(?<!\$)\{([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\}")
+VARIABLE: Final = re.compile(r"\{(?<!\$\{)([a-z][a-z0-9_]*(?:\.[a-z][a-z0-9_]*)+)\}")
 
 
 def of_lab(

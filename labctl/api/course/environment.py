@@ -112,8 +112,13 @@ def printed_variables(family: str, scenario: str | None) -> dict[str, str]:
     """The values that the built-in lab, with this scenario, has for a family."""
     from labctl.labfile.load import load_lab
 
-    lab = load_lab("default", scenario=scenario)
-    return of_lab(lab, _family_variables(family), _machine_variables(lab, ClusterTimeouts()))
+    return described_variables(load_lab("default", scenario=scenario).model_copy(update={"family": family}))
+
+
+def described_variables(lab: LabSpec) -> dict[str, str]:
+    """The values for a lab that need not exist. Those of the family are missing while it is `auto`."""
+    family = {} if lab.family == "auto" else _family_variables(lab.family)
+    return of_lab(lab, family, _machine_variables(lab, ClusterTimeouts()))
 
 
 def _machine_variables(lab: LabSpec, timeouts: ClusterTimeouts) -> dict[str, str]:

@@ -6,6 +6,7 @@ import shlex
 
 import pytest
 
+from labctl.api.course.environment import described_variables
 from labctl.api.course.other_labs import candidates
 from labctl.api.handle import LabHandle, valid_lab_name
 from labctl.base.errors import UsageError
@@ -13,6 +14,7 @@ from labctl.base.language import load
 from labctl.base.paths import lab_paths
 from labctl.base.text import translate
 from labctl.course import catalog, needs
+from labctl.course.variables import used
 from labctl.lab import resolved
 from labctl.lab.options import LabOptions
 from labctl.labfile.family import families
@@ -91,6 +93,32 @@ def test_the_highest_node_decides_the_size():
     assert advised(exercise, lab_with())["nodes"] == 5
 
 
+@pytest.mark.parametrize("options", [{"nodes": 2}, {"nodes": 3}, {"scenario": "dr"}])
+def test_an_exercise_that_a_lab_can_run_has_no_variable_without_a_value(options):
+    lab = lab_with(family="debian", **options)
+    known = {*described_variables(lab), "case.name", "case.names"}
+    for exercise in COURSE.exercises:
+        assert needs.unmet(exercise, lab) or set(used(exercise.model_dump_json())) <= known, exercise.id
+
+
+def test_the_built_in_lab_can_run_everything_that_needs_only_containers():
+    lab = lab_with(family="debian", storage="userspace")
+    assert [one.id for one in COURSE.exercises if set(one.needs) <= {"block"} and needs.unmet(one, lab)] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "options"),
+    [("stonith-file", {"nodes": 2}), ("first-resource", {"nodes": 5}), ("constraints", {"scenario": "dr"})],
+)
+def test_a_lab_with_another_cluster_is_refused(name, options):
+    assert advised(COURSE.find(name), lab_with(**options))["nodes"] == 4
+
+
+def test_a_lab_without_an_address_of_the_exercise_is_refused():
+    exercise, lab = COURSE.find("first-resource"), lab_with().model_copy(update={"vips": ()})
+    assert not needs.unmet(exercise, lab_with(**advised(exercise, lab)))
+
+
 @pytest.mark.parametrize("scenario", needs.NEED_SCENARIO)
 def test_a_scenario_is_named(scenario):
     assert advised(COURSE.find(scenario), lab_with())["scenario"] == scenario
@@ -99,4 +127,4 @@ def test_a_scenario_is_named(scenario):
 def test_the_refusal_is_translated():
     with pytest.raises(UsageError) as refusal:
         needs.require(COURSE.find("fence-sbd"), lab_with())
-    assert "가상 머신이(가) 필요합니다" in translate(refusal.value.message, load("ko"))
+    assert "가상 머신이 필요합니다" in translate(refusal.value.message, load("ko"))

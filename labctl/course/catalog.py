@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -114,14 +115,20 @@ def load(
     own_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
     if only and set(only) <= {*own_files, *(each.id for each in added)}:
         own_files = {name: path for name, path in own_files.items() if name in only}
-    own, errors = _read_files(own_files.values(), OWN, variables)
-    if errors:
-        raise bad_course(errors)
+    own = _built_in(tuple(own_files.values()), None if variables is None else frozenset(variables))
     found = {each.id: each for each in (*own, *added)}
     ranked = sorted(
         found.values(), key=lambda each: (each.day, each.id not in own_files, each.place, each.name)
     )
     return Catalog(tuple(ranked), tuple(broken), frozenset(each.id for each in added))
+
+
+@functools.lru_cache  # a web server needs them for every list and suggestion
+def _built_in(paths: tuple[Path, ...], variables: frozenset[str] | None) -> tuple[Exercise, ...]:
+    exercises, errors = _read_files(paths, OWN, variables)
+    if errors:
+        raise bad_course(errors)
+    return tuple(exercises)
 
 
 def read_file(

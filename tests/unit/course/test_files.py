@@ -413,3 +413,7 @@ def test_the_models_can_be_written_and_read_again() -> None:
         raw: Any = json.loads(exercise.model_dump_json())
         assert Exercise.model_validate(raw) == exercise
     assert yaml.safe_load(NAMES.read_text(encoding="utf-8"))["id"] == "day1/names"
+
+
+def test_a_process_reads_the_built_in_exercises_once():
+    assert catalog.load().find("day1/ssh") is catalog.load().find("day1/ssh")

@@ -19,6 +19,7 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.up import UpOutcome, bring_up
+from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
@@ -49,6 +50,7 @@ class Summary(Result):
     until: UntilName
     fencing: bool | None
     hacluster_password: str
+    pcsd_web_ui: bool
     forwards: list[ForwardedPort]
     exercise: str
     no_disks: tuple[Message, Message] | None
@@ -106,9 +108,15 @@ def remove_defaults(lab: LabHandle) -> None:
 
 
 @operation
-def count_nodes(lab: LabHandle, options: BasicLabOptions) -> int:
-    """The nodes of the lab that these options describe. Raises BadFile, UsageError."""
-    return len(LabOptions.checked(**dict(options)).describe(lab.name).nodes)
+def has_defaults(lab: LabHandle) -> bool:
+    """Whether a class has set this lab's options."""
+    return defaults.load(lab.name) != LabOptions()
+
+
+@operation
+def describe(lab: LabHandle, options: BasicLabOptions) -> LabSpec:
+    """The lab that these options describe. Raises BadFile, UsageError."""
+    return LabOptions.checked(**dict(options)).describe(lab.name)
 
 
 def _select(description: LabSpec, request: UpRequest, progress: UpProgress) -> LabSpec:
@@ -186,6 +194,7 @@ def _result(outcome: UpOutcome, progress: UpProgress, until: Until, exercise: st
             until=until.value,
             fencing=outcome.fencing,
             hacluster_password=lab.credentials.hacluster_password,
+            pcsd_web_ui=lab.family != "auto" and load_family(lab.family).values.get("pcs_web_ui") == "yes",
             forwards=[ForwardedPort.of(*each) for each in outcome.forwards],
             exercise=exercise,
             no_disks=storage.why_none(lab) if outcome.disks_refused else None,

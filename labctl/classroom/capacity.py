@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from labctl.api.lab import Lab
-from labctl.api.up import count_nodes
+from labctl.api.up import describe
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.classroom.record import ClassRecord
@@ -17,7 +17,7 @@ HOST_MEMORY, HOST_DISK = 1 * GIB, 3 * GIB  # the gateway or Incus, and the image
 
 def nodes(record: ClassRecord) -> int:
     """Raises BadFile, UsageError."""
-    return count_nodes(Lab(), record.lab)
+    return len(describe(Lab(), record.lab).nodes)
 
 
 def require_memory(count: int, each: float, free: Sequence[int]) -> None:

@@ -170,6 +170,7 @@ class Gateway:
             await own.send(message)
             if message["type"] == "websocket.accept":
                 own.accepted = True
+                await self._introduce(own)
                 await self._announce_visitors(own)
 
         self._connections.setdefault(own.page, set()).add(own)
@@ -179,6 +180,15 @@ class Gateway:
             self._connections[own.page].remove(own)
             revoked.cancel()
             await self._announce_visitors(own)
+
+    async def _introduce(self, own: StudentSocket) -> None:
+        """Tell a tab whose lab it shows, and record that the student has opened their link."""
+        if own.is_events and (student := self._students.get(own.page)):
+            if own.token == student.token:
+                with contextlib.suppress(OSError):  # a full disk must not lock the student out
+                    self._store.note_opened(student)
+            message = {"type": "student", "id": student.id, "name": student.name}
+            await own.send({"type": "websocket.send", "text": json.dumps(message)})
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
         """Tell the student's tabs whether the teacher has any connection to their lab."""
@@ -208,6 +218,7 @@ def create_gateway(store: Store, context: Context, vendor: Path) -> Starlette:
     gateway = Gateway(store, context)
     return Starlette(
         routes=[
+            Route("/", lambda _: FileResponse(STATIC / "class.html")),
             Route(f"/{TEACHER}/", lambda _: FileResponse(STATIC / "teacher.html")),
             Mount("/{page}/api", gateway),
             Mount("/{page}", routes=page_routes(vendor)),

@@ -13,10 +13,10 @@ from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Text
-from labctl.classroom import process
+from labctl.classroom import exercises, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import ClassBackend, PlacedLab
-from labctl.classroom.record import Store, Student
+from labctl.classroom.record import ClassRecord, Store, Student
 from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
 from labctl.web.protocol import ErrorMessage
@@ -44,14 +44,17 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
         students=[
-            _status(record.lab_of(one), one, observed.get(one.id, PlacedLab("unknown")), context)
+            _status(store, record, one, observed.get(one.id, PlacedLab("unknown")), context)
             for one in record.enrolled
         ],
         problem=problem,
     )
 
 
-def _status(lab: str, student: Student, observed: PlacedLab, context: Context) -> StudentStatus:
+def _status(
+    store: Store, record: ClassRecord, student: Student, observed: PlacedLab, context: Context
+) -> StudentStatus:
+    lab = record.lab_of(student)
     export = progress.record(context, lab)
     name = progress.current_exercise(export) or ""
     attempt = export.exercises.get(name)
@@ -60,12 +63,19 @@ def _status(lab: str, student: Student, observed: PlacedLab, context: Context) -
     is_repeated = bool(attempt and attempt.passed and activity and activity.updated > attempt.started)
     failing = activity.failing if attempt and activity and attempt.passed < attempt.started else {}
     passed = bool(attempt and attempt.passed >= attempt.started) or (is_repeated and not failing)
-    checks = [FailingCheck(id=key, task=one.task, since=_epoch(one.since)) for key, one in failing.items()]
+    outline = exercises.outline(record, name) if attempt else None
+    points = outline.points if outline else {}
+    checks = [
+        FailingCheck(id=key, task=one.task, expected=points.get(key), since=_epoch(one.since))
+        for key, one in failing.items()
+    ]
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
         **vars(observed),
         exercise=name if attempt else None,
+        title=outline.title if outline else None,
+        opened=store.opened(student),
         started=_epoch(attempt.started) if attempt else None,
         passed=passed,
         failing=sorted(checks, key=lambda one: (one.task is None, one.task or 0)),

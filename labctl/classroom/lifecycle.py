@@ -7,12 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from labctl.api.handle import operation
-from labctl.api.lab import Lab
 from labctl.base.context import Context
 from labctl.base.errors import Busy, TimedOut, UsageError
 from labctl.base.paths import DEFAULT_CLASS, class_flag
 from labctl.base.text import Text
-from labctl.classroom import capacity, class_file, process
+from labctl.classroom import class_file, exercises, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import PlacedLab, outcome
 from labctl.classroom.record import ClassRecord, IncusSettings, Store, Student, new_token
@@ -51,7 +50,8 @@ def up(
         for student in before.with_roster(description.entries)[1]:
             context.warn(_not_on_roster(before, student))
         record = described(before)
-        _check(before, record, context)
+        _check(before, record)
+        fits = exercises.fits(record)
         if not dry_run:
             packages.install_missing(["incus" if record.incus else "up"])
         place = place_of(store, record)
@@ -67,7 +67,14 @@ def up(
         for one in record.enrolled
     ]
     given = None if dry_run else links_of(record, record.enrolled)
-    return ClassStarted(name=record.name, dry_run=dry_run, students=students, links=given)
+    return ClassStarted(
+        name=record.name,
+        dry_run=dry_run,
+        students=students,
+        links=given,
+        exercises=fits,
+        on_this_host=not record.incus,
+    )
 
 
 def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcome:
@@ -76,8 +83,8 @@ def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcom
     return result.model_copy(update={"step": "start"}) if found else result
 
 
-def _check(before: ClassRecord, record: ClassRecord, context: Context) -> None:
-    """Raises the errors of a class file that would otherwise appear only later."""
+def _check(before: ClassRecord, record: ClassRecord) -> None:
+    """Raises the errors of a class's settings that would otherwise appear only later."""
 
     def place(of: ClassRecord) -> tuple[str, bool] | None:
         return (of.incus.project, of.incus.trusted) if of.incus else None
@@ -94,9 +101,6 @@ def _check(before: ClassRecord, record: ClassRecord, context: Context) -> None:
             code="class.other_place",
         )
     process.require_valid(record.gateway)
-    capacity.nodes(record)
-    if record.courses:
-        Lab(context=context).course(record.courses).exercises()
 
 
 @operation

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 import secrets
 from collections.abc import Callable, Sequence
@@ -258,6 +259,21 @@ class Store:
         """Differs after every change, because a write replaces the file. Raises OSError."""
         status = self.file.stat()
         return status.st_ino, status.st_mtime_ns
+
+    def note_opened(self, student: Student) -> None:
+        """Raises OSError."""
+        self._opened(student).parent.mkdir(exist_ok=True)
+        self._opened(student).touch()
+
+    def opened(self, student: Student) -> float | None:
+        """When the student's current link was last opened."""
+        try:
+            return self._opened(student).stat().st_mtime
+        except FileNotFoundError:
+            return None
+
+    def _opened(self, student: Student) -> Path:
+        return self.directory / "opened" / hashlib.sha256(student.token.encode()).hexdigest()[:16]
 
     def change(self, how: Callable[[ClassRecord], ClassRecord]) -> ClassRecord:
         """Update the record, or create it, under a lock."""

@@ -7,7 +7,8 @@ from typing import Literal
 from pydantic import Field
 
 from labctl.api.course.results import Record
-from labctl.api.result import Result
+from labctl.api.course.teaching import ExerciseFit
+from labctl.api.result import Message, Result
 from labctl.web.protocol import ErrorMessage
 
 LabState = Literal["running", "starting", "stopped", "absent", "lost", "unknown"]
@@ -56,11 +57,18 @@ class StudentLinks(Result):
 
 class ClassStarted(Outcomes):
     links: StudentLinks | None = Field(description="Null with --dry-run.")
+    exercises: list[ExerciseFit] = Field(
+        description="All exercises, and whether the class's labs can run them."
+    )
+    on_this_host: bool = Field(
+        description="Whether the labs run without Incus, so students can become root here."
+    )
 
 
 class FailingCheck(Result):
     id: str
     task: int | None
+    expected: Message | None = Field(description="What the check expects; null if its exercise is gone.")
     since: float = Field(description="Seconds since the epoch.")
 
 
@@ -72,6 +80,10 @@ class StudentStatus(Person):
     host: str | None = Field(description="The member of the Incus cluster on which the lab runs.")
     copied: float | None = Field(description="When its latest copy was made, in seconds since the epoch.")
     exercise: str | None = Field(description="The one started last, unless it was finished.")
+    title: Message | None = Field(description="Of that exercise.")
+    opened: float | None = Field(
+        description="When their current link was last opened, in seconds since the epoch."
+    )
     started: float | None = Field(description="Seconds since the epoch.")
     passed: bool
     failing: list[FailingCheck] = Field(description="As last graded, in the order of the tasks.")

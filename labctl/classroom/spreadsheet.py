@@ -64,6 +64,13 @@ def to_csv(rows: Iterable[Iterable[str | int]]) -> bytes:
     return out.getvalue().encode("utf-8-sig")
 
 
+def to_tabs(row: Iterable[str]) -> str:
+    """One line of tab-separated cells, none of which is a formula."""
+    out = io.StringIO()
+    csv.writer(out, csv.excel_tab, lineterminator="").writerow(map(_as_text, row))
+    return out.getvalue()
+
+
 def unreadable(path: Path, reason: str) -> BadFile:
     return BadFile(
         Text("Cannot read the roster {path}: {reason}.", path=path, reason=reason),

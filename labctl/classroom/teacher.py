@@ -18,7 +18,8 @@ from labctl.base.context import Context
 from labctl.base.errors import Busy, LabError
 from labctl.base.language import Code
 from labctl.base.text import Text
-from labctl.classroom import grades, labs, lifecycle, tasks
+from labctl.classroom import exercises, grades, labs, lifecycle, tasks
+from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend
 from labctl.classroom.record import Store
 from labctl.classroom.results import Step, StudentOutcome
@@ -67,6 +68,10 @@ Action = ClassStartAction | ClassFaultAction | HealOrReset
 ACTION: TypeAdapter[Action] = TypeAdapter(Annotated[Action, Field(discriminator="step")])
 
 
+class LinkRenewal(Incoming):
+    student: Word
+
+
 class Job(Result):
     """The teacher's last action. waiting: the ids of the students whose turn has not ended."""
 
@@ -90,6 +95,7 @@ class Teacher:
                 Route("/status", self._status),
                 Route("/choices", self._choices),
                 Route("/links", self._links),
+                Route("/links/renew", self._renew, methods=["POST"]),
                 Route("/grades.csv", self._grades),
                 Route("/actions", self._act, methods=["POST"]),
             ],
@@ -107,12 +113,22 @@ class Teacher:
             self._survey = asyncio.create_task(survey())
         await asyncio.wait([self._survey], timeout=SURVEY_SECONDS)
         status = await call(grades.status, self._context, self._store.name, self._labs)
-        return json_response({**dict(status), "job": self._job}, language_of(request))
+        more = {"job": self._job, "on_this_host": isinstance(self._place, ThisHost)}
+        return json_response({**dict(status), **more}, language_of(request))
 
     async def _choices(self, request: Request) -> Response:
         def read() -> dict[str, object]:
-            days = course_timetable(courses=self._store.load().courses, context=self._context).days
-            return {"days": days, "faults": [], "nodes": [], **self._faults(language_of(request))}
+            record = self._store.load()
+            days = course_timetable(courses=record.courses, context=self._context).days
+            with self._context.active():
+                needs = {one.id: one.needs for one in exercises.fits(record) if one.needs}
+            return {
+                "days": days,
+                "needs": needs,
+                "faults": [],
+                "nodes": [],
+                **self._faults(language_of(request)),
+            }
 
         return json_response(await call(read), language_of(request))
 
@@ -135,6 +151,11 @@ class Teacher:
         return json_response(
             await call(lifecycle.links, self._context, self._store.name), language_of(request)
         )
+
+    async def _renew(self, request: Request) -> Response:
+        student = parsed(LinkRenewal, await body_of(request)).student
+        renewed = await call(lambda: lifecycle.links(self._context, self._store.name, [student], renew=True))
+        return json_response(renewed, language_of(request))
 
     async def _grades(self, request: Request) -> Response:
         report = await call(grades.report, self._context, self._store.name)

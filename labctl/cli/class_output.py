@@ -8,12 +8,13 @@ from typing import TYPE_CHECKING
 
 from labctl.base.errors import FAILED, OK, LabError
 from labctl.base.paths import class_flag
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.cli import console
 
 if TYPE_CHECKING:
     from labctl.classroom.results import (
         ClassGrades,
+        ClassStarted,
         ClassStatus,
         Outcomes,
         Person,
@@ -85,12 +86,46 @@ def failures(result: Outcomes) -> int:
 
 
 def links(result: StudentLinks, *, with_teacher: bool = True) -> None:
-    """Not a table, which would break a link across lines."""
+    """Not a table, which would break a link across lines. Standard output gets only the students' rows."""
+    from labctl.classroom.spreadsheet import to_tabs
+
     for one in result.students:
-        console.line(f"{one.id}\t{_who(one)}\t{one.url}")
+        console.line(to_tabs([one.id, _who(one), one.url]))
     if with_teacher:
-        console.line(
+        console.aside(
             Text("The teacher's link opens every lab; do not hand it out:\n{url}", url=result.teacher)
+        )
+
+
+def limits(result: ClassStarted) -> None:
+    """Say which exercises the labs can run, and what students can do to this host."""
+    unfit: dict[str, list[str]] = {}
+    for one in result.exercises:
+        if one.needs:
+            unfit.setdefault(one.needs, []).append(one.id)
+    fit = [one.id for one in result.exercises if not one.needs]
+    console.note(
+        Text("The labs can run {count} of {total} exercises.", count=len(fit), total=len(result.exercises))
+    )
+    if unfit:
+        console.note(
+            Text(
+                "Each of the others needs a second lab per student, which the capacity check does not count:"
+            )
+        )
+    for needs, names in unfit.items():
+        console.note(Joined("", ["  ", needs, ": ", ", ".join(names)]))
+    if core := [one for one in result.exercises if one.core and one.needs]:
+        console.warning(
+            Text(
+                "The labs cannot run {count} core exercises of the timetable. Those need the built-in lab"
+                " with four nodes and shared disks; see `lab` in the class file.",
+                count=len(core),
+            )
+        )
+    if result.on_this_host:
+        console.warning(
+            Text("A student can become root on this host. For students whom you do not trust, use --incus.")
         )
 
 
@@ -101,6 +136,7 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
             one.id,
             _who(one),
             STATES[one.state],
+            Text("opened") if one.opened else "",
             one.exercise or "",
             _progress(one, result.time),
             str(one.hints or ""),
@@ -110,8 +146,8 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
         ]
         for one in result.students
     ]
-    headings = [Text("id"), Text("student"), Text("lab"), Text("exercise"), Text("failing check")]
-    headings += [Text("hints"), Text("solution"), Text("passed")]
+    headings = [Text("id"), Text("student"), Text("lab"), Text("link"), Text("exercise")]
+    headings += [Text("failing check"), Text("hints"), Text("solution"), Text("passed")]
     return [*headings, *([Text("host"), Text("age of copy")] if has_hosts else [])], rows
 
 
@@ -140,7 +176,9 @@ def _progress(student: StudentStatus, now: float) -> str:
     if not student.failing:
         return Text("passed") if student.passed else ""
     first = student.failing[0]
-    return Text("{check}, for {minutes:.0f} min", check=first.id, minutes=_minutes(first.since, now))
+    return Text(
+        "{check}, for {minutes:.0f} min", check=first.expected or first.id, minutes=_minutes(first.since, now)
+    )
 
 
 def _copy(student: StudentStatus, now: float) -> str:

@@ -106,6 +106,8 @@ def up(
             overcommit=overcommit,
             dry_run=dry_run,
         )
+    if not as_json:
+        class_output.limits(result)
     if as_json or result.links is None:
         return class_output.outcomes(result, as_json=as_json)
     class_output.links(result.links)
@@ -149,7 +151,7 @@ def links(
     dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> None:
-    """Print the links of the teacher and the students."""
+    """Print the students' links, and the teacher's on standard error."""
     from labctl.classroom import lifecycle
 
     result = lifecycle.links(

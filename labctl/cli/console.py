@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 UNFOLDED = 10_000  # columns
 BAR_COLUMNS = 20
 REPEAT_SECONDS = 10.0  # between two lines about the same step, without a terminal
+IN_PAGE = "LABCTL_IN_PAGE"  # set in the labctl terminal of the web page
 YES = frozenset({"", "y", "yes", "예", "네", "ㅛ"})  # the last is the Y key of a Korean keyboard
 MARKS = {"passed": ("✔", "green"), "failed": ("✘", "red"), "skipped": ("-", "yellow")}
 GOOD = frozenset({"on", "up", "online", "yes", "started", "enabled", "running"})
@@ -147,11 +148,12 @@ def can_ask() -> bool:
     return all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
 
 
-def confirm(question: str) -> bool:
-    """Ask on the terminal. Enter means yes; the end of the input means no."""
-    _err().print(_styled((_beside(_err(), "", Joined(" ", [question, "[Y/n]"])) + " ", "bold")), end="")
+def confirm(question: str, *, default: bool = True) -> bool:
+    """Ask on the terminal. Enter means the default; the end of the input means no."""
+    keys = "[Y/n]" if default else "[y/N]"
+    _err().print(_styled((_beside(_err(), "", Joined(" ", [question, keys])) + " ", "bold")), end="")
     answer = sys.stdin.buffer.readline().decode(errors="replace")
-    return bool(answer) and answer.strip().lower() in YES
+    return bool(answer if default else answer.strip()) and answer.strip().lower() in YES
 
 
 def cut(parts: Line, columns: int) -> str:
@@ -180,6 +182,11 @@ def document(value: object) -> None:
 def note(text: str) -> None:
     """A progress message; not part of the result."""
     _err().print(_styled((_beside(_err(), "", text), "dim")))
+
+
+def aside(text: str) -> None:
+    """Lines beside the result, which stay out of a file that it is redirected to. They never wrap."""
+    sys.stderr.write(translate(text).translate(CONTROLS) + "\n")
 
 
 def warning(text: str) -> None:

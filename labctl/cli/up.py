@@ -168,7 +168,7 @@ def _print_summary(result: UpResult) -> None:
             )
     console.line(Text("  log in      {command}", command=f"labctl ssh {first}{flag}"))
     for each in lab.forwards:
-        if each.is_pcsd:
+        if each.is_pcsd and lab.pcsd_web_ui:
             console.line(
                 Text(
                     "  pcsd        https://127.0.0.1:{port}   (hacluster, {password})",

@@ -8,16 +8,17 @@ from pathlib import Path
 from pydantic import Field
 
 from labctl.api.course import convert, results
-from labctl.api.course.environment import printed_variables
+from labctl.api.course.environment import described_variables, printed_variables
 from labctl.api.course.selection import load_catalog
 from labctl.api.result import Message, Result, optional
 from labctl.base.context import Context, current
 from labctl.base.text import MappedText, Text
 from labctl.course import catalog, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
-from labctl.course.needs import NEED_SCENARIO, NEED_VM
+from labctl.course.needs import NEED_SCENARIO, NEED_VM, unmet
 from labctl.course.variables import fill
 from labctl.labfile.family import load_family
+from labctl.labfile.model import LabSpec
 
 
 class TimetableEntry(Result):
@@ -40,6 +41,17 @@ class Timetable(Result):
 
     minutes_per_day: int = Field(description="The most that a day's core exercises take.")
     days: list[TimetableDay]
+
+
+class ExerciseFit(Result):
+    id: str
+    core: bool = Field(description="Whether the timetable has it for every student.")
+    needs: Message = Field(description="What the lab lacks for it; empty if it can run there.")
+
+
+class ExerciseOutline(Result):
+    title: Message
+    points: dict[str, Message] = Field(description="What each check expects, by its id.")
 
 
 class Answers(Result):
@@ -111,6 +123,27 @@ def handout(
     )
 
 
+def unmet_needs(lab: LabSpec, courses: Iterable[Path | str] = ()) -> list[ExerciseFit]:
+    """Every exercise in the order of the timetable, with what such a lab lacks for it."""
+    return [
+        ExerciseFit(id=exercise.id, core=core, needs=unmet(exercise, lab))
+        for day in timetable.days(load_catalog(current(), [*map(Path, courses)]))
+        for core, exercises in ((True, day.core), (False, day.optional))
+        for exercise in exercises
+    ]
+
+
+def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> ExerciseOutline | None:
+    """None if there is no such exercise. lab: provides the addresses and names."""
+    course = load_catalog(current(), [*map(Path, courses)], only=[name])
+    if name not in course.ids:
+        return None
+    exercise = course.find(name)
+    variables = _with_cases(exercise, described_variables(lab))
+    points: dict[str, str] = {check.id: _filled(check.point.text, variables) for check in exercise.checks}
+    return ExerciseOutline(title=exercise.title.text, points=points)
+
+
 def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
     """Raises UsageError unless this is an exercise, a day or "path"."""
     course = load_catalog(current(), [*map(Path, courses)], only=[name])
@@ -131,11 +164,19 @@ def _entry(exercise: Exercise) -> TimetableEntry:
     return TimetableEntry(id=exercise.id, title=exercise.title.text, minutes=exercise.minutes, lab=lab)
 
 
+def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, str]:
+    return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
+
+
+def _filled(words: str, variables: Mapping[str, str]) -> Text:
+    return MappedText(words, lambda translated: fill(translated, variables, shell=False))
+
+
 def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -> Sheet:
-    variables = {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
+    variables = _with_cases(exercise, variables)
 
     def text(words: str) -> Text:
-        return MappedText(words, lambda translated: fill(translated, variables, shell=False))
+        return _filled(words, variables)
 
     def step(source: ExplainedStep) -> results.SolutionStep:
         return convert.solution_step(exercise, source, variables).model_copy(

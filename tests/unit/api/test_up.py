@@ -17,7 +17,7 @@ from labctl.course import progress
 from labctl.host import packages
 from labctl.lab import down, lock, resolved, up
 from labctl.lab.options import LabOptions, UpKeywords, UpOptions
-from labctl.lab.plan import Until
+from labctl.lab.plan import Do, PlanAction, Until
 from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.up import UpOutcome
 from labctl.labfile.load import load_lab
@@ -104,6 +104,17 @@ def test_up_leaves_the_task_of_an_exercise_to_the_student(
 def test_up_builds_everything_of_a_new_lab(requests):
     assert run(["up"]) == OK
     assert (requests[0].until, requests[0].repair) == (Until.ALL, True)
+
+
+@pytest.mark.parametrize(("family", "printed"), [("centos", True), ("centos10", False), ("debian", False)])
+def test_the_address_of_pcsd_is_printed_only_if_it_has_a_web_interface(monkeypatch, capsys, family, printed):
+    lab = LabOptions(family=family).describe("x")
+    outcome = UpOutcome(
+        lab, 0.1, {}, (PlanAction(Do.START_PCSD, "node1"),), ((2226, 2224, "192.168.90.110", 2224),)
+    )
+    monkeypatch.setattr(up, "bring_up_locked", lambda *_: outcome)
+    assert run(["up", "--lab", "x"]) == OK
+    assert ("https://127.0.0.1:2226" in capsys.readouterr().out) == printed
 
 
 def test_the_with_block_removes_only_a_lab_that_it_created(requests, removed):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import csv
 import json
 import socket
 from pathlib import Path
@@ -17,6 +18,9 @@ from labctl.classroom import grades, lifecycle, process
 from labctl.classroom.gateway import Gateway
 from labctl.classroom.record import GatewaySettings, LabSettings, Store
 from labctl.classroom.roster import RosterEntry
+from labctl.cli import class_output
+from labctl.course import student
+from labctl.course.record import ExerciseRecord, Failure, now
 from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
 
@@ -128,6 +132,59 @@ def test_renewing_a_link_closes_its_page_and_no_other(context):
         assert kept.ping().wait(60)
     assert old.request("GET", "/api/session").status_code == 401
     assert page(context, "02").get("/api/session")
+
+
+def test_the_teacher_sees_who_has_opened_their_current_link(context):
+    teacher = page(context, "teacher")
+
+    def opened():
+        return teacher.get("/api/status")["students"][1]["opened"]
+
+    old = page(context, "02")
+    assert teacher.request("POST", "/api/links/renew", json={"student": "02"}).ok
+    assert old.request("GET", "/api/session").status_code == 401
+    for visitor in ("teacher", "02"):
+        assert opened() is None
+        with page(context, "02", as_=visitor).events() as events:
+            assert events.until("student")["name"] == "이수민"
+    assert opened()
+
+
+def test_a_failing_check_is_described_with_the_labs_values(context):
+    lab = grades.status(context, NAME).students[0].lab
+    failing = {"answers": Failure(since=now(), task=2), "gone": Failure(since=now(), task=3)}
+    attempt = ExerciseRecord(started=now(), updated=now(), failing=failing)
+    with context.active():
+        student.change(
+            lab, lambda record: record.model_copy(update={"exercises": {"day4/break-fix": attempt}})
+        )
+    known, gone = page(context, "teacher").get("/api/status")["students"][0]["failing"]
+    assert "http://192.168.90." in known["expected"]
+    assert gone["expected"] is None
+
+
+def test_the_gateways_root_is_a_page(context):
+    root = PageClient(lifecycle.links(context, NAME).teacher.replace("/teacher/", "/"), None)
+    answer = root.request("GET", "/")
+    assert (answer.status_code, answer.headers["content-type"].split(";")[0]) == (200, "text/html")
+
+
+def test_the_printed_links_are_the_students_rows_without_formulas(context, capsys):
+    links = lifecycle.links(context, NAME)
+    class_output.links(links)
+    out, err = capsys.readouterr()
+    rows = list(csv.reader(out.splitlines(), csv.excel_tab))
+    assert [row[2] for row in rows] == [one.url for one in links.students]
+    assert rows[0][1] == "'=Kim"
+    assert links.teacher in err.split()
+
+
+@pytest.mark.parametrize(("nodes", "runs_the_core"), [(4, True), (2, False)])
+def test_up_says_which_exercises_the_labs_can_run(tmp_path, nodes, runs_the_core):
+    (tmp_path / "r.csv").write_text("name\nKim\n")
+    (file := tmp_path / "c.yaml").write_text(json.dumps({"roster": "r.csv", "lab": {"nodes": nodes}}))
+    planned = lifecycle.up(Context(state_dir=tmp_path / "state"), file, overcommit=True, dry_run=True)
+    assert {not one.needs for one in planned.exercises if one.core} == {runs_the_core}
 
 
 def test_a_failed_action_names_each_students_error(context):

@@ -39,7 +39,7 @@ function Confirm({ name, title, action, command, children }) {
   `;
 }
 
-function Pending({ problem }) {
+export function Pending({ problem }) {
   return problem
     ? html`
         <${Notice} tone="bad" role="alert"><p>${problem.message}</p><//>
@@ -64,7 +64,11 @@ export function ExerciseDialog() {
   const { data, problem } = useQuery("api/choices");
   const [name, setName] = useState("");
   const option = (exercise, mark) => html`
-    <option value=${exercise.id}>${exercise.title}${mark}</option>
+    <option value=${exercise.id} disabled=${exercise.id in data.needs}>
+      ${exercise.title}${exercise.id in data.needs
+        ? ` (${t("needs: {needs}", { needs: data.needs[exercise.id] })})`
+        : mark}
+    </option>
   `;
   return html`
     <${Confirm}
@@ -83,9 +87,7 @@ export function ExerciseDialog() {
                 (day) => html`
                   <optgroup label=${`${day.id}: ${day.title}`}>
                     ${day.core.map((one) => option(one, ""))}
-                    ${day.optional
-                      .filter((one) => one.lab === "default")
-                      .map((one) => option(one, ` (${t("optional")})`))}
+                    ${day.optional.map((one) => option(one, ` (${t("optional")})`))}
                   </optgroup>
                 `,
               )}
@@ -166,37 +168,6 @@ export function ResetDialog({ student }) {
           name: student.name,
         })}
       </p>
-    <//>
-  `;
-}
-
-export function LinksDialog() {
-  const { data, problem } = useQuery("api/links");
-  return html`
-    <${Dialog} name="links" title=${t("Students' links")} wide onClose=${close}>
-      <p>
-        ${t(
-          "A link gives access to a lab. Send each student only their own, and do not show this list on a projector.",
-        )}
-      </p>
-      ${data
-        ? html`
-            <table class="links">
-              <tbody>
-                ${data.students.map(
-                  ({ id, name, url }) => html`
-                    <tr>
-                      <th scope="row">${id} ${name}</th>
-                      <td>${url}</td>
-                    </tr>
-                  `,
-                )}
-              </tbody>
-            </table>
-          `
-        : html`
-            <${Pending} problem=${problem} />
-          `}
     <//>
   `;
 }

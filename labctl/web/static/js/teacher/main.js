@@ -5,7 +5,8 @@ import { request, takeToken } from "../state/server.js";
 import { onUpdate, state, update } from "../state/store.js";
 import { Badge, Button, Empty, Notice } from "../ui/controls.js";
 import { html, render } from "../ui/html.js";
-import { ExerciseDialog, FaultDialog, HealDialog, LinksDialog, downloadGrades } from "./dialogs.js";
+import { ExerciseDialog, FaultDialog, HealDialog, downloadGrades } from "./dialogs.js";
+import { LinksDialog } from "./links.js";
 import { Failure, StudentTable, isStuck } from "./table.js";
 
 const POLL_MILLISECONDS = 2000;
@@ -154,6 +155,16 @@ function Content() {
       <${Job} job=${status.job} />
     `}
     <${StudentTable} status=${status} />
+    ${status.on_this_host &&
+    html`
+      <${Notice} tone="neutral" icon="alert" data-shared-host>
+        <p class="small">
+          ${t(
+            "These labs run without Incus, so a student can become root on this host and change links and grades.",
+          )}
+        </p>
+      <//>
+    `}
     ${state.dialog &&
     html`
       <${state.dialog} />

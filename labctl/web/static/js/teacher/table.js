@@ -5,6 +5,7 @@ import { update } from "../state/store.js";
 import { Badge, Button, Empty, Notice } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
+import { Prose } from "../ui/prose.js";
 import { ResetDialog } from "./dialogs.js";
 
 const STUCK_SECONDS = 15 * 60;
@@ -48,12 +49,17 @@ function Progress({ student, now }) {
       <${Badge} tone="good" icon="done" data-passed>${t("Passed")}<//>
     `;
   if (!student.failing.length) return null;
-  const [{ id, task, since }] = student.failing;
+  const [{ id, task, expected, since }] = student.failing;
   const stuck = isStuck(student, now);
   return html`
-    <div class="row wrap" data-failing=${id}>
-      ${task && t("Task {number}", { number: task })}
-      <code>${id}</code>
+    <div class="row" data-failing=${id}>
+      <span class="grow">
+        ${task &&
+        html`
+          <b>${t("Task {number}", { number: task })}${" "}</b>
+        `}
+        <${Prose} text=${expected ?? id} />
+      </span>
       <${Badge} tone=${stuck ? "warn" : "neutral"} icon=${stuck ? "alert" : "clock"}>
         ${t("{minutes} min", { minutes: minutesSince(since, now) })}
       <//>
@@ -89,11 +95,23 @@ function Row({ student, status: { time, job }, withHost }) {
         </div>
       </th>
       <td><${LabState} student=${student} waiting=${job?.waiting.includes(student.id)} /></td>
+      <td data-opened=${student.opened !== null}>
+        ${student.opened === null
+          ? html`
+              <${Badge} tone="warn">${t("Not opened")}<//>
+            `
+          : html`
+              <span class="muted">${t("Opened")}</span>
+            `}
+      </td>
       ${withHost &&
       html`
         <td><${Host} student=${student} now=${time} /></td>
       `}
-      <td>${student.exercise}</td>
+      <td>
+        ${student.title}
+        <div class="small muted">${student.exercise}</div>
+      </td>
       <td><${Progress} student=${student} now=${time} /></td>
       <td data-hints=${student.hints}>${student.hints || ""}</td>
       <td>
@@ -143,6 +161,7 @@ export function StudentTable({ status }) {
   const headings = [
     t("Student"),
     t("Lab"),
+    t("Link"),
     ...(withHost ? [t("Host")] : []),
     t("Exercise"),
     t("Failing check"),

@@ -3,10 +3,9 @@ import { t } from "../state/language.js";
 import { state } from "../state/store.js";
 import { LABCTL, typeInto } from "../terminal/terminals.js";
 import { IconButton } from "./controls.js";
-import { html, useState } from "./html.js";
+import { CopyButton } from "./copy.js";
+import { html } from "./html.js";
 import { unbroken } from "./prose.js";
-
-const COPIED_MILLISECONDS = 1500;
 
 export const commandFor = (lab, words) =>
   `${state.session.program} ${words}${lab === "default" ? "" : ` --lab ${lab}`}`;
@@ -19,16 +18,9 @@ const hanging = (line) => html`
 
 /** target: the terminal to offer; by default labctl's for its own commands, and none if it is null. */
 export function Command({ text, target = isLabctl(text) ? LABCTL : null }) {
-  const [copied, setCopied] = useState(false);
   // A line break or another control character would run the command before the user has read it.
   const line = text.trim().replace(/\s*\\\n\s*/g, " ");
   const typable = target && !/\p{Cc}/u.test(line);
-
-  async function copy() {
-    await navigator.clipboard.writeText(text.trim());
-    setCopied(true);
-    setTimeout(() => setCopied(false), COPIED_MILLISECONDS);
-  }
 
   return html`
     <div class="command">
@@ -42,14 +34,7 @@ export function Command({ text, target = isLabctl(text) ? LABCTL : null }) {
           onClick=${() => typeInto(target, line)}
         />
       `}
-      ${navigator.clipboard &&
-      html`
-        <${IconButton}
-          icon=${copied ? "check" : "copy"}
-          label=${copied ? t("Copied") : t("Copy")}
-          onClick=${copy}
-        />
-      `}
+      <${CopyButton} text=${text.trim()} />
     </div>
   `;
 }

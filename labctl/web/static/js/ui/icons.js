@@ -16,6 +16,7 @@ const PATHS = {
   crown: "M3 7l5 5 4-7 4 7 5-5-2 12H5z",
   disk: "M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0",
   done: `${RING}M8 12.5l3 3 5-6`,
+  enlarge: "M12 4v16M7 9l5-5 5 5M7 15l5 5 5-5",
   failed: `${RING}M9 9l6 6M15 9l-6 6`,
   forward: "M5 12h14M13 6l6 6-6 6",
   globe: `${RING}M3 12h18M12 3c-5 5-5 13 0 18c5-5 5-13 0-18`,

@@ -1,0 +1,31 @@
+"""The course as the labs of a class have it. It needs only the class's settings, not a running lab."""
+
+from __future__ import annotations
+
+import functools
+from pathlib import Path
+
+from labctl.api.course import teaching
+from labctl.api.lab import Lab
+from labctl.api.up import describe
+from labctl.base.errors import LabError
+from labctl.classroom.record import ClassRecord, LabSettings
+from labctl.classroom.tasks import ClassLabSpec
+
+
+def fits(record: ClassRecord) -> list[teaching.ExerciseFit]:
+    """Which exercises the labs can run. Raises BadFile, UsageError."""
+    return teaching.unmet_needs(describe(Lab(), ClassLabSpec.of(record).settings), record.courses)
+
+
+def outline(record: ClassRecord, name: str) -> teaching.ExerciseOutline | None:
+    """None if the exercise or the class's lab file cannot be read; the grades do not depend on them."""
+    try:
+        return _outline(name, ClassLabSpec.of(record).settings, record.courses)
+    except LabError:
+        return None
+
+
+@functools.lru_cache  # the teacher's page asks for every student, every two seconds
+def _outline(name: str, settings: LabSettings, courses: tuple[Path, ...]) -> teaching.ExerciseOutline | None:
+    return teaching.outline(name, describe(Lab(), settings), courses)

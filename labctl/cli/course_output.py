@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
@@ -67,19 +68,22 @@ def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> Non
     console.line("")
     values = {name: f"labctl {name}{flag}" for name in ("work", "check", "hint", "solve")}
     values |= {"node": exercise.node, "ssh": f"labctl {exercise.access} {exercise.node}{flag}"}
-    console.prose(
-        Text(
+    if os.environ.get(console.IN_PAGE):
+        tab = "labctl" if exercise.on_host else exercise.node
+        where = Text("Work in the tab {tab}. The page grades as you type.", tab=tab)
+    elif exercise.on_host:
+        where = Text(
             "Most of this exercise is done on the host. `{work}` opens a shell there and grades as you type."
             " `{ssh}` opens a shell on {node}.",
             **values,
         )
-        if exercise.on_host
-        else Text(
+    else:
+        where = Text(
             "`{work}` opens a shell on {node} and grades as you type; add a node name to use another node."
             " `{ssh}` opens a plain shell.",
             **values,
         )
-    )
+    console.prose(where)
     console.prose(Text("`{check}` grades your work. If you are stuck, use `{hint}` or `{solve}`.", **values))
 
 

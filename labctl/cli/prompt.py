@@ -23,7 +23,7 @@ import typer.exceptions
 
 from labctl.api.handle import LabHandle
 from labctl.base import run
-from labctl.base.errors import OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
+from labctl.base.errors import FAILED, OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.language import select_language
@@ -68,10 +68,12 @@ ALLOWED = {
     "progress show": "",
     "progress export": "",
 }
+# In a class, the teacher decides what a lab consists of.
+ALLOWED_IN_CLASS = ALLOWED | {"up": "until dry_run"}
 COMMANDS = tuple(dict.fromkeys(name.split()[0] for name in ALLOWED))
 OF_COURSE = ("exercise", "check", "hint", "solve", "debrief", "finish", "progress")
 # A pager can start a shell.
-ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1"}
+ENVIRONMENT = {"PAGER": "cat", "LESSSECURE": "1", console.IN_PAGE: "1"}
 
 
 def commands_in(line: str) -> list[list[str]]:
@@ -99,8 +101,10 @@ def commands_in(line: str) -> list[list[str]]:
     return [["exec" if first == "ssh" else first, *rest] for first, *rest in filter(None, commands)]
 
 
-def require_allowed(arguments: Sequence[str], labs: Collection[str]) -> None:
+def require_allowed(arguments: Sequence[str], labs: Collection[str], *, in_class: bool = False) -> None:
     """Raises LabError, or typer's exceptions for a usage error and after printing help."""
+    if arguments[0] == "work":
+        raise _refused("work", fix=Text("use the nodes' tabs; the page grades as you type"))
     if arguments[0] not in COMMANDS:
         raise _refused(arguments[0], did_you_mean(arguments[0], COMMANDS))
     name, context = _parsed(arguments)
@@ -112,6 +116,15 @@ def require_allowed(arguments: Sequence[str], labs: Collection[str]) -> None:
         is_given = context.get_parameter_source(parameter.name).name == "COMMANDLINE"
         if is_given and parameter.name not in f"{COMMON} {ALLOWED[name]}".split():
             raise _refused(f"{name} {parameter.opts[0]}")
+        if is_given and in_class and parameter.name not in f"{COMMON} {ALLOWED_IN_CLASS[name]}".split():
+            raise NotPermitted(
+                Text(
+                    "Your teacher has set up this lab, so you cannot change it with {option}.",
+                    option=parameter.opts[0],
+                ),
+                fix="labctl up",
+                code="class.lab_fixed",
+            )
 
 
 def _parsed(arguments: Sequence[str]) -> tuple[str, Any]:
@@ -125,16 +138,16 @@ def _parsed(arguments: Sequence[str]) -> tuple[str, Any]:
     return " ".join(names), context
 
 
-def _refused(what: str, suggestion: str = "") -> NotPermitted:
+def _refused(what: str, suggestion: str = "", fix: str = "") -> NotPermitted:
     return NotPermitted(
         Text("{what!r} is not available in this terminal{nearest}.", what=what, nearest=suggestion),
         details=Text("It runs labctl's commands for this lab, without access to the host's files."),
-        fix=Text("type `help` for the commands, or use a terminal on the host"),
+        fix=fix or Text("type `help` for the commands, or use a terminal on the host"),
         code="prompt.not_allowed",
     )
 
 
-def execute(arguments: list[str], labs: Collection[str]) -> int:
+def execute(arguments: list[str], labs: Collection[str], *, in_class: bool) -> int:
     """Run one command; its exit code."""
     if arguments[0] in ("help", "--help", "-h"):
         _print_help()
@@ -143,14 +156,21 @@ def execute(arguments: list[str], labs: Collection[str]) -> int:
         console.line("\x1b[H\x1b[2J\x1b[A")
         return OK
     try:
-        require_allowed(arguments, labs)
+        require_allowed(arguments, labs, in_class=in_class)
     except typer.Exit as asked:
         return asked.exit_code
     except typer.exceptions.TyperException as error:
         if message := error.format_message():
             console.error(UsageError(explained(message), fix=f"labctl {arguments[0]} --help"))
         return USAGE
+    if arguments[0] == "down" and "--keep" not in arguments and not _agrees_to_removal():
+        return FAILED
     return run.attach(run.python_module("labctl", *arguments))
+
+
+def _agrees_to_removal() -> bool:
+    """The page asks before everything that discards work."""
+    return console.confirm(Text("Remove the lab with its disks and snapshots?"), default=False)
 
 
 def _print_help() -> None:
@@ -179,12 +199,16 @@ def _use_language(file: str) -> None:
 def _run_line(line: str, lab: str, home: str) -> None:
     """Raises LabError, and EOFError for `exit`."""
     from labctl.api.course.following import course_labs
+    from labctl.api.up import has_defaults
 
     for arguments in commands_in(line):
         if arguments[0] in ("exit", "quit"):
             raise EOFError
         os.environ["LABCTL_LAB"] = home if arguments[0] in OF_COURSE else lab
-        if execute(arguments, course_labs(LabHandle(home), [lab])) != OK:
+        if (
+            execute(arguments, course_labs(LabHandle(home), [lab]), in_class=has_defaults(LabHandle(home)))
+            != OK
+        ):
             return
 
 

@@ -96,7 +96,8 @@ def _missing_programs(family: Family) -> Iterator[Rule]:
     yield Rule("missing", "hexedit", Text("On this node, use:"), "od -A x -t x1z DEVICE | less")
     yield Rule("missing", "httpd", Text("On this node, use:"), "apachectl")
     on_host = Text(
-        "This command runs on the host. `exit` leaves the node; in `labctl work`, F2 shows a hint."
+        "This command runs on the host. In the web page, use the labctl tab. In a terminal, `exit` leaves the"
+        " node; in `labctl work`, F2 shows a hint."
     )
     yield Rule("missing", "labctl|lab|hint|check", on_host)
     yield Rule("failed", r"\./lab", on_host)

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import io
+
 import pytest
 import typer
 
+from labctl.api.handle import LabHandle
+from labctl.api.up import BasicLabOptions, set_defaults
 from labctl.cli import prompt
 from labctl.cli.main import app
 from tests.rig.errors import raises_code
@@ -82,6 +86,30 @@ def test_what_is_refused(line):
 def test_it_is_no_shell(line, code):
     with raises_code(code):
         check(line)
+
+
+@pytest.mark.parametrize(
+    "option", ["--nodes=16", "--scenario=booth", "--mode=vm", "--storage=lio", "--family=debian"]
+)
+def test_a_student_cannot_change_the_lab_of_a_class(option, tmp_path, monkeypatch):
+    ran = []
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
+    monkeypatch.setattr(prompt.run, "attach", lambda argv: ran.append(argv[-1]) or 0)
+    prompt._run_line(f"up {option}", "x", "x")
+    set_defaults(LabHandle("x"), BasicLabOptions(nodes=2))
+    with raises_code("class.lab_fixed"):
+        prompt._run_line(f"up {option}", "x", "x")
+    prompt._run_line("up --dry-run", "x", "x")
+    assert ran == [option, "--dry-run"]
+
+
+@pytest.mark.parametrize(("answer", "runs"), [(b"\n", False), (b"", False), (b"y\n", True)])
+def test_down_asks_first(answer, runs, monkeypatch):
+    ran = []
+    monkeypatch.setattr(prompt.run, "attach", ran.append)
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(answer)))
+    prompt.execute(["down"], ["x"], in_class=False)
+    assert bool(ran) == runs
 
 
 @pytest.mark.parametrize("name", prompt.ALLOWED)

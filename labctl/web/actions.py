@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
+import shlex
+from ipaddress import IPv4Address
 from typing import Annotated, Any, Literal
+from urllib.parse import urlsplit
 
 from pydantic import Field, TypeAdapter, model_validator
 
@@ -11,11 +15,14 @@ from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.web.protocol import Incoming
 
 # It cannot be taken for an option, in the command that is shown or in one that labctl runs.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
+ServiceUrl = Annotated[str, Field(max_length=200, pattern=r"^http://[0-9.]+(:[0-9]{1,5})?(/[\w./~%?=&-]*)?$")]
 Words = Annotated[tuple[Word, ...], Field(max_length=64)]
 # For `power` and `course.solve`, it depends on the arguments.
 DESTRUCTIVE = frozenset(
@@ -151,11 +158,12 @@ class UseSnapshot(PageAction):
 
 
 class DrillRequest(PageAction):
-    """There is no `probe`, which is a command on the host."""
+    """There is no `probe`, which is a command on the host. url: the service's page, for curl to request."""
 
     action: Literal["drill"]
     name: Literal["failover", "split-brain", "cts", "random"]
     resource: Word | None = None
+    url: ServiceUrl | None = None
     seed: Annotated[int, Field(ge=0)] | None = None
     minutes: Annotated[float, Field(gt=0)] | None = None
     faults: Annotated[int, Field(gt=0)] | None = None
@@ -164,7 +172,7 @@ class DrillRequest(PageAction):
     def _has_only_its_options(self) -> DrillRequest:
         from labctl.api.drills import SEQUENCE_OPTIONS
 
-        if extra := self._given().keys() - SEQUENCE_OPTIONS[self.name] - {"resource"}:
+        if extra := self._given().keys() - SEQUENCE_OPTIONS[self.name] - {"resource", "probe"}:
             raise ValueError(f"the drill {self.name} has no option {min(extra)}")
         return self
 
@@ -172,11 +180,28 @@ class DrillRequest(PageAction):
         return ["drill", self.name, *_options(**self._given())]
 
     def run(self, lab: Lab, _: Course) -> Result:
+        if self.url:
+            _require_in_lab(self.url, lab)
         return lab.drill(self.name, **self._given())
 
     def _given(self) -> dict[str, Any]:
-        given = self.model_dump(exclude={"action", "name"})
+        given = self.model_dump(exclude={"action", "name", "url"})
+        given["probe"] = self.url and shlex.join(["curl", "-qsSf", "--noproxy", "*", self.url])
         return {key: value for key, value in given.items() if value not in (None, "")}
+
+
+def _require_in_lab(url: str, lab: Lab) -> None:
+    """Raises UsageError."""
+    subnets = [network.subnet for network in lab.description().networks]
+    with contextlib.suppress(ValueError):
+        address = IPv4Address(urlsplit(url).hostname)
+        if any(address in subnet for subnet in subnets):
+            return
+    raise UsageError(
+        Text("{url} is not an address in this lab.", url=url),
+        fix=Text("use an address in one of these networks: {subnets}", subnets=", ".join(map(str, subnets))),
+        code="drill.invalid_option",
+    )
 
 
 class ExerciseAction(PageAction):

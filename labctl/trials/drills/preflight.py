@@ -16,7 +16,8 @@ from labctl.trials.drills.members import Members
 
 # A drill may run without fencing, to show the consequences. A resource that is stopped or pinned is part of
 # the configuration under test: only what ran before a fault must run after it.
-TOLERATED_FAILURES = frozenset({"fencing.enabled", "resources.running", "resources.moved"})
+# After a healed split, chronyd reaches its server only at the next poll; time.agree checks the clocks.
+TOLERATED_FAILURES = frozenset({"fencing.enabled", "resources.running", "resources.moved", "time.source"})
 
 
 def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:

@@ -8,6 +8,7 @@ import os
 import socket
 import threading
 import time
+from types import SimpleNamespace
 
 import pytest
 import uvicorn
@@ -21,6 +22,7 @@ from labctl.base.threads import ThreadPool
 from labctl.base.wait import wait_until
 from labctl.lab import lock
 from labctl.lab.channel import HostTerminal
+from labctl.labfile.load import load_lab
 from labctl.web import guide, instance, protocol, routes, session, terminals
 from labctl.web.actions import ACTION
 from labctl.web.app import create_app, page_routes
@@ -293,6 +295,27 @@ def test_a_terminal_survives_its_tab_and_replays_its_output(client, host_shell):
         terminal.until_state("connected")
         client.request("DELETE", "terminals/_labctl")
         assert close_code(terminal.socket) == protocol.CLOSE_ENDED
+
+
+@pytest.mark.parametrize(
+    "url", ["file:///etc/passwd", "http://node1/", "http://192.168.90.210/ -o x", "http://192.168.90.210@x/"]
+)
+def test_a_drills_address_is_only_an_ip_address_with_a_path(client, url):
+    drill = {"action": "drill", "name": "failover", "resource": "web", "url": url}
+    assert refusal(client.request("POST", "preview", json=drill)) == (400, "web.invalid_request")
+
+
+def test_a_drills_address_must_be_in_the_lab():
+    def run(url):
+        lab = SimpleNamespace(description=lambda: load_lab("x"), drill=lambda _, **options: options)
+        return ACTION.validate_python(
+            {"action": "drill", "name": "failover", "resource": "web", "url": url}
+        ).run(lab, None)
+
+    assert run("http://192.168.90.210:8000/a")["probe"].endswith(" http://192.168.90.210:8000/a")
+    for url in ("http://127.0.0.1/", "http://1.2/"):
+        with raises_code("drill.invalid_option"):
+            run(url)
 
 
 def test_output_waits_for_acknowledgements_and_loses_nothing(client, host_shell, tmp_path):

@@ -12,6 +12,9 @@ import { CommandPreview, confirm } from "./confirm.js";
 import { DrillChart, measures } from "./drill-chart.js";
 import { Progress } from "./progress.js";
 
+// As ServiceUrl in web/actions.py.
+const SERVICE_URL = String.raw`http://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
+
 const drills = () => ({
   failover: t("Powers off the node that runs the service."),
   "split-brain": t("Isolates that node, and checks that the service never runs twice."),
@@ -50,7 +53,7 @@ function services() {
 }
 
 function DrillForm() {
-  const [form, setForm] = useState({ name: "failover", resource: "", faults: "5", minutes: "5" });
+  const [form, setForm] = useState({ name: "failover", resource: "", url: "", faults: "5", minutes: "5" });
   const bound = (name) => ({
     name,
     value: form[name],
@@ -72,6 +75,7 @@ function DrillForm() {
     action: "drill",
     name: form.name,
     ...(resource && { resource }),
+    ...(resource && new RegExp(`^${SERVICE_URL}$`).test(form.url) && { url: form.url }),
     ...(form.name === "cts" && { faults: Number(form.faults) }),
     ...(form.name === "random" && { minutes: Number(form.minutes) }),
   };
@@ -114,6 +118,25 @@ function DrillForm() {
         ${form.name === "cts" && amount("faults", t("Number of faults"), [1, 5, 17, 50])}
         ${form.name === "random" && amount("minutes", t("Minutes"), [2, 5, 15, 30])}
       </div>
+      ${resource &&
+      html`
+        <div class="stack">
+          <${Field} label=${t("Its web address")}>
+            <input
+              type="text"
+              ...${bound("url")}
+              pattern=${SERVICE_URL}
+              maxlength="200"
+              placeholder="http://192.168.90.210/"
+            />
+          <//>
+          <p class="small muted">
+            ${t(
+              "A client requests it during the drill. Without an address, the drill measures only how long the cluster does not run the resource.",
+            )}
+          </p>
+        </div>
+      `}
       <${Button} type="submit" kind="primary" icon="play" data-do="drill" disabled=${!labRuns()}>
         ${t("Start the drill")}
       <//>
@@ -198,6 +221,12 @@ function Figures({ figures }) {
   `;
 }
 
+/** The command line's message names an option that the page does not have. */
+const messageOf = ({ id, status, message }) =>
+  id === "drill.answers" && status === "skipped"
+    ? t("No client used the service, because no web address was given.")
+    : message;
+
 function Checks({ checks }) {
   const marks = {
     passed: { name: "done", tone: "good", label: t("passed") },
@@ -211,7 +240,7 @@ function Checks({ checks }) {
           (check) => html`
             <li class="row top">
               <${Icon} ...${marks[check.status]} />
-              <span class="grow"><${Prose} text=${check.message} /></span>
+              <span class="grow"><${Prose} text=${messageOf(check)} /></span>
             </li>
           `,
         )}

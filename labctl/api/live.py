@@ -10,11 +10,14 @@ from labctl.api import live_result as results
 from labctl.api.handle import LabHandle, operation
 from labctl.api.live_state import live_state
 from labctl.base.context import cancellation
+from labctl.base.deadline import Deadline
 from labctl.diagnose.checks.failovers import describe, failovers
 from labctl.lab.watch.observer import Observer, WatchedLab
+from labctl.nodes.engine.base import State
 
 TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes
 MIN_PAUSE_SECONDS = 0.05
+FIRST_ANSWER_SECONDS = 15.0
 MAX_EVENTS, MAX_FAILOVERS = 200, 20
 
 
@@ -27,18 +30,37 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
     cancel = cancellation()
     last: WatchedLab | None = None
     timeline: results.Timeline | None = None
+    last_flags: dict[str, bool] = {}
+    first_answers = _FirstAnswers()
     with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
         while True:
             seen = observer.observe()
+            flags = {"connecting": first_answers.are_due(seen), "concealed": lab.paths.concealed.exists()}
+            changed = (seen, flags) != (last, last_flags)
             # An unfinished failover also ends by the passing of time.
-            if seen != last or (timeline and not all(one.done for one in timeline.failovers)):
+            if changed or (timeline and not all(one.done for one in timeline.failovers)):
                 before, timeline = timeline, _timeline(seen)
-                if seen != last or timeline != before:
-                    on_update(results.Update(state=live_state(lab.name, seen), timeline=timeline))
-                last = seen
+                if changed or timeline != before:
+                    state = live_state(lab.name, seen).model_copy(update=flags)
+                    on_update(results.Update(state=state, timeline=timeline))
+                last, last_flags = seen, flags
                 cancel.sleep(MIN_PAUSE_SECONDS)
             cancel.check()
             observer.changed.wait(TICK_SECONDS)
+
+
+class _FirstAnswers:
+    """The nodes answer a new observer one by one. Until then, one side of a split looks like the cluster."""
+
+    def __init__(self) -> None:
+        self._deadline: Deadline | None = None
+
+    def are_due(self, seen: WatchedLab) -> bool:
+        if self._deadline is None:
+            self._deadline = Deadline(FIRST_ANSWER_SECONDS, seen.known.timeout_factor if seen.known else 1.0)
+        if all(name in seen.reports for name, one in seen.machines.items() if one.state is State.ON):
+            self._deadline = Deadline.fixed(0)
+        return not self._deadline.expired
 
 
 def unobservable(name: str, problem: str) -> results.Update:

@@ -136,6 +136,8 @@ class LiveState(Result):
     health: LabState
     family: str
     problem: Message | None = Field(description="Why the lab cannot be observed.")
+    connecting: bool = Field(default=False, description="Some nodes have had no time to answer yet.")
+    concealed: bool = Field(default=False, description="An exercise asks the learner to find out the state.")
     snapshots: list[str]
     nodes: list[LiveNode]
     networks: list[LiveNetwork]

@@ -83,6 +83,7 @@ class LabPaths:
     secrets = _Child("secrets")
     conf = _Child("conf")
     logs = _Child("log")
+    concealed = _Child("log/concealed")  # exists while an exercise hides the state from the web page
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
     drill = _Child(
         "drill.json"

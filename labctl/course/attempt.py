@@ -75,8 +75,13 @@ def start(
     except Busy:  # another labctl has the lock, so nothing was changed
         progress.update(paths, active=state.active, at=state.at, rest=state.rest)
         raise
+    _conceal(paths, exercise.conceal)  # the preparation would show the answer, too
     if not prepared:
-        _prepare(env, exercise, say)
+        try:
+            _prepare(env, exercise, say)
+        except BaseException:
+            _conceal(paths, False)
+            raise
         if snapshot:
             _delete_outdated(env, snapshot)
             env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
@@ -92,6 +97,14 @@ def start(
 
     progress.change(paths, activate, student)
     return saved
+
+
+def _conceal(paths: LabPaths, conceal: bool) -> None:
+    if conceal:
+        paths.concealed.parent.mkdir(exist_ok=True)
+        paths.concealed.touch()
+    else:
+        paths.concealed.unlink(missing_ok=True)
 
 
 def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
@@ -185,3 +198,4 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
         return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state, "home": ""})
 
     progress.change(paths, deactivate)
+    _conceal(paths, False)

@@ -125,6 +125,7 @@ class Exercise(Frozen):
     start: Start
     prepare: tuple[ExerciseStep, ...] = ()
     keep: bool = False
+    conceal: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]
     checks: Annotated[tuple[Check, ...], Field(min_length=1)]
     at_start: Annotated[tuple[CheckId, ...], Field(min_length=1)]

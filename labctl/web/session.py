@@ -18,7 +18,7 @@ from labctl.web.operations import Operations
 from labctl.web.settings import WebSettings
 from labctl.web.terminals import Terminals
 
-LINGER_SECONDS = 5.0  # a reload closes the last tab for a moment
+LINGER_SECONDS = 30.0  # a reload closes the last tab, and must not lose the power changes of the timeline
 RESTART_SECONDS = 5.0
 
 

@@ -20,6 +20,7 @@ RETRY_SECONDS, MAX_RETRY_SECONDS = 0.5, 8.0
 PROMPT = b"\x1b[?2004h"  # readline enables bracketed paste at every prompt
 # Ends what a cut-off program may have left on: the alternate screen, mouse reports, other modes (DECSTR).
 RESET_MODES = b"\x1b[?1047l\x1b[?1000;1002;1003;1006;2004l\x1b[!p\r\n"
+NOTICE = b"\x1b[7m %s \x1b[0m\r\n"  # in reverse video
 
 
 @dataclass(eq=False)
@@ -35,6 +36,7 @@ class Terminal:
     """Connects while a tab shows it and its target is available, and reconnects when it is cut off.
 
     on_state: called when `state` changes.  on_command: called when a command probably starts or ends.
+    notice: the line before a shell that replaces a cut-off one, given whether the target was off in between.
     """
 
     def __init__(
@@ -44,12 +46,15 @@ class Terminal:
         *,
         on_state: Callable[[], object],
         on_command: Callable[[], object],
+        notice: Callable[[bool], str],
     ) -> None:
         self.state: TerminalState = "connecting"
         self.ended = False
         self._connect, self._size = connect, size
         self._on_state, self._on_command = on_state, on_command
         self._powered = self._ready = self._used = self._renewing = False
+        self._notice = notice
+        self._cut_off = self._was_off = False
         self._viewers: set[Viewer] = set()
         self._scrollback = bytearray()
         self._end = 0  # the offset after the last byte of output
@@ -64,6 +69,7 @@ class Terminal:
     def set_target(self, *, powered: bool, ready: bool) -> None:
         """powered: an existing shell may still be alive.  ready: a new one can be started."""
         self._powered, self._ready = powered, ready
+        self._was_off |= not powered
         if (not ready and self.state == "connecting") or (not powered and self.state == "exited"):
             self._set_state("waiting")
         self._wake.set()
@@ -165,6 +171,9 @@ class Terminal:
         except LabError:  # the node has just lost power, or the lab is being replaced
             return None
         try:
+            if self._cut_off:
+                self._append(NOTICE % self._notice(self._was_off).encode())
+            self._was_off = False
             self._fd, self._used = channel.fileno(), b"\r" in self._input
             self._set_state("connected")
             self._regulate()
@@ -179,6 +188,7 @@ class Terminal:
             self._disconnect()
             code = await call(channel.close)
         self._append(RESET_MODES)
+        self._cut_off = code is None and not self._renewing
         return code
 
     def _is_open(self) -> bool:

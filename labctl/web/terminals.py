@@ -12,7 +12,7 @@ from labctl.api import shell
 from labctl.api.lab import Lab
 from labctl.api.live_result import LiveState
 from labctl.base.errors import Busy, unknown
-from labctl.base.language import Code
+from labctl.base.language import Code, known, load
 from labctl.base.text import Text
 from labctl.web.board import MessageBoard
 from labctl.web.protocol import MAX_TERMINALS
@@ -52,7 +52,13 @@ class Terminals:
                 code="web.too_many_terminals",
             )
         connect = self._prompt if target == LABCTL else partial(shell.open_shell, self._lab, target)
-        self._terminals[name] = Terminal(connect, size, on_state=self._post, on_command=self._on_command)
+        self._terminals[name] = Terminal(
+            connect,
+            size,
+            on_state=self._post,
+            on_command=self._on_command,
+            notice=partial(self._notice, target),
+        )
         self.follow(self._state)
         self._post()
         return self._terminals[name]
@@ -89,6 +95,14 @@ class Terminals:
     async def close(self) -> None:
         await asyncio.gather(*map(self.end, list(self._terminals)))
         os.close(self._language)
+
+    def _notice(self, target: str, was_off: bool) -> str:
+        text = (
+            Text("{node} was restarted. This is a new shell.", node=target)
+            if was_off
+            else Text("The connection was lost. This is a new shell.")
+        )
+        return text.translated(load(known(os.pread(self._language, 2, 0).decode()) or "en"))
 
     def _prompt(self, size: tuple[int, int]) -> shell.CommandChannel:
         language, home = f"/proc/{os.getpid()}/fd/{self._language}", self._settings.home

@@ -322,6 +322,16 @@ def test_a_snapshot_is_created_and_restored(lab, tab):
     lab.snapshot("delete", "clicked")
 
 
+def test_a_terminal_marks_the_restart_of_its_node(lab, tab):
+    all_online(tab)
+    rows = tab.run("node4", "true")
+    marks = rows.locator(".xterm-bg-257")  # reverse video
+    expect(marks).to_have_count(0)
+    lab.on("node1", "pcs", "stonith", "fence", "node4.example.com")
+    expect(marks.first).to_contain_text("node4")
+    all_online(tab)
+
+
 def test_a_refused_action_shows_its_error(tab):
     tab.go("snapshots")
     tab.page.fill("[name=name]", "fresh")
@@ -421,6 +431,20 @@ def test_the_solution_runs_and_the_exercise_is_finished(lab, tab):
     tab.agree("finish")
     tab.finished("course.finish")
     expect(tab.find(assignment=True)).to_have_count(0)
+
+
+def test_an_exercise_from_elsewhere_is_shown_without_its_answer(lab, tab):
+    tab.go("faults")
+    lab.json("exercise", "day4/break-fix/maintenance-mode")
+    tab.see(assignment="day4/break-fix")
+    tab.see(covered=True)
+    expect(tab.find(node=True)).to_have_count(0)
+    tab.assert_accessible()
+    tab.press("uncover")
+    all_online(tab)
+    tab.see(summary="concealed")
+    lab.json("finish")
+    tab.see(summary="healthy")
 
 
 def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):

@@ -78,6 +78,18 @@ def test_every_node_is_visible_without_scrolling(server, tab, state):
     tab.assert_accessible()
 
 
+def test_the_details_can_take_the_full_height(server, tab):
+    show(tab, server, states.split_brain())
+    details = tab.see(details="timeline")
+    before = details.bounding_box()
+    tab.press("enlarge")
+    expect(tab.find(do="enlarge")).to_have_attribute("aria-pressed", "true")
+    after = details.bounding_box()
+    assert after["height"] > 2 * before["height"]
+    assert not overlap(after, tab.page.locator(".terminals").bounding_box())
+    tab.assert_accessible()
+
+
 def test_sites_have_their_own_resources(server, tab):
     show(tab, server, states.two_sites())
     expect(tab.see(frame="siteA")).to_contain_text("web-ticket")

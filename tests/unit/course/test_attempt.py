@@ -537,6 +537,25 @@ def test_a_preparation_that_fails_leaves_no_exercise_under_way(
     assert caught.value.fix == "labctl exercise day1/small --reset --lab spike"
 
 
+def test_the_state_is_concealed_from_the_preparation_to_the_end(here, engine, paths):
+    concealed = {}
+    attempt.start(
+        here, paths, made(conceal=True), say=lambda line: concealed.update({line: paths.concealed.exists()})
+    )
+    assert concealed["preparing day1/small"]
+    attempt.finish(here, paths, made())
+    assert not paths.concealed.exists()
+
+    attempt.start(here, paths, made(conceal=True))
+    attempt.start(here, paths, made(id="day1/other"))
+    assert not paths.concealed.exists()
+
+    engine.script(["bash", "-e"], RunResult((), 1, "", "broken"))
+    with pytest.raises(ActionFailed):
+        attempt.start(here, paths, made(conceal=True))
+    assert not paths.concealed.exists()
+
+
 def test_a_lab_that_is_held_leaves_what_is_under_way(
     here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -47,6 +47,7 @@ hints:
     ko: "`journalctl -u corosync` 명령의 출력에는 구성원이 바뀔 때마다 Sync members, Sync joined, Sync left가 나옵니다."
 nodes: [node1, node2, node3, node4]
 start: cluster
+conceal: true
 keep: true
 prepare:
   - on: node4

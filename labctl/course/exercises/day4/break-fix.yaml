@@ -48,6 +48,7 @@ notes:
         `labctl exercise day4/break-fix/7` 명령은 항상 같은 고장을 냅니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
+conceal: true
 prepare:
   - on: all
     run: |

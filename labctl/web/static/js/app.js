@@ -68,7 +68,10 @@ function Workspace() {
               onChange=${(panelWidth) => prefer({ panelWidth })}
             />
           `}
-          <div class="work" style=${{ "--size": `${pictureHeight}%` }}>
+          <div
+            class="work ${preferences.largeDetails ? "large-details" : ""}"
+            style=${{ "--size": `${pictureHeight}%` }}
+          >
             <${PicturePane} />
             <${Splitter}
               label=${t("Height of the picture")}

@@ -9,7 +9,7 @@ import { html, render } from "./ui/html.js";
 function draw() {
   document.documentElement.lang = language();
   document.documentElement.dataset.theme = preferences.theme;
-  document.title = state.lab ? `${state.lab} · labctl` : "labctl";
+  document.title = state.lab ? `${state.student?.name ?? state.lab} · labctl` : "labctl";
   render(
     html`
       <${App} />

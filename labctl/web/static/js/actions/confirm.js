@@ -27,14 +27,13 @@ export function CommandPreview({ action }) {
 
 /**
  * Runs the action if the user agrees. Resolves as run() does, or to null if the user declines.
- * title, text, verb: the question, the consequence, and the button.  onAgree: called before the action starts.
+ * title, text, verb: the question, the consequence, and the button.  onStart: as for run().
  */
-export function confirm(action, { title, text, verb, kind = "danger", onAgree }) {
+export function confirm(action, { title, text, verb, kind = "danger", onStart }) {
   return new Promise((resolve) => {
     function answer(agreed) {
       closeDialog();
-      if (agreed) onAgree?.();
-      resolve(agreed ? run(action) : null);
+      resolve(agreed ? run(action, onStart) : null);
     }
     showDialog(() => {
       const footer = html`

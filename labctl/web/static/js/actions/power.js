@@ -8,7 +8,7 @@ import { confirm } from "./confirm.js";
 
 export function PowerButtons({ node: { name, power } }) {
   const action = (to) => ({ action: "power", node: name, switch: to });
-  const onAgree = () => update({ selection: null }); // makes room for the timeline
+  const onStart = () => update({ selection: null }); // makes room for the timeline
   const off = () =>
     confirm(action("off"), {
       title: t("Cut the power of {name}?", { name }),
@@ -16,14 +16,14 @@ export function PowerButtons({ node: { name, power } }) {
         "The node stops at once, without a shutdown. A cluster with fencing then switches it on again.",
       ),
       verb: t("Cut the power"),
-      onAgree,
+      onStart,
     });
   const cycle = () =>
     confirm(action("cycle"), {
       title: t("Reset {name}?", { name }),
       text: t("The node loses power without a shutdown, and boots again."),
       verb: t("Reset"),
-      onAgree,
+      onStart,
     });
   if (power === "off" || power === "missing") {
     return html`

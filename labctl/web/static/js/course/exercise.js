@@ -118,18 +118,18 @@ function Exercise({ exercise, listing }) {
       html`
         <${Debrief} exercise=${exercise} listing=${listing} />
       `}
-      <${Tasks} exercise=${exercise} graded=${check?.result.marks} checking=${Boolean(checking)} />
+      <${Tasks} exercise=${exercise} graded=${check?.result.marks} checking=${Boolean(checking)}>
+        ${check &&
+        !check.result.done &&
+        html`
+          <${NotPassed} operation=${check} />
+        `}
+      <//>
       ${checking &&
       html`
         <${Revealed} cause=${checking.id}>
           <${Progress} operation=${checking} title=${t("Checking your work")} />
         <//>
-      `}
-      ${check &&
-      !check.result.done &&
-      !passed &&
-      html`
-        <${NotPassed} operation=${check} />
       `}
       ${exercise.notes.map(
         (note) => html`
@@ -221,7 +221,7 @@ function Reading({ exercise: { guide, links, slide, id } }) {
       `}
       ${slide &&
       html`
-        <p class="small muted">${t("Slides: {slide}", { slide })}</p>
+        <p class="small muted">${t("If your class uses the slides: {slide}", { slide })}</p>
       `}
       ${links.map(
         (href) => html`

@@ -8,7 +8,8 @@ import { LABCTL, showTerminal } from "../terminal/terminals.js";
 
 export const STARTING = ["course.start", "course.continue"];
 
-const onAgree = () => showView("exercise");
+// Any earlier, the view would ask for the exercise that the start is ending.
+const onStart = () => showView("exercise");
 
 /** Takes an entry of the course's listing, or the result of nextOf(). */
 export async function startExercise({ id, title, needs, track }) {
@@ -24,7 +25,7 @@ export async function startExercise({ id, title, needs, track }) {
           ),
           verb: t("Continue in that lab"),
           kind: "primary",
-          onAgree,
+          onStart,
         },
       )
     : await confirm(
@@ -36,7 +37,7 @@ export async function startExercise({ id, title, needs, track }) {
           ),
           verb: t("Start"),
           kind: "primary",
-          onAgree,
+          onStart,
         },
       );
   if (!started?.exercise) return;

@@ -19,8 +19,8 @@ function markOf(number, live, graded) {
 
 const skipped = (live, { id }) => live?.points.some((point) => point.id === id && point.status === "skipped");
 
-/** graded: the marks of the attempt's last full check, if there was one. */
-export function Tasks({ exercise, graded, checking }) {
+/** graded: the marks of the attempt's last full check, if there was one. children: shown unless all looks right. */
+export function Tasks({ exercise, graded, checking, children }) {
   const { marks, problem, passed } = state.course;
   const live = marks?.exercise === exercise.id ? marks : null;
   const tasks = exercise.tasks.map((text, index) => ({
@@ -32,7 +32,9 @@ export function Tasks({ exercise, graded, checking }) {
   }));
   const count = { done: tasks.filter((task) => task.state === "done").length, total: tasks.length };
   const current = tasks.find((task) => task.state === "failed");
-  const others = passed ? [] : ((live ?? graded)?.problems ?? []);
+  const unrepeated = graded?.problems.filter((one) => !live || skipped(live, one)) ?? [];
+  const others = passed ? [] : [...(live?.problems ?? []), ...unrepeated];
+  const ready = live?.ok && !current && !others.length;
   return html`
     <section class="stack">
       <div class="row">
@@ -65,10 +67,10 @@ export function Tasks({ exercise, graded, checking }) {
           <p class="small muted"><${Prose} text=${problem.message} /></p>
         <//>
       `}
-      ${live?.ok &&
+      ${!ready && !passed && !checking && children}
+      ${ready &&
       !passed &&
       !checking &&
-      !current &&
       html`
         <${Notice} data-ready>${t("Nothing is missing. Select “Check my work” to complete the exercise.")}<//>
       `}

@@ -7,9 +7,10 @@ import { showTerminal } from "../terminal/terminals.js";
 import { Badge, Button, Facts, IconButton, Section } from "../ui/controls.js";
 import { html, useLayoutEffect, useRef, useState } from "../ui/html.js";
 import { Beliefs, SideFacts } from "./beliefs.js";
+import { Enlarge } from "./enlarge.js";
 import { Journal } from "./journal.js";
 import { Why } from "./why.js";
-import { nodeLook, quorumLook, resourceLook } from "./words.js";
+import { isSplit, nodeLook, quorumLook, resourceLook } from "./words.js";
 
 const Look = ({ tone, icon, text }) => html`
   <${Badge} tone=${tone} icon=${icon}>${text}<//>
@@ -37,6 +38,7 @@ export function Details({ kind, name }) {
     >
       <header class="row">
         <h3 class="grow">${title}</h3>
+        <${Enlarge} />
         <${IconButton} icon="close" label=${t("Close")} onClick=${() => update({ selection: null })} />
       </header>
       <${Content} name=${name} live=${state.live} />
@@ -54,6 +56,7 @@ function Node({ name, live }) {
   const cluster = live.clusters.find((one) => one.nodes.includes(name));
   const side = cluster?.sides.find((one) => one.observers.includes(name)) ?? cluster?.sides[0];
   const look = nodeLook(node, side);
+  const explained = asked || look.state !== "online";
   const here = side?.resources.filter((one) => one.nodes.includes(name)).map((one) => one.id) ?? [];
   const unreachable = (link) =>
     link.down
@@ -85,7 +88,17 @@ function Node({ name, live }) {
       >
         ${t("Journal")}
       <//>
+      ${side &&
+      !explained &&
+      html`
+        <${Button} icon="help" data-do="why" onClick=${() => setAsked(true)}>${t("Why")}<//>
+      `}
     </div>
+    ${side &&
+    explained &&
+    html`
+      <${Why} name=${name} revision=${[look.state, here]} />
+    `}
     <${Facts}
       rows=${[
         [t("Host name"), node.hostname],
@@ -105,16 +118,6 @@ function Node({ name, live }) {
         ],
       ]}
     />
-    ${side &&
-    (asked || look.state !== "online"
-      ? html`
-          <${Why} name=${name} revision=${[look.state, here]} />
-        `
-      : html`
-          <${Button} icon="help" data-do="why" onClick=${() => setAsked(true)}>
-            ${t("Explain this node's state")}
-          <//>
-        `)}
   `;
 }
 
@@ -180,7 +183,7 @@ function Cluster({ name, live }) {
       <//>
     `;
   return html`
-    ${cluster.sides.length > 1
+    ${isSplit(cluster)
       ? html`
           <${Beliefs} cluster=${cluster} />
         `

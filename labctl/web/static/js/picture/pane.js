@@ -14,14 +14,17 @@ import { Details } from "./details.js";
 import { summaryOf } from "./summary.js";
 import { Timeline } from "./timeline.js";
 import { Topology } from "./topology.js";
+import { isSplit } from "./words.js";
 
 const ICONS = { good: "done", warn: "alert", bad: "alert", info: "info", neutral: "info" };
 
 export function PicturePane() {
   const { live, selection } = state;
-  const split = live.clusters.some((cluster) => cluster.sides.length > 1);
+  const split = live.clusters.some(isSplit);
   const timeline = preferences.timeline ?? (!isLarge() || split);
-  const drawn = labRuns() && live.nodes.length > 0;
+  const runs = labRuns() && live.nodes.length > 0;
+  const covered = live.concealed && !state.course?.passed && !state.uncovered;
+  const drawn = runs && !covered && !live.connecting;
   function toggle() {
     prefer({ timeline: Boolean(selection) || !timeline });
     update({ selection: null });
@@ -32,7 +35,7 @@ export function PicturePane() {
       <header class="bar">
         <${LabName} />
         <div class="grow" role="status">
-          ${drawn &&
+          ${runs &&
           html`
             <${Summary} live=${live} />
           `}
@@ -65,7 +68,7 @@ export function PicturePane() {
             </div>
           `
         : html`
-            <div class="scroll canvas"><${NoPicture} live=${live} /></div>
+            <div class="scroll canvas"><${runs ? Withheld : NoPicture} live=${live} /></div>
           `}
     </section>
   `;
@@ -75,7 +78,9 @@ function LabName() {
   const { labs } = state.session;
   if (labs.length < 2)
     return html`
-      <h2 class="lab" title=${t("Lab")}>${state.lab}</h2>
+      <h2 class="lab" title=${`${t("Lab")}: ${state.lab}`} data-owner=${state.student?.id}>
+        ${state.student?.name ?? state.lab}
+      </h2>
     `;
   return html`
     <select
@@ -94,7 +99,10 @@ function LabName() {
 }
 
 function Summary({ live }) {
-  const { code, tone, text } = summaryOf(live);
+  const { course, connection, uncovered } = state;
+  // An exercise whose start was killed leaves the lab concealed, but is not active.
+  const concealed = live.concealed && !course?.passed && (!uncovered || Boolean(course?.active));
+  const { code, tone, text } = summaryOf(live, { connected: connection === "open", concealed });
   const busy =
     live.busy &&
     html`
@@ -109,6 +117,22 @@ function Summary({ live }) {
       <span class="grow" title=${text}>${text}</span>
       ${busy}
     </p>
+  `;
+}
+
+/** In place of the picture of a running lab. */
+function Withheld({ live }) {
+  if (live.connecting)
+    return html`
+      <${Empty} icon="spinner" title=${t("Connecting to the lab…")} />
+    `;
+  return html`
+    <${Empty} icon="terminal" tone="neutral" title=${t("Examine the cluster in the terminal")} data-covered>
+      <p>${t("The picture could give away the answer, so it is hidden until you pass.")}</p>
+      <${Button} data-do="uncover" onClick=${() => update({ uncovered: true })}>
+        ${t("Show the picture anyway")}
+      <//>
+    <//>
   `;
 }
 

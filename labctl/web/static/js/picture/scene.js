@@ -1,6 +1,17 @@
 // Turns the lab's state into what the picture shows: frames of nodes, their resources and their links.
 import { t } from "../state/language.js";
-import { beingFenced, memberLook, nodeLook, numberedSides, quorumLook, resourceLook } from "./words.js";
+import {
+  beingFenced,
+  formedSides,
+  isForming,
+  isSplit,
+  memberLook,
+  memberState,
+  nodeLook,
+  numberedSides,
+  quorumLook,
+  resourceLook,
+} from "./words.js";
 
 export function sceneOf(live) {
   const frames = live.clusters.flatMap((cluster) => framesOf(live, cluster));
@@ -40,23 +51,24 @@ function framesOf(live, cluster) {
   const frame = { key: cluster.name, cluster: cluster.name };
   const name = { text: cluster.name, strong: true };
   if (!cluster.sides.length) {
+    const known = nodes.every((node) => node.responding);
     const text = cluster.configured ? t("the cluster is not running") : t("no cluster yet");
     return [
       {
         ...frame,
         tone: "neutral",
-        labels: cluster.configured ? [name, { text }] : [{ text }],
+        labels: [...(cluster.configured ? [name] : []), ...(known ? [{ text }] : [])],
         cards: cards(nodes),
       },
     ];
   }
-  if (cluster.sides.length === 1) {
-    const [side] = cluster.sides;
+  if (!isSplit(cluster)) {
+    const [side] = [...formedSides(cluster), ...cluster.sides];
     const labels = [name, quorumLook(side), ...settingsOf(side)];
     return [
       {
         ...frame,
-        tone: side.quorate ? "neutral" : "bad",
+        tone: side.quorate || isForming(side) ? "neutral" : "bad",
         quorate: side.quorate,
         labels,
         cards: cards(nodes),
@@ -82,10 +94,15 @@ function settingsOf(side) {
   return [
     ...side.tickets.map((ticket) => ({ tone: "info", icon: "ticket", text: ticket })),
     side.maintenance && { tone: "warn", icon: "wrench", text: t("maintenance") },
-    side.fencing_enabled
-      ? { icon: "shield", text: t("fencing on") }
-      : { tone: "warn", icon: "alert", text: t("fencing off") },
+    fencingLabel(side),
   ].filter(Boolean);
+}
+
+function fencingLabel(side) {
+  if (!side.fencing_enabled) return { tone: "warn", icon: "alert", text: t("fencing off") };
+  return side.resources.some((one) => one.fence_device)
+    ? { icon: "shield", text: t("fencing on") }
+    : { icon: "info", text: t("no fence device") };
 }
 
 function cardOf(live, node, cluster) {
@@ -115,7 +132,7 @@ function remarkOf(live, node, cluster, look) {
   const { name } = node;
   if (cluster && beingFenced(cluster).includes(name))
     return { tone: "bad", icon: "bolt", text: t("being fenced") };
-  const seen = memberLook(cluster?.sides[0]?.nodes[name]);
+  const seen = memberLook(cluster?.sides[0] && memberState(cluster.sides[0], name));
   if (seen && seen.state !== look.state)
     return { tone: seen.tone, text: t("seen as {state}", { state: seen.text }) };
   const fault = live.faults.find((one) => one.nodes.includes(name));
@@ -188,7 +205,7 @@ function portOf(live, node, cluster, network) {
       .split("/")
       .map((group) => group.split(","))
       .sort((a, b) => a.length - b.length)[0];
-  const split = cluster?.sides.length > 1;
+  const split = cluster && isSplit(cluster);
   if (!split && cuts.some((fault) => fault.between && smallest(fault.between).includes(name)))
     return "partial";
   const link = cluster?.links.find((one) => one.network === network.name);

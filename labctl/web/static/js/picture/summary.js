@@ -1,113 +1,103 @@
-// The state of the lab in one sentence, for someone who cannot read the picture yet.
+// The headline: the lab's most serious state in one sentence, for someone who cannot read the picture yet.
 import { t } from "../state/language.js";
-import { beingFenced, membersIn } from "./words.js";
+import { beingFenced, formedSides, isSplit, membersIn } from "./words.js";
 
-const TONES = ["bad", "warn", "info", "neutral", "good"];
 // While these run, a cluster that is down or incomplete is no cause for alarm.
 const REBUILDING = /^\S+ (up|down|snapshot|exercise|finish)\b/;
+
+/** Each state's tone and sentence, the most serious first. */
+const states = (values) => ({
+  split: ["bad", t("The cluster is split: its sides cannot reach each other.")],
+  fencing: ["bad", t("The cluster is fencing {names}. Resources move only after that.", values)],
+  inquorate: ["bad", t("The cluster has no quorum: too few of its nodes are online.")],
+  unfenceable: ["bad", t("The cluster must fence {names}, but has no fence device.", values)],
+  unfenced: ["bad", t("The cluster has failed to fence {names}, so resources cannot move.", values)],
+  unclean: ["bad", t("The cluster must fence {names} before resources can move.", values)],
+  unnoticed: ["bad", t("Powered off or frozen, but still online for the cluster: {names}.", values)],
+  failed: ["bad", t("Failed or blocked: {names}. Select a resource to see why.", values)],
+  electing: ["warn", t("The cluster is electing a DC, the node that makes its decisions.")],
+  idle: ["warn", t("Not running: {names}. Select a resource to see why.", values)],
+  stopped: ["warn", t("The cluster is configured, but Pacemaker is not running.")],
+  offline: ["warn", t("The cluster works without {names}.", values)],
+  off: ["warn", t("Powered off or frozen: {names}.", values)],
+  link: ["warn", t("Some nodes cannot reach each other over this Corosync link: {names}.", values)],
+  maintenance: ["warn", t("The cluster is in maintenance mode and does not act on failures.")],
+  standby: ["warn", t("In standby or maintenance: {names}.", values)],
+  devices: ["warn", t("Fence devices that are not running: {names}.", values)],
+  fault: ["warn", t("A fault is active: {names}", values)],
+  silent: ["info", t("Waiting for an answer from {names}…", values)],
+  starting: ["info", t("The cluster is starting.")],
+  joining: ["info", t("Joining the cluster: {names}.", values)],
+  none: ["neutral", t("The nodes are running, but they do not form a cluster yet.")],
+  healthy: ["good", t("The cluster is healthy. All {count} nodes are online.", values)],
+});
+
 const said = (code, tone, text) => ({ code, tone, text });
 
-export function summaryOf(live) {
-  if (REBUILDING.test(live.busy?.command))
+/** connected: whether `live` is current.  concealed: the learner has to find out the state. */
+export function summaryOf(live, { connected = true, concealed = false } = {}) {
+  if (connected && REBUILDING.test(live.busy?.command))
     return said("busy", "info", t("The lab is being changed. Nodes may stop and start."));
-  if (live.problem) return said("problem", "bad", live.problem);
-  const all = live.clusters.map((cluster) => ({ ...ofCluster(live, cluster), name: cluster.name }));
-  const worst = all.toSorted((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone))[0];
-  if (!worst) return said("none", "neutral", t("The nodes are running, but they do not form a cluster yet."));
-  if (worst.tone !== "good")
-    return all.length > 1 ? { ...worst, text: `${worst.name}: ${worst.text}` } : worst;
-  if (live.faults.length) {
-    return said(
-      "fault",
-      "warn",
-      t("All nodes are online, but a fault is active: {fault}", { fault: live.faults[0].arguments }),
-    );
+  if (connected && live.problem) return said("problem", "bad", live.problem);
+  if (!connected || live.connecting) return said("connecting", "info", t("Connecting to the lab…"));
+  if (concealed)
+    return said("concealed", "neutral", t("In this exercise, you find out the cluster's state yourself."));
+
+  const all = live.clusters.map((cluster) => ({ cluster, facts: factsOf(live, cluster) }));
+  all.push({ facts: { fault: live.faults.slice(0, 1).map((fault) => fault.arguments), none: !all.length } });
+  for (const code of Object.keys(states({}))) {
+    const { cluster, facts } = all.find((one) => one.facts[code] === true || one.facts[code]?.length) ?? {};
+    if (!facts) continue;
+    const several = cluster && live.clusters.length > 1;
+    if (several && code === "healthy") return said(code, "good", t("All clusters are healthy."));
+    const names = facts[code] === true ? "" : [...new Set(facts[code])].join(", ");
+    const [tone, text] = states({ names, count: facts.count })[code];
+    return said(code, tone, several ? `${cluster.name}: ${text}` : text);
   }
-  return all.length > 1 ? said("healthy", "good", t("All clusters are healthy.")) : worst;
 }
 
-function ofCluster(live, cluster) {
-  const [side] = cluster.sides;
+/** By the code of a state: whether it holds, or the names for which it does. */
+function factsOf(live, cluster) {
+  const nodes = (test) =>
+    live.nodes.filter((node) => cluster.nodes.includes(node.name) && test(node)).map((node) => node.name);
+  const off = nodes((node) => node.power !== "on");
+  const silent = nodes((node) => node.power === "on" && !node.responding);
+  const [side] = formedSides(cluster);
   if (!side) {
-    return cluster.configured
-      ? said("stopped", "warn", t("The cluster is configured, but Pacemaker is not running."))
-      : said("none", "neutral", t("The nodes are running, but they do not form a cluster yet."));
+    if (cluster.sides.length) return { starting: true };
+    // A node that does not answer may run a cluster, and one that is off may have its configuration.
+    return silent.length ? { silent } : { stopped: cluster.configured, off, none: true };
   }
-  if (cluster.sides.length > 1) {
-    return said("split", "bad", t("The cluster is split: its sides cannot reach each other."));
-  }
-  const list = (names) => ({ names: [...new Set(names)].join(", ") });
+
   const resources = (test) => side.resources.filter(test).map((one) => one.id);
-  const down = live.nodes
-    .filter((node) => node.power !== "on" && side.nodes[node.name] === "online")
-    .map((node) => node.name);
   // Of several sites, only one runs a resource.
   const running = live.clusters
     .flatMap((one) => one.sides[0]?.resources ?? [])
     .filter((one) => one.nodes.length)
     .map((one) => one.id);
-  const broken = cluster.links.filter((link) => link.down.length).map((link) => link.network ?? link.number);
-  const found = [
-    [
-      "fencing",
-      "bad",
-      beingFenced(cluster),
-      (values) => t("The cluster is fencing {names}. Resources move only after that.", values),
-    ],
-    [
-      "inquorate",
-      "bad",
-      side.quorate ? [] : [""],
-      () => t("The cluster has no quorum: too few of its nodes are online."),
-    ],
-    [
-      "unclean",
-      "bad",
-      membersIn(side, "unclean"),
-      (values) => t("The cluster has lost {names} and must fence it before resources can move.", values),
-    ],
-    ["unnoticed", "bad", down, (values) => t("{names} has failed. The cluster has not noticed yet.", values)],
-    [
-      "failed",
-      "bad",
-      resources((one) => one.failed || one.blocked),
-      (values) => t("Failed or blocked: {names}. Select a resource to see why.", values),
-    ],
-    [
-      "offline",
-      "warn",
-      membersIn(side, "offline", "pending"),
-      (values) => t("The cluster works without {names}.", values),
-    ],
-    [
-      "link",
-      "warn",
-      broken,
-      (values) => t("Some nodes cannot reach each other over this Corosync link: {names}.", values),
-    ],
-    [
-      "maintenance",
-      "warn",
-      side.maintenance ? [""] : [],
-      () => t("The cluster is in maintenance mode and does not act on failures."),
-    ],
-    [
-      "standby",
-      "warn",
-      membersIn(side, "standby", "maintenance"),
-      (values) => t("In standby or maintenance: {names}.", values),
-    ],
-    [
-      "idle",
-      "warn",
-      resources((one) => !one.disabled && !running.includes(one.id)),
-      (values) => t("Not running: {names}. Select a resource to see why.", values),
-    ],
-  ].find(([, , names]) => names.length);
-  if (found) return said(found[0], found[1], found[3](list(found[2])));
-  return said(
-    "healthy",
-    "good",
-    t("The cluster is healthy. All {count} nodes are online.", { count: Object.keys(side.nodes).length }),
-  );
+  const isIdle = (one) => !one.disabled && !running.includes(one.id);
+  const hasFailed = (one) => side.failures.some((failure) => failure.resource === one.id);
+  const unclean = side.fencing_enabled && side.dc ? membersIn(side, "unclean") : [];
+  const lastFencing = (name) => side.fencing.findLast((one) => one.target === name);
+  return {
+    split: isSplit(cluster),
+    fencing: beingFenced(cluster),
+    inquorate: !side.quorate,
+    unfenceable: side.resources.some((one) => one.fence_device) ? [] : unclean,
+    unfenced: unclean.filter((name) => lastFencing(name)?.status === "failed"),
+    unclean,
+    unnoticed: off.filter((name) => membersIn(side, "online", "standby", "maintenance").includes(name)),
+    failed: resources((one) => one.failed || one.blocked || (isIdle(one) && hasFailed(one))),
+    electing: !side.dc,
+    idle: resources((one) => isIdle(one) && !one.fence_device),
+    offline: membersIn(side, "offline", "unclean"),
+    link: cluster.links.filter((link) => link.down.length).map((link) => link.network ?? link.number),
+    maintenance: side.maintenance,
+    standby: membersIn(side, "standby", "maintenance"),
+    devices: resources((one) => isIdle(one) && one.fence_device),
+    silent,
+    joining: membersIn(side, "pending"),
+    healthy: true,
+    count: Object.keys(side.nodes).length,
+  };
 }

@@ -7,6 +7,8 @@ import { html, useEffect, useState } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { useSize } from "../ui/size.js";
 import { Beliefs } from "./beliefs.js";
+import { Enlarge } from "./enlarge.js";
+import { isSplit } from "./words.js";
 
 const SHOWN_EVENTS = 60;
 const ROW = 20;
@@ -42,13 +44,15 @@ export function Timeline() {
       aria-label=${t("Timeline")}
       data-details="timeline"
     >
-      ${state.live.clusters
-        .filter((cluster) => cluster.sides.length > 1)
-        .map(
-          (cluster) => html`
-            <${Beliefs} cluster=${cluster} />
-          `,
-        )}
+      <header class="row">
+        <h3 class="grow">${t("Timeline")}</h3>
+        <${Enlarge} />
+      </header>
+      ${state.live.clusters.filter(isSplit).map(
+        (cluster) => html`
+          <${Beliefs} cluster=${cluster} />
+        `,
+      )}
       ${!last &&
       html`
         <${Notice}>

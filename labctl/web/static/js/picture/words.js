@@ -20,7 +20,7 @@ export function nodeLook(node, side) {
   if (node.power === "off") return look("off", "bad", "power", t("powered off"));
   if (node.power === "missing") return look("missing", "bad", "failed", t("missing"));
   if (node.power === "frozen") return look("frozen", "bad", "pause", t("frozen"));
-  const member = memberLook(side?.nodes[node.name]);
+  const member = memberLook(side && memberState(side, node.name));
   if (member) return member;
   if (!node.responding) return look("silent", "warn", "clock", t("not responding"));
   return look("on", "neutral", "power", t("powered on"));
@@ -60,7 +60,9 @@ export function resourceLook(resource, unconfirmed = false) {
   );
 }
 
-export function quorumLook({ quorate, votes }) {
+export function quorumLook(side) {
+  if (isForming(side)) return look("forming", "info", "clock", t("starting"));
+  const { quorate, votes } = side;
   const word = quorate ? t("quorum") : t("no quorum");
   const text = votes ? `${word} ${votes.total}/${votes.expected}` : word;
   return quorate ? look("quorate", "good", "done", text) : look("inquorate", "bad", "alert", text);
@@ -71,8 +73,22 @@ export const beingFenced = (cluster) =>
     side.fencing.filter((one) => one.status === "pending").map((one) => one.target),
   );
 
+/** Whether the side's Pacemaker has just started: it has no DC, and has seen no node online. */
+export const isForming = (side) =>
+  !side.dc && Object.values(side.nodes).every((state) => ["unclean", "offline", "pending"].includes(state));
+
+export const formedSides = (cluster) => cluster.sides.filter((side) => !isForming(side));
+
+export const isSplit = (cluster) => formedSides(cluster).length > 1;
+
+/** A new Pacemaker calls every node unclean of which it has no record, itself included. */
+export function memberState(side, name) {
+  if (!isForming(side) || !(name in side.nodes)) return side.nodes[name];
+  return side.observers.includes(name) ? "pending" : "offline";
+}
+
 export const membersIn = (side, ...states) =>
-  Object.keys(side.nodes).filter((name) => states.includes(side.nodes[name]));
+  Object.keys(side.nodes).filter((name) => states.includes(memberState(side, name)));
 
 /** The sides in the order of their nodes, so that they keep their numbers when quorum moves. */
 export function numberedSides(cluster) {

@@ -68,7 +68,9 @@ function receive(message) {
     case "timeline":
       return update({ timeline: message });
     case "course":
-      return update({ course: message, view: state.view ?? (message.active ? "exercise" : "course") });
+      return progressed(message);
+    case "student":
+      return update({ student: message });
     case "terminals":
       return update({ terminals: message.terminals });
     case "visitors":
@@ -86,7 +88,19 @@ function greeted({ now, server }) {
       toast: { code: "restarted", text: t("The server was restarted. The terminals have new shells.") },
     });
   }
+  // The last state is from before the connection was lost.
+  if (state.live) update({ live: { ...state.live, connecting: true } });
   update({ connection: "open", server, clockOffset: now - Date.now() / 1000 });
+}
+
+/** A new attempt is shown, also if the teacher or the command line has started it. */
+function progressed(course) {
+  const before = state.course;
+  const isNew =
+    course.active && before && (before.active !== course.active || before.started !== course.started);
+  if (isNew) prefer({ panel: true });
+  const view = isNew ? "exercise" : (state.view ?? (course.active ? "exercise" : "course"));
+  update({ course, view, uncovered: state.uncovered && !isNew });
 }
 
 function observed(live) {
@@ -99,5 +113,5 @@ function observed(live) {
     const text = t("`{command}` has ended. The page shows the lab's new state.", before.busy);
     update({ toast: { code: "changed", text } });
   }
-  update({ live: { ...live, foreign }, removed });
+  update({ live: { ...live, foreign }, removed, uncovered: state.uncovered && live.concealed });
 }

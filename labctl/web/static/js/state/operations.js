@@ -4,8 +4,11 @@ import { state, update } from "./store.js";
 
 const waiting = new Map();
 
-/** Starts an action. Resolves to its result, or to null after showing why there is none. */
-export async function run(action) {
+/**
+ * Starts an action. Resolves to its result, or to null after showing why there is none.
+ * onStart: called when the server has accepted it.
+ */
+export async function run(action, onStart) {
   let started;
   try {
     started = await request("POST", ofLab("operations"), { body: action });
@@ -18,6 +21,7 @@ export async function run(action) {
     waiting.set(started.id, resolve);
     // The socket may have been faster than the response.
     receiveOperation(state.operations.get(started.id) ?? started);
+    onStart?.();
   });
   if (ended?.state === "failed") update({ toast: { problem: ended.error } });
   return ended?.state === "succeeded" ? ended.result : null;

@@ -32,6 +32,7 @@ export const preferences = {
   panelWidth: 31,
   pictureHeight: null, // by default it depends on the number of nodes
   timeline: null, // by default shown unless the picture needs the room
+  largeDetails: false,
   screenReader: false,
   ...saved.get(),
 };

@@ -9,6 +9,8 @@ export const labDefaults = () => ({
   operations: new Map(),
   removed: false, // the lab has existed since the page was opened
   visitors: 0, // in a class, 1 while the teacher is in the lab
+  student: null, // in a class: {id, name}
+  uncovered: false, // the user has asked for the picture that the exercise conceals
   selection: null, // {kind, name}: what the details panel shows
 });
 

@@ -62,7 +62,14 @@ VARIABLES = {
 }
 # labctl sets these for the programs that it starts.
 INTERNAL = frozenset(
-    {"LABCTL_ARCHIVES", "LABCTL_CONTEXT", "LABCTL_EXEC", "LABCTL_FILE_", "LABCTL_INVOKED_AS"}
+    {
+        "LABCTL_ARCHIVES",
+        "LABCTL_CONTEXT",
+        "LABCTL_EXEC",
+        "LABCTL_FILE_",
+        "LABCTL_IN_PAGE",
+        "LABCTL_INVOKED_AS",
+    }
 )
 
 EXIT_CODES = {

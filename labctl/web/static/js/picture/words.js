@@ -10,7 +10,7 @@ export function memberLook(state) {
     offline: look(state, "warn", "stop", t("offline")),
     standby: look(state, "warn", "pause", t("standby")),
     maintenance: look(state, "warn", "wrench", t("maintenance")),
-    pending: look(state, "info", "clock", t("joining")),
+    pending: look(state, "info", "clock", t("pending")),
     unclean: look(state, "bad", "alert", "unclean"),
   }[state];
 }

@@ -186,7 +186,10 @@ class DrillRequest(PageAction):
 
     def _given(self) -> dict[str, Any]:
         given = self.model_dump(exclude={"action", "name", "url"})
-        given["probe"] = self.url and shlex.join(["curl", "-qsSf", "--noproxy", "*", self.url])
+        if self.url:
+            given["probe"] = shlex.join(
+                ["curl", "-qsSf", "--noproxy", str(urlsplit(self.url).hostname), self.url]
+            )
         return {key: value for key, value in given.items() if value not in (None, "")}
 
 

@@ -374,6 +374,24 @@ def test_a_drill_ends_with_its_chart(server, tab):
     tab.assert_accessible()
 
 
+def test_a_drill_requests_the_learners_own_service(lab, server, tab):
+    for node in ALL:
+        lab.on(node, "systemd-run", "python3", "-m", "http.server", "8000", "--directory", "/srv")
+    lab.on(
+        "node1", "pcs", "resource", "create", "own", "ocf:heartbeat:IPaddr2", "ip=192.168.90.210", "--wait"
+    )
+    tab.go("drill")
+    tab.page.select_option("[name=resource]", "own")
+    tab.page.fill("[name=url]", "http://192.168.90.210:8000/")
+    tab.press("drill")
+    with tab.page.expect_response(re.compile("/operations")) as started:
+        tab.agree("drill failover", "curl")
+    tab.finished("drill")
+    checks = server.get(f"operations/{started.value.json()['id']}")["result"]["checks"]
+    assert [one["status"] for one in checks if one["id"] == "drill.answers"] == ["passed"]
+    lab.on("node1", "pcs", "resource", "delete", "own")
+
+
 def test_a_drill_can_be_cancelled(lab, tab):
     resources = {one["id"] for one in lab.json("status")["cluster"]["resources"]}
     tab.go("drill")

@@ -37,10 +37,7 @@ export function DrillView() {
               )}
             </p>
           `}
-      ${operation?.state !== "running" &&
-      html`
-        <${DrillForm} />
-      `}
+      <${DrillForm} hidden=${operation?.state === "running"} />
     <//>
   `;
 }
@@ -52,7 +49,8 @@ function services() {
   ];
 }
 
-function DrillForm() {
+/** hidden: it keeps its values for the next drill. */
+function DrillForm({ hidden }) {
   const [form, setForm] = useState({ name: "failover", resource: "", url: "", faults: "5", minutes: "5" });
   const bound = (name) => ({
     name,
@@ -88,7 +86,7 @@ function DrillForm() {
     });
   }
   return html`
-    <form class="stack loose" onSubmit=${submit}>
+    <form class="stack loose" hidden=${hidden} onSubmit=${submit}>
       <fieldset class="stack">
         <legend>${t("New drill")}</legend>
         ${Object.entries(drills()).map(

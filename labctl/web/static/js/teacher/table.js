@@ -56,7 +56,7 @@ function Progress({ student, now }) {
       <span class="grow">
         ${task &&
         html`
-          <b>${t("Task {number}", { number: task })}${" "}</b>
+          <b>${t("Task {number}", { number: task })}${": "}</b>
         `}
         <${Prose} text=${expected ?? id} />
       </span>

@@ -326,7 +326,8 @@ def test_a_task_names_the_way_in_that_works(
     [
         ("Clusters, a first one (클러스터 구성)", "클러스터 구성"),
         ("Scores (SCORE, SCORE(LOCATION) 점수)", "SCORE, SCORE(LOCATION) 점수"),
-        ("CHAP for the clients (ISCSI CLIENT CHAP)", "CHAP for the clients (ISCSI CLIENT CHAP)"),
+        ("CHAP for the clients (ISCSI CLIENT CHAP)", "ISCSI CLIENT CHAP"),
+        ("Fencing (part 2)", "Fencing (part 2)"),
     ],
 )
 def test_a_korean_learner_reads_the_slides_own_heading(words: str, korean: str) -> None:

@@ -322,6 +322,16 @@ def test_a_snapshot_is_created_and_restored(lab, tab):
     lab.snapshot("delete", "clicked")
 
 
+def test_a_terminal_marks_the_restart_of_its_node(lab, tab):
+    all_online(tab)
+    rows = tab.run("node4", "true")
+    marks = rows.locator(".xterm-bg-257")  # reverse video
+    expect(marks).to_have_count(0)
+    lab.on("node1", "pcs", "stonith", "fence", "node4.example.com")
+    expect(marks.first).to_contain_text("node4")
+    all_online(tab)
+
+
 def test_a_refused_action_shows_its_error(tab):
     tab.go("snapshots")
     tab.page.fill("[name=name]", "fresh")
@@ -362,6 +372,24 @@ def test_a_drill_ends_with_its_chart(server, tab):
     assert row.locator(".mark").count() == 3
     assert row.locator(".outage").bounding_box()["width"] > 10
     tab.assert_accessible()
+
+
+def test_a_drill_requests_the_learners_own_service(lab, server, tab):
+    for node in ALL:
+        lab.on(node, "systemd-run", "python3", "-m", "http.server", "8000", "--directory", "/srv")
+    lab.on(
+        "node1", "pcs", "resource", "create", "own", "ocf:heartbeat:IPaddr2", "ip=192.168.90.210", "--wait"
+    )
+    tab.go("drill")
+    tab.page.select_option("[name=resource]", "own")
+    tab.page.fill("[name=url]", "http://192.168.90.210:8000/")
+    tab.press("drill")
+    with tab.page.expect_response(re.compile("/operations")) as started:
+        tab.agree("drill failover", "curl")
+    tab.finished("drill")
+    checks = server.get(f"operations/{started.value.json()['id']}")["result"]["checks"]
+    assert [one["status"] for one in checks if one["id"] == "drill.answers"] == ["passed"]
+    lab.on("node1", "pcs", "resource", "delete", "own")
 
 
 def test_a_drill_can_be_cancelled(lab, tab):
@@ -421,6 +449,20 @@ def test_the_solution_runs_and_the_exercise_is_finished(lab, tab):
     tab.agree("finish")
     tab.finished("course.finish")
     expect(tab.find(assignment=True)).to_have_count(0)
+
+
+def test_an_exercise_from_elsewhere_is_shown_without_its_answer(lab, tab):
+    tab.go("faults")
+    lab.json("exercise", "day4/break-fix/maintenance-mode")
+    tab.see(assignment="day4/break-fix")
+    tab.see(covered=True)
+    expect(tab.find(node=True)).to_have_count(0)
+    tab.assert_accessible()
+    tab.press("uncover")
+    all_online(tab)
+    tab.see(summary="concealed")
+    lab.json("finish")
+    tab.see(summary="healthy")
 
 
 def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, tab):

@@ -168,7 +168,7 @@ def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.Captu
         (["hint"], USAGE, "진행 중인 실습이 없습니다"),
         (["check"], FAILED, "실행되고 있지 않습니다"),
         (["check", "--lab", "none"], USAGE, "'none' 랩이 없습니다"),
-        (["guide", "day11"], USAGE, "안내서 'day11'이(가) 없습니다"),
+        (["guide", "day11"], USAGE, "안내서 'day11'이 없습니다"),
     ],
 )
 def test_errors_are_told_in_the_learners_language(
@@ -327,7 +327,8 @@ def test_a_task_names_the_way_in_that_works(
     [
         ("Clusters, a first one (클러스터 구성)", "클러스터 구성"),
         ("Scores (SCORE, SCORE(LOCATION) 점수)", "SCORE, SCORE(LOCATION) 점수"),
-        ("CHAP for the clients (ISCSI CLIENT CHAP)", "CHAP for the clients (ISCSI CLIENT CHAP)"),
+        ("CHAP for the clients (ISCSI CLIENT CHAP)", "ISCSI CLIENT CHAP"),
+        ("Fencing (part 2)", "Fencing (part 2)"),
     ],
 )
 def test_a_korean_learner_reads_the_slides_own_heading(words: str, korean: str) -> None:

@@ -51,6 +51,7 @@ notes:
         나옵니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
+conceal: true
 prepare:
   - on: all
     run: |

@@ -9,11 +9,11 @@ import pytest
 from labctl import Cancellation, Context, Lab
 from labctl.base.context import cancellation
 from labctl.base.errors import INTERRUPTED, USAGE, Cancelled
-from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.trials.drills import cleanup, drill, plan, preflight, steps
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.ledger import Gap
+from tests.fakes import recorded
 from tests.rig.errors import raises_code, refuses
 
 
@@ -35,9 +35,7 @@ def cleaned(running_lab, monkeypatch):
         return contextlib.nullcontext(testbed)
 
     calls = []
-    running_lab.script(
-        ["sh", "-c"], RunResult(("sh",), 0, "", "")
-    )  # no corosync.conf: the lab file's cluster
+    running_lab.script(recorded.PROBE, recorded.answer())  # no corosync.conf: the lab file's cluster
     monkeypatch.setattr(preflight, "claim", lambda *_: None)
     monkeypatch.setattr(drill, "prepared", prepared)
     monkeypatch.setattr(cleanup, "clear", lambda *_: calls.append("clear"))

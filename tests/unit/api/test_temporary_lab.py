@@ -69,9 +69,9 @@ def test_the_plugin_saves_each_new_lab_once(host):
     lab.restore_snapshot = lambda *_, **__: host.calls.append("restore")
     provider = OwnLab(lab, guarded=True)
     for nodes in (2, 2, 3):
-        provider.acquire(LabRequest({"nodes": nodes}))
+        provider.acquire(LabRequest({"nodes": nodes}), "a test")
     provider.release()
-    provider.acquire(LabRequest({"nodes": 3}))
+    provider.acquire(LabRequest({"nodes": 3}), "a test")
     two, three = ({"nodes": nodes, "snapshot": False} for nodes in (2, 3))
     assert host.calls == [two, "save", "restore", "down", three, "save", "down", three, "save"]
 

@@ -65,7 +65,7 @@ def test_a_node_scales_only_nominal_timeouts(timeout, limit):
         return 0, b"", b""
 
     for kind, execute in ((PodmanEngine, in_container), (LibvirtEngine, in_machine)):
-        engine = SimpleNamespace(timeout_factor=20.0, execute=execute)
+        engine = SimpleNamespace(timeout_factor=20.0, execute=execute, _run_directory=lambda _: None)
         kind.node(engine, "node1").run(["true"], timeout=timeout)
     assert calls == [(limit, limit + 100), (limit, limit + 200)]
 

@@ -61,7 +61,10 @@ def test_what_is_written_is_read(values, children):
 
 def test_the_layout_is_that_of_running_labs():
     """`up` does not change a file that differs from the one it would have written."""
-    text = corosync_conf(load_lab("x", nodes=2, environment={}), cluster_uuid="u", logfile="/l")
+    lab = load_lab("x", nodes=2, environment={})
+    text = corosync_conf(lab, cluster_uuid="u", logfile="/l", legacy=True)
+    current = text.replace("cluster_uuid: u\n", "cluster_uuid: u\n    seqno_unchanged_const: 3\n")
+    assert corosync_conf(lab, cluster_uuid="u", logfile="/l") == current
     assert "    cluster_uuid: u\n\n    interface {\n        linknumber: 0\n" in text
     assert "    }\n}\n\nnodelist {\n    node {\n        ring0_addr: " in text
     assert "        nodeid: 1\n    }\n\n    node {\n" in text

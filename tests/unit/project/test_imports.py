@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from labctl.base.run import run
+from labctl.nodes.probe import MONITOR
 
 PACKAGE = Path(__file__).parents[3] / "labctl"
 GUEST = PACKAGE / "guest"
@@ -26,8 +27,15 @@ def imported_packages(tree):
 
 @pytest.mark.parametrize("name", sorted(str(path.relative_to(GUEST)) for path in GUEST.rglob("*.py")))
 def test_a_node_has_what_the_guest_imports(name):
-    """Python 3.9 and its standard library; for targetcli its package, too. A script is sent alone."""
-    tree = ast.parse((GUEST / name).read_text(), feature_version=(3, 9))
+    """Python 3.9 and its standard library; for targetcli its package, too. A script is sent alone,
+    unless it is loaded after the monitor's earlier modules.
+    """
+    source, order = (GUEST / name).read_text(), [f"scripts/{module}.py" for module in (*MONITOR, "stream")]
+    for module in MONITOR[: order.index(name)] if name in order else ():
+        source = re.sub(
+            rf"(?m)^from labctl.guest.scripts(\.{module} import .*| import {module})$", "", source
+        )
+    tree = ast.parse(source, feature_version=(3, 9))
     available = set() if name.startswith("scripts/") else {"labctl"}
     available |= {"configshell_fb", "targetcli"} if name.startswith("targetcli/") else set()
     assert set(imported_packages(tree)) <= sys.stdlib_module_names | available
@@ -70,6 +78,7 @@ EXEC = PARSER | {
     "api.terminal", "base.deadline", "base.files", "base.threads", "base.wait", "bubble", "bubble.apparmor",
     "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute",
     "guest", "guest.scripts", "host", "host.callers", "host.cgroups", "host.namespaces", "host.processes",
+    "host.wsl",
     "host.udev", "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
 }  # fmt: skip
 

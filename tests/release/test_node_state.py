@@ -13,7 +13,7 @@ from labctl.nodes.engine.base import State
 from labctl.nodes.probe import probe_node
 from labctl.pacemaker.idle import wait_until_idle
 from tests.rig.cibs import primitive
-from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver
+from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, labctl
 
 pytestmark = pytest.mark.minutes(6)
 
@@ -207,7 +207,7 @@ def test_a_lost_link_is_seen_as_soon_as_corosync_has_noticed(lab):
 def test_a_frozen_a_killed_and_a_fenced_node_are_seen_at_once(lab):
     def recovered():
         lab.await_online(*ALL)
-        lab("wait", "node", "node4")
+        labctl("wait", "node", "node4", "--lab", lab.name)
         assert {"node4 on", "node4 online"} <= shown(lab)
 
     lab.on("node1", "crm_attribute", "--name", "maintenance-mode", "--update", "true")

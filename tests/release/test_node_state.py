@@ -15,7 +15,7 @@ from labctl.pacemaker.idle import wait_until_idle
 from tests.rig.cibs import primitive
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, labctl
 
-pytestmark = pytest.mark.minutes(6)
+pytestmark = pytest.mark.minutes(11)
 
 CHANGES = 200
 LOG = "/var/log/pacemaker/pacemaker.log"

@@ -19,7 +19,8 @@ from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.page import chromium, new_tab
 from tests.rig.web import serving
 
-pytestmark = pytest.mark.minutes(7)
+# Beside another lab, pacemakerd takes a fencer that is busy with 300 resources for dead.
+pytestmark = [pytest.mark.minutes(7), pytest.mark.alone]
 
 NODES = ("node1", "node2", "node3")
 SECONDS = 900  # for one step, on a slow machine

@@ -17,8 +17,10 @@ CHEAP_SECONDS, EXACT_SECONDS = 5.0, 15.0
 POLL_SECONDS = 0.4
 
 # The state of the DC's controller; fails where no Pacemaker runs.
-DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup) && crmadmin --quiet --status "$dc"'
-DC_IDLE = f'[ "$({DC_STATE})" = {S_IDLE} ]'
+_DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup{limit}) && crmadmin --quiet --status "$dc"{limit}'
+DC_STATE = _DC_STATE.format(limit="")
+# A question that is sent while there is no DC is never answered, and crmadmin 2.1.5 would wait forever.
+DC_IDLE = f'[ "$({_DC_STATE.format(limit=" --timeout=5s")})" = {S_IDLE} ]'
 # Succeeds if the next transition would run nothing on any node. Its graph need not be empty: with a blocked
 # resource it can have pseudo-actions, or a monitor that waits for a start that is not in it. crm_simulate
 # then fails after a complete report, and `crm_resource --wait` never ends (tools/crm_resource_runtime.c).

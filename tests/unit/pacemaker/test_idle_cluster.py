@@ -46,6 +46,17 @@ def test_the_wait_outlasts_a_transition_for_which_the_scheduler_has_no_more_acti
     assert node.unreported == ["after"]
 
 
+def test_a_wait_that_begins_without_a_dc_ends_after_the_election(tmp_path):
+    """The first question gets no answer, as with the real crmadmin."""
+    tools = f"""
+    crmadmin() {{
+      [ -e asked ] && echo {IDLE} && return
+      touch asked
+      case $* in *--timeout*) return 124 ;; *) sleep 600 ;; esac
+    }}"""
+    assert idle.wait_until_idle(ShellNode(tmp_path, []), timeout_factor=0.0, timeout=60, first=tools).ok
+
+
 @pytest.mark.parametrize(("delay", "stays"), [(0.0, True), (0.4, False)])
 def test_the_dc_must_stay_idle_for_the_transition_delay(tmp_path, delay, stays):
     assert idle.dc_stays_idle(ShellNode(tmp_path, [IDLE, IDLE, IDLE, BUSY]), delay, timeout=60) is stays

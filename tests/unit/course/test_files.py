@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
+from labctl.api.course.convert import KOREAN_HEADING
 from labctl.api.course.environment import variable_names
 from labctl.base.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.base.language import CODES, from_locale
@@ -78,6 +79,10 @@ def test_every_text_of_labctls_own_is_there_in_both_languages(exercise: Exercise
     for text in found:
         assert not HANGUL.search(text["en"]), text
         assert HANGUL.search(text["ko"] or ""), text
+
+
+def test_every_slide_reference_has_a_korean_heading() -> None:
+    assert [each.id for each in OWN.exercises if not KOREAN_HEADING.search(each.slide)] == []
 
 
 def texts(part):

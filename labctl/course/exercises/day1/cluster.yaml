@@ -15,8 +15,8 @@ aim:
     인증합니다. 노드가 세 개면 하나를 잃어도 나머지 둘이 과반수이므로 쿼럼을 유지합니다.
 tasks:
   - en: >-
-      On node1, node2 and node3, set the password of the existing system user hacluster to {password.hacluster}; pcs
-      authenticates the nodes with it. On the same nodes, start the service pcsd and enable it, so that it also
+      On node1, node2 and node3, set the password of the existing system user hacluster to {password.hacluster}; the
+      nodes are authenticated with it. On the same nodes, start the service pcsd and enable it, so that it also
       starts at boot.
     ko: >-
       node1, node2, node3에서 시스템 사용자 hacluster의 암호를 {password.hacluster}로 설정하세요. 이 사용자는 이미

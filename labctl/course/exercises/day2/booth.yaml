@@ -438,7 +438,7 @@ debrief:
   answer:
     en: "Nobody, once the ticket has expired: each is alone, and one of three votes is no majority."
     ko: "티켓이 만료되면 아무도 서비스하지 않습니다. 모두 혼자이고, 3표 중 1표는 과반수가 아니기 때문입니다."
-slide: "BOOTH, BOOTH 랩"
+slide: Booth (BOOTH, BOOTH 랩)
 links:
   - https://github.com/ClusterLabs/booth
   - https://manpages.debian.org/bookworm/booth/boothd.8.en.html

@@ -23,8 +23,8 @@ tasks:
       읽을 수 있습니다. 지금은 rouser가 pcs로 클러스터 상태를 조회하면 암호를 묻습니다. 암호 없이 되게 하세요.
   - en: Give rouser its own token, not a token of hacluster.
     ko: rouser가 hacluster의 토큰이 아니라 자신의 토큰을 쓰게 하세요.
-  - en: Do not let rouser change the configuration.
-    ko: rouser에게 설정을 바꿀 권한은 주지 마세요.
+  - en: Do not let rouser change the configuration, and do not give it a login shell.
+    ko: rouser에게 설정을 바꿀 권한이나 로그인 셸은 주지 마세요.
 hints:
   - en: >-
       The token is stored in the home directory of the user who runs `pcs client local-auth`. If root runs it,
@@ -103,6 +103,19 @@ checks:
       en: rouser has its own token
       ko: rouser에게 자신의 토큰이 있습니다
     look: labctl exec node4 -- cat /var/lib/pcsd/pcs_users.conf
+  - id: shell
+    type: command
+    task: 3
+    on: node4
+    run: getent passwd rouser
+    matches: /(nologin|false)$
+    found:
+      en: rouser has a login shell; `su -s /bin/bash - rouser` works without one
+      ko: rouser에게 로그인 셸이 있습니다. `su -s /bin/bash - rouser` 명령은 로그인 셸이 없어도 됩니다
+    point:
+      en: rouser still has no login shell
+      ko: rouser에게 여전히 로그인 셸이 없습니다
+    look: labctl exec node4 -- getent passwd rouser
   - id: write
     type: again
     task: 3
@@ -151,6 +164,14 @@ near_miss:
         run: su -s /bin/bash - rouser -c "/usr/sbin/pcs client local-auth -u hacluster -p "{password.hacluster}
     fails: own
     says: or it is another user's
+  - why:
+      en: rouser was given a login shell, because `su - rouser` failed without one.
+      ko: "`su - rouser` 명령이 실패해서 rouser에게 로그인 셸을 주었습니다."
+    after: solution
+    steps:
+      - {on: node4, run: usermod --shell /bin/bash rouser}
+    fails: shell
+    says: rouser has a login shell
 debrief:
   remember:
     en: A token is as good as a password. Anyone who can read the token file has the rights of its user.
@@ -161,7 +182,7 @@ debrief:
   answer:
     en: ACLs do not restrict hacluster. rouser could change everything, and the logs would show hacluster as the user.
     ko: hacluster에는 ACL이 적용되지 않습니다. rouser가 모든 설정을 바꿀 수 있고, 로그에는 hacluster로 남습니다.
-slide: CLIENT, pcs client local-auth (CLIENT)
+slide: CLIENT, pcs client local-auth (클라이언트 인증, CLIENT)
 links:
   - https://github.com/ClusterLabs/pcs
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/acls.html

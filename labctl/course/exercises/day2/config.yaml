@@ -258,7 +258,7 @@ debrief:
     ko: >-
       백업은 corosync와 Pacemaker가 시작할 때 읽는 파일을 바꿉니다. checkpoint는 다른 설정 변경과 똑같이 실행 중에
       적용됩니다.
-slide: Config, checkpoint, backup, restore (CONFIG/COMMAND)
+slide: Config, checkpoint, backup, restore (설정의 백업과 복원, CONFIG/COMMAND)
 links:
   - https://github.com/ClusterLabs/pcs
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Administration/html/configuring.html

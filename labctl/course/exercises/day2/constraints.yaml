@@ -277,6 +277,6 @@ debrief:
     ko: >-
       금지는 제약 조건이므로 `pcs resource clear web` 명령으로 지울 때까지 남습니다. `pcs constraint` 명령으로
       확인할 수 있습니다.
-slide: Constraint, location, order, colocation (CONSTRAINT)
+slide: Constraint, location, order, colocation (제약 조건, CONSTRAINT)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/constraints.html

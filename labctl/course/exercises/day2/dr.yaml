@@ -256,7 +256,7 @@ debrief:
     ko: >-
       양쪽 모두 주소를 갖게 됩니다. 주 사이트의 클러스터는 전환된 사실을 모르고 리소스를 시작하기 때문입니다. 부팅할 때
       클러스터가 시작되지 않게 하거나(`pcs cluster disable --all`), 한 사이트에만 티켓을 주는 Booth를 사용하세요.
-slide: "D/R (Disaster recovery), DR COMMAND"
+slide: Disaster recovery (재해 복구, D/R, DR COMMAND)
 links:
   - https://manpages.debian.org/bookworm/pcs/pcs.8.en.html
   - https://docs.redhat.com/en/documentation/red_hat_enterprise_linux/9/html/configuring_and_managing_high_availability_clusters/assembly_configuring-disaster-recovery-configuring-and-managing-high-availability-clusters

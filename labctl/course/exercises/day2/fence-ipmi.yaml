@@ -257,7 +257,7 @@ debrief:
     ko: >-
       BMC가 응답하지 않으므로 펜싱이 실패하고, 클러스터는 계속 다시 시도합니다. 서버가 꺼져 있는데도 서비스는 다른
       노드에서 시작되지 않습니다. 이런 경우를 위해 원격 전원 분배 장치(PDU) 같은 두 번째 펜싱 방법을 둡니다.
-slide: STONITH commands, IPMI devices (STONITH, STONITH COMMAND)
+slide: STONITH commands, IPMI devices (IPMI 펜스 장치, STONITH, STONITH COMMAND)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/fencing.html
   - https://github.com/ClusterLabs/fence-agents

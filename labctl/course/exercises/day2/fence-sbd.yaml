@@ -533,7 +533,7 @@ debrief:
     ko: >-
       아닙니다. Pacemaker가 정상이고 노드에 쿼럼이 있으면 sbd는 워치독을 계속 갱신합니다. 다만 디스크가 돌아올
       때까지는 디스크로 펜싱할 수 없습니다.
-slide: STONITH; SBD as the web interface offers it (STONITH, HA Cluster Management)
+slide: STONITH; SBD as the web interface offers it (SBD 펜싱, STONITH, HA Cluster Management)
 links:
   - https://github.com/ClusterLabs/sbd
   - https://manpages.debian.org/bookworm/sbd/sbd.8.en.html

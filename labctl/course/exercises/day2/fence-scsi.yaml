@@ -268,7 +268,7 @@ debrief:
   answer:
     en: No. The fenced node keeps the address and still answers, alongside the node that has taken over.
     ko: 충분하지 않습니다. 펜싱된 노드가 주소를 그대로 가진 채 계속 응답하므로, 서비스를 이어받은 노드와 충돌합니다.
-slide: fence_scsi, 펜싱 후 복구 (STONITH)
+slide: fence_scsi, recovery after fencing (펜싱 후 복구, STONITH)
 links:
   - https://manpages.debian.org/bookworm/fence-agents/fence_scsi.8.en.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/fencing.html

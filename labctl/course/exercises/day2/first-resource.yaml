@@ -295,7 +295,7 @@ debrief:
     ko: >-
       두 노드가 같은 주소를 가지게 되어, 클라이언트가 어떤 때는 이 노드에, 어떤 때는 저 노드에 연결됩니다. 주소가
       아니라 디스크였다면 두 노드가 함께 쓰게 됩니다.
-slide: Resources and their state (RESOURCE, STATUS COMMAND), stonith_admin --reboot (STONITH COMMAND)
+slide: Resources and their state, stonith_admin --reboot (리소스와 상태, RESOURCE, STATUS COMMAND, STONITH COMMAND)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/resources.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Clusters_from_Scratch/html/active-passive.html

@@ -291,7 +291,7 @@ debrief:
     ko: >-
       읽을 수 있습니다. CHAP은 누가 로그인하는지만 확인하고, 데이터는 암호화되지 않은 채 오갑니다. 스토리지에
       별도의 네트워크를 쓰는 이유이기도 합니다.
-slide: CHAP for the clients (ISCSI CLIENT CHAP)
+slide: CHAP for the clients (CHAP 인증, ISCSI CLIENT CHAP)
 links:
   - https://github.com/open-iscsi/open-iscsi/blob/master/doc/iscsiadm.8.template
   - https://github.com/open-iscsi/targetcli-fb/blob/master/targetcli.8

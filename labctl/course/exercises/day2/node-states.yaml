@@ -306,7 +306,7 @@ debrief:
     ko: >-
       커널에는 standby를 씁니다. 재부팅하는 동안 서비스가 다른 노드에서 실행됩니다. 데이터베이스에는 maintenance를
       씁니다. 그러지 않으면 클러스터가 중지된 것을 발견하고 직접 시작합니다.
-slide: Cluster, the commands of pcs node (CLUSTER, NODE COMMAND)
+slide: Cluster, the commands of pcs node (노드 상태, CLUSTER, NODE COMMAND)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/utilization.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/nodes.html

@@ -278,7 +278,7 @@ debrief:
   answer:
     en: They keep quorum with four of seven votes. But no node may fail until the device is back.
     ko: 7표 중 4표가 있으므로 쿼럼을 유지합니다. 그러나 장치가 돌아올 때까지 한 노드도 잃으면 안 됩니다.
-slide: "QDEVICE, QDEVICE COMMAND, LMS/ffsplit Algorithm, QUORUM COMMAND"
+slide: Quorum device (쿼럼 장치, QDEVICE, QDEVICE COMMAND, LMS/ffsplit Algorithm, QUORUM COMMAND)
 links:
   - https://manpages.debian.org/bookworm/corosync-qdevice/corosync-qdevice.8.en.html
   - https://manpages.debian.org/bookworm/pcs/pcs.8.en.html

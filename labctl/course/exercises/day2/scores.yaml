@@ -332,7 +332,7 @@ debrief:
     ko: >-
       돌아오지 않습니다. node2에 머무르는 점수는 100이고 node1로 돌아가는 점수는 50입니다. 선호 점수가 100보다
       높아야 돌아옵니다.
-slide: Infinity and score, the example of A and B (INFINITY/SCORE, SCORE(LOCATION))
+slide: Infinity and score, the example of A and B (점수, INFINITY/SCORE, SCORE(LOCATION))
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/constraints.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Administration/html/tools.html

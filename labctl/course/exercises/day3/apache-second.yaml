@@ -250,6 +250,26 @@ checks:
       en: systemd does not start the web server at boot
       ko: 부팅할 때 systemd가 웹 서버를 시작하지 않습니다
     look: labctl exec {node} -- systemctl is-enabled {unit.web}
+  - id: fstab
+    type: command
+    task: 2
+    script: scripts/check-fstab.sh {disk.sdb} {disk.sdc}
+    point:
+      en: Only the cluster mounts the shared disk
+      ko: 공유 디스크는 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
+  - id: fencing
+    type: command
+    on: node1
+    run: crm_mon --output-as=xml --include=none,options
+    contains: stonith-enabled="true"
+    found:
+      en: fencing is disabled, so a lost node may still write to a disk when another one mounts it
+      ko: 펜싱이 꺼져 있습니다. 응답하지 않는 노드가 아직 디스크에 쓰고 있는데 다른 노드가 마운트할 수 있습니다
+    point:
+      en: Fencing is enabled
+      ko: 펜싱이 켜져 있습니다
+    look: labctl exec node1 -- pcs property
   - id: apart
     type: again
     task: 4
@@ -261,7 +281,7 @@ checks:
       done
       crm_resource --wait --timeout={pace.operation}
     checks: [first]
-    requires: [second, directory, together, boot]
+    requires: [second, directory, together, boot, fstab]
     point:
       en: With only one node left, the first site keeps running, and no resource fails
       ko: 노드가 하나만 남아도 첫 번째 사이트가 계속 실행되고, 실패하는 리소스가 없습니다
@@ -340,6 +360,23 @@ near_miss:
             cidr_netmask={prefix.internal} --group ha_httpd --wait={pace.operation}
     fails: second
     says: "printed: Hello Pacemaker World"
+  - why:
+      en: The second disk is also in /etc/fstab, so a node mounts it at boot, without the cluster.
+      ko: 두 번째 디스크를 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo {disk.sdc} /srv/apache xfs defaults 0 0 >>/etc/fstab
+    fails: fstab
+    says: /etc/fstab mounts
+  - why:
+      en: Fencing was disabled, as many guides suggest for a test.
+      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs property set stonith-enabled=false, settle: true}
+    fails: fencing
+    says: fencing is disabled
 debrief:
   remember:
     en: Two services that may run on the same node must not share a directory, a configuration or a PID file.

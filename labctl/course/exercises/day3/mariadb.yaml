@@ -240,6 +240,14 @@ checks:
       en: systemd does not start the server at boot
       ko: 부팅할 때 systemd가 서버를 시작하지 않습니다
     look: labctl exec {node} -- systemctl is-enabled mariadb
+  - id: fstab
+    type: command
+    task: 4
+    script: scripts/check-fstab.sh {disk.sdb}
+    point:
+      en: Only the cluster mounts the shared disk
+      ko: 공유 디스크는 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
   - id: fencing
     type: command
     task: 4
@@ -267,7 +275,7 @@ checks:
       done
       crm_resource --wait --timeout={pace.operation}
     checks: [sql, together, listens]
-    requires: [boot, fencing]
+    requires: [boot, fstab, fencing]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다
@@ -363,6 +371,15 @@ near_miss:
       - {on: node1, run: pcs property set stonith-enabled=false, settle: true}
     fails: fencing
     says: fencing is disabled
+  - why:
+      en: The disk is also in /etc/fstab, by its UUID, so a node mounts it at boot, without the cluster.
+      ko: 디스크를 UUID로 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo "UUID=$(blkid -p -o value -s UUID {disk.sdb})" {path.mariadb_data} xfs _netdev 0 0 >>/etc/fstab
+    fails: fstab
+    says: /etc/fstab mounts
 debrief:
   remember:
     en: Committed data has been written to the disk. The disk moves with the service, so the data is still there.

@@ -249,6 +249,14 @@ checks:
       en: systemd does not start the server at boot
       ko: 부팅할 때 systemd가 서버를 시작하지 않습니다
     look: labctl exec {node} -- systemctl status postgresql
+  - id: fstab
+    type: command
+    task: 4
+    script: scripts/check-fstab.sh {disk.sdb}
+    point:
+      en: Only the cluster mounts the shared disk
+      ko: 공유 디스크는 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
   - id: fencing
     type: command
     on: node1
@@ -273,7 +281,7 @@ checks:
       crm_resource --wait --timeout={pace.operation}
       psql postgresql://course:course@{vip.mariadb}/course -c "DELETE FROM visits WHERE note = 'a proof of labctl'"
     checks: [sql, together]
-    requires: [agent, boot]
+    requires: [agent, boot, fstab]
     point:
       en: When its node is put into standby, the service moves, and the committed rows are still there
       ko: 노드를 standby로 바꾸면 서비스가 옮겨 가고, 커밋한 행이 그대로 있습니다
@@ -359,6 +367,15 @@ near_miss:
       - {on: node1, run: pcs property set stonith-enabled=false, settle: true}
     fails: fencing
     says: fencing is disabled
+  - why:
+      en: The disk is also in /etc/fstab. With nofail, a node still mounts it at boot.
+      ko: 디스크를 /etc/fstab에도 적었습니다. nofail 옵션이 있어도 노드는 부팅할 때 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo {disk.sdb} {path.postgresql_data} xfs nofail 0 0 >>/etc/fstab
+    fails: fstab
+    says: /etc/fstab mounts
 debrief:
   remember:
     en: A monitor operation that sends a query detects more failures than one that only looks for a process.

@@ -347,7 +347,7 @@ debrief:
     ko: >-
       어느 노드에서도 실행할 수 없으므로 모든 서비스를 중지합니다. progressive 전략과 유한한 node-health-red
       점수를 쓰면 서비스가 다른 노드를 선호하되 계속 실행됩니다.
-slide: ScanCore, which watches overheating, power and the state of the nodes
+slide: ScanCore, which watches overheating, power and the state of the nodes (노드 상태 감시, ScanCore)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/nodes.html
   - https://www.alteeve.com/w/ScanCore

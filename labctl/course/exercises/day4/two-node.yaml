@@ -256,7 +256,7 @@ debrief:
     ko: >-
       멈춥니다. node4는 node3에 장애가 났는지 연결만 끊겼는지 알 수 없고, auto_tie_breaker는 어느 경우든 node3을 선택하기
       때문입니다. two_node였다면 node4가 node3을 펜싱하고 계속 동작합니다.
-slide: Two nodes (TWO NODE), corosync-quorumtool, pcs quorum update
+slide: Two nodes, corosync-quorumtool, pcs quorum update (노드 두 대, TWO NODE)
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/options.html

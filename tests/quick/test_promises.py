@@ -94,7 +94,7 @@ def test_the_command_server_runs_in_the_labs_cgroup(lab: Driver) -> None:
             return client.peer(connection)
         return 0
 
-    lab("wait", "quorum")
+    lab.json("status")
     pid = wait_until("the command server to listen", server, timeout=TIMEOUT)
     assert f"/{lab.paths.cgroup}/init\n" in Path(f"/proc/{pid}/cgroup").read_text()
     assert lab.json("status")["state"] == "up"

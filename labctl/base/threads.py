@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
-from collections.abc import Callable, Collection
+import threading
+from collections.abc import Callable, Collection, Hashable
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
-from typing import Any, ParamSpec, TypeVar
+from typing import Any, Generic, ParamSpec, TypeVar
 
 from labctl.base.context import ACTIVE, Cancellation, cancellation, current
 
@@ -54,6 +55,20 @@ class ThreadPool(ThreadPoolExecutor):
         if isinstance(error, KeyboardInterrupt):
             self.cancel()
         self.shutdown()
+
+
+class SharedResults(Generic[T]):
+    """Computes each key's value once, however many threads ask for it at once. Errors are not kept."""
+
+    def __init__(self) -> None:
+        self._values: dict[Hashable, T] = {}
+        self._locks: dict[Hashable, threading.Lock] = {}
+
+    def get(self, key: Hashable, compute: Callable[[], T]) -> T:
+        with self._locks.setdefault(key, threading.Lock()):
+            if key not in self._values:
+                self._values[key] = compute()
+            return self._values[key]
 
 
 def in_parallel(function: Callable[[Item], T], items: Collection[Item]) -> list[T]:

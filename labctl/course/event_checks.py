@@ -17,7 +17,6 @@ from labctl.course.fact_checks import ExerciseFacts, silent
 from labctl.course.journal import ExerciseEvent
 from labctl.course.resource_names import primitives_of
 from labctl.diagnose.checks.timeline import sentence
-from labctl.pacemaker.scheduler.simulation import live_cib
 
 SIMILAR = 2  # how many events of the missing kind a failure names
 Resolver = Callable[[str], frozenset[str]]  # from an exercise's name of a resource to the ids in the journal
@@ -27,14 +26,16 @@ def problems(
     env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
 ) -> list[str]:
     """members: the nodes that can be asked for the CIB."""
-    programs = {one.program for one in (*check.happened, *check.never) if one.program}
+    programs = frozenset(event.program for event in (*check.happened, *check.never) if event.program)
     journals: dict[str, list[str]] = {}
 
     def read(name: str) -> str:
         if reason := silent(observed, name):
             return reason
         try:
-            journals[name] = journal.lines_of(env, name, programs)
+            journals[name] = observed.journals.get(
+                (name, programs), lambda: journal.lines_of(env, name, programs)
+            )
         except LabError as error:
             return Text("{node} does not answer: {reason}", node=name, reason=error.message)
         return ""
@@ -42,7 +43,7 @@ def problems(
     unread = list(filter(None, in_parallel(read, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
     patterns = {key: [_filled(env, one) for one in getattr(check, key)] for key in ("happened", "never")}
-    found = list(differences(records, resolve=_resolver(env, check, members), **patterns))
+    found = list(differences(records, resolve=_resolver(env, observed, check, members), **patterns))
     if found and check.found is not None:
         found = [check.found.text]
     # The other journals can prove that something happened, but not that it did not.
@@ -64,11 +65,13 @@ def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     return {one.node_id or one.index: one.hostname for one in observed.lab.nodes} | configured
 
 
-def _resolver(env: ExerciseEnv, check: EventsCheck, members: Sequence[str]) -> Resolver:
+def _resolver(
+    env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
+) -> Resolver:
     cib = ET.Element("cib")  # without a cluster, a name can only be an id
     if members and any(one.resource or one.running for one in (*check.happened, *check.never)):
         with contextlib.suppress(LabError):
-            cib = live_cib(env.node(members[0]))
+            cib = observed.cib(env.node(members[0]))
     return lambda name: primitives_of(cib, name) or frozenset({name})
 
 

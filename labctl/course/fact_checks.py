@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from xml.etree import ElementTree as ET
 
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, Text
+from labctl.base.threads import SharedResults
 from labctl.course.check_types import (
     AddressCheck,
     BaseCheck,
@@ -26,9 +28,10 @@ from labctl.diagnose.checks.nodes import ENABLED, name_problems
 from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.nodes.engine.base import State
+from labctl.nodes.engine.base import NodeAccess, State
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.corosync_status import Corosync
+from labctl.pacemaker.scheduler.simulation import live_cib
 
 MAX_PROBLEMS = 4
 MAX_CAUSES = 3
@@ -40,6 +43,7 @@ class ExerciseFacts:
 
     nodes: those of the exercise.  units: the family's systemd units by logical name.
     late: nodes that answered the probe, but not a check's command in time.
+    cibs, journals: what several checks read from the same node.
     """
 
     lab: LabSpec
@@ -48,11 +52,17 @@ class ExerciseFacts:
     units: Mapping[str, str]
     timeout_factor: float = 1.0
     late: set[str] = field(default_factory=set)
+    cibs: SharedResults[ET.Element] = field(default_factory=SharedResults)
+    journals: SharedResults[list[str]] = field(default_factory=SharedResults)
 
     @property
     def answered(self) -> dict[str, NodeFacts]:
         """The facts of the nodes that answered the probe."""
         return {name: facts for name, facts in self.facts.items() if isinstance(facts, NodeFacts)}
+
+    def cib(self, node: NodeAccess) -> ET.Element:
+        """The node's CIB with its status, which the caller must not change. Raises LabError."""
+        return self.cibs.get(node.name, lambda: live_cib(node))
 
     def targets(self, check: BaseCheck) -> tuple[str, ...]:
         return self.nodes if check.on in (None, ("all",)) else check.on or ()

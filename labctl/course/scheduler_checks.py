@@ -13,6 +13,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
+from labctl.base.threads import ThreadPool
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
@@ -24,11 +25,13 @@ from labctl.pacemaker.cib.constraints import named_nodes
 from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
+PARALLEL_SIMULATIONS = 2  # they share one node's processors
+
 
 def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -> list[str]:
     """How the simulation differs from the check's expectations. node: any cluster member."""
     try:
-        cib = live_cib(node)
+        cib = observed.cib(node)
         problems = list(_Evaluation(observed, check, node, cib).answers())
     except LabError as error:
         return [Text("the scheduler simulation failed: {found}", found=error.message)]
@@ -124,16 +127,23 @@ class _Evaluation:
             yield Text("{resource} would run nowhere", resource=moved)
 
     def _allowed(self) -> Iterator[str]:
-        for wanted, nodes_of in ((True, self._check.may), (False, self._check.never)):
-            for resource, nodes in nodes_of.items():
-                for name in nodes:
-                    known = resource_of(self._cib, resource)
-                    if can_run(self._node, self._cib, known, self._hosts[name]) is not wanted:
-                        yield (
-                            Text("{resource} cannot run on {node}", resource=resource, node=name)
-                            if wanted
-                            else Text("{resource} can run on {node}", resource=resource, node=name)
-                        )
+        cases = [
+            (resource, name, wanted)
+            for wanted, nodes_of in ((True, self._check.may), (False, self._check.never))
+            for resource, nodes in nodes_of.items()
+            for name in nodes
+        ]
+
+        def problem(case: tuple[str, str, bool]) -> str:
+            resource, name, wanted = case
+            if can_run(self._node, self._cib, resource_of(self._cib, resource), self._hosts[name]) is wanted:
+                return ""
+            if wanted:
+                return Text("{resource} cannot run on {node}", resource=resource, node=name)
+            return Text("{resource} can run on {node}", resource=resource, node=name)
+
+        with ThreadPool(PARALLEL_SIMULATIONS) as pool:
+            return filter(None, list(pool.map(problem, cases)))
 
     def _unwatched(self) -> Iterator[str]:
         """Report resources without a recurring monitor, or without one of the required interval."""

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
+from labctl.base.threads import SharedResults
 from labctl.nodes.engine import container
 from labctl.nodes.engine.archive import first_file, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
@@ -69,7 +70,7 @@ class PodmanEngine:
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
-        self._proc = functools.cache(proc)
+        self._proc = functools.partial(SharedResults[Path | None]().get, None, proc)
         self._pids: dict[str, int] = {}  # of each container's init, as last listed
         self._creating = threading.Lock()
         self.timeout_factor = timeout_factor

@@ -264,13 +264,13 @@ class LabSpec(LabSections):
     def host_names(self, node: NodeSpec) -> tuple[str, ...]:
         """The names that resolve to a node; the first label of its host name only if that is unambiguous."""
         short = node.hostname.partition(".")[0]
-        taken = {
-            name.lower()
+        is_taken = short != node.name and any(
+            name.lower() == short.lower()
             for other in self.nodes
             if other.name != node.name
             for name in (other.name, other.hostname.partition(".")[0], *other.aliases)
-        }
-        own = (node.hostname, node.name, *node.aliases, *([] if short.lower() in taken else [short]))
+        )
+        own = (node.hostname, node.name, *node.aliases, *([] if is_taken else [short]))
         return tuple(dict.fromkeys(own))
 
     def hosts_table(self) -> str:

@@ -75,9 +75,11 @@ def probe_node(
 
 
 def access_version(node: NodeAccess) -> str | None:
-    """Differs after each change in the node that can affect connections between nodes; None if not known."""
+    """Differs after each change in the node that can affect votes or connections; None if not known."""
     with contextlib.suppress(LabError):
-        version = _ask_monitor(node, {"access": True}, START_SECONDS)
+        version = _ask_monitor(
+            node, {**FOR_GUEST, "pace": node.timeout_factor, "access": True}, START_SECONDS
+        )
         return None if version == "null\n" else version
     return None
 

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 import pytest
 
 from labctl.base.wait import wait_until
+from labctl.lab import resolved
+from labctl.lab.examine import examine
 from labctl.nodes.engine.base import State
 from labctl.nodes.probe import probe_node
 from labctl.pacemaker.idle import wait_until_idle
@@ -202,6 +204,17 @@ def test_a_lost_link_is_seen_as_soon_as_corosync_has_noticed(lab):
     lab.on("node4", "pcs", "cluster", "start")
     await_link(True)
     lab.await_online(*ALL)
+
+
+def test_votes_that_change_without_a_log_line_are_seen_on_every_node(lab):
+    def expected_votes():
+        facts = examine(lab.engine, resolved.load(lab.paths), active_tests=False).facts
+        return [facts[node].corosync.expected_votes for node in ALL]
+
+    for votes in (5, 4):
+        expected_votes()
+        lab.on("node3", "corosync-quorumtool", "-e", str(votes))
+        assert expected_votes() == [votes] * len(ALL)
 
 
 def test_a_frozen_a_killed_and_a_fenced_node_are_seen_at_once(lab):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import lru_cache
 
 from labctl.base.text import Text
 from labctl.diagnose.checks.cluster import NO_CLUSTER
@@ -34,6 +35,7 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     return judged("corosync.conf", node.name, problems, good=good, hint=hint)
 
 
+@lru_cache(maxsize=8)
 def _settings(conf: str) -> tuple[str, ...]:
     """Its lines without comments and white space."""
     return tuple(" ".join(line.split()) for line in significant_lines(conf))

@@ -2,7 +2,7 @@
 
 Argument: JSON, {"socket": where to listen, "request": the first one}. It prints the answer to that request
 and stays in the background. On each connection it sends GREETING, reads a request up to the end of the input,
-and sends the probe's document as one line. The request {"access": true} gets only that version (changes.py).
+and sends the probe's document as one line. A request with "access" gets only the node's share in "lab".
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ GREETING = b"\n"
 IDLE_SECONDS = 3600.0
 CLIENT_SECONDS = 5.0
 # The part of the node that each result depends on. Any other result is never reused. The version of "lab"
-# comes with the request, because the host derives it from all nodes. Nothing announces a change of "votes".
+# comes with the request, because the host derives it from all nodes; it includes that of "votes".
 PARTS = {
     "units": "systemd", "jobs": "systemd", "failed": "systemd", "boot": "systemd",
     "addresses": "network", "routes": "network", "filter": "filter",
@@ -79,16 +79,45 @@ class KeptResults:
         return document
 
 
+class VoteWatch:
+    """Nothing announces a change of votes, and corosync-quorumtool is the most expensive tool.
+
+    corosync sends changed votes to all members (exec/votequorum.c), so the first one looks for them all. Only
+    the vote of a quorum device can differ between members.
+    """
+
+    def __init__(self) -> None:
+        self._corosync: object = None
+        self._looks = True
+
+    def version(self, request: Mapping[str, Any], corosync: object) -> str:
+        """corosync: the version of that part, which changes with the membership."""
+        if not self._looks and corosync is not None and corosync == self._corosync:
+            return ""
+        tool, seconds = (
+            {"quorum": request["corosync_tools"]["quorum"]},
+            probe.COMMAND_TIMEOUT * request["pace"],
+        )
+        output = probe.CLOCKS.sub("", probe.run_all(tool, probe.ENVIRONMENT, seconds)["quorum"]["out"])
+        members = output.partition(" Name\n")[2].splitlines()
+        self._corosync, self._looks = corosync, not members or "(local)" in members[0] or "Qdevice" in output
+        return output if self._looks else ""
+
+
 class NodeMonitor:
     def __init__(self) -> None:
-        self._changes, self._results = NodeChanges(), KeptResults()
+        self._changes, self._votes, self._results = NodeChanges(), VoteWatch(), KeptResults()
 
     def answer(self, request: Mapping[str, Any]) -> bytes:
-        versions = self._changes.versions()
+        versions, lab = self._changes.versions(), request.get("lab")
         if request.get("access"):
-            answer = versions["access"]
+            answer = versions["access"] and [
+                versions["access"],
+                self._votes.version(request, versions["corosync"]),
+            ]
         else:
-            answer = self._results.collect(request, {**versions, "lab": request.get("lab")})
+            votes = lab and versions["corosync"] and (lab, versions["corosync"])
+            answer = self._results.collect(request, {**versions, "lab": lab, "votes": votes})
         return f"{json.dumps(answer)}\n".encode()
 
     def serve(self, listener: socket.socket, path: str) -> None:

@@ -118,3 +118,15 @@ def test_the_log_changes_with_every_line_that_the_probe_has_not_caused(tmp_path)
 
 def test_without_systemd_its_units_have_no_version(tmp_path):
     assert changes.SystemdEvents(str(tmp_path / "private")).version() is None
+
+
+@pytest.mark.parametrize(
+    ("members", "runs"),
+    [("1 1 a (local)\\n2 1 b", 3), ("1 1 a\\n2 1 b (local)", 2), ("1 1 a\\n2 1 b (local)\\n0 1 Qdevice", 3)],
+)
+def test_only_the_first_member_keeps_looking_at_the_votes(tmp_path, members, runs):
+    tool = ["sh", "-c", f"echo >>{tmp_path}/runs; printf 'Nodeid Votes Name\\n{members}\\n'"]
+    watch = monitor.VoteWatch()
+    for corosync in (1, 1, 2):
+        watch.version({"corosync_tools": {"quorum": tool}, "pace": 10.0}, corosync)
+    assert (tmp_path / "runs").read_text() == "\n" * runs

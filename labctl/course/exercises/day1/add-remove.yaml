@@ -125,12 +125,12 @@ checks:
     point:
       en: node3 stays a member until node4 has joined
       ko: node4가 들어올 때까지 node3이 구성원으로 남아 있습니다
-    look: &look labctl exec node1 -- journalctl -o cat -u corosync -g 'Members|Config reload'
+    look: &look labctl exec node1 -- journalctl -o cat -t corosync -g 'Members|Config reload'
   - id: joined
     type: command
     task: 1
     on: node1
-    run: journalctl --no-pager -o cat -u corosync
+    run: journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$'
     found:
       en: the cluster has not had four members yet
@@ -147,7 +147,7 @@ checks:
     # pcs appends a new node to the list, so node3 precedes node4 only if it was never removed.
     run: |
       {include:scripts/nodelist.sh}
-      ! nodelist | sed '/^'{node4.hostname}' /q' | grep -q {node3.hostname} && journalctl --no-pager -o cat -u corosync
+      ! nodelist | sed '/^'{node4.hostname}' /q' | grep -q {node3.hostname} && journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$'
     found:
       en: node3 has not been removed from the four members yet; a node that is only stopped stays a member
@@ -163,7 +163,7 @@ checks:
     on: node1
     run: |
       {include:scripts/nodelist.sh}
-      nodelist | grep -q {node3.hostname} && journalctl --no-pager -o cat -u corosync
+      nodelist | grep -q {node3.hostname} && journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Members\[4\]: 1 2 3 4$'
     found:
       en: node3 has not been added again yet

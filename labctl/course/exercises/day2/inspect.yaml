@@ -47,8 +47,8 @@ hints:
     ko: >-
       `corosync-cmapctl` 명령은 모든 키를 출력합니다. members와 totem.token을 찾으세요. 실제로 적용된 값은
       runtime.config 아래에 있습니다.
-  - en: "`journalctl -u corosync` shows every change of the membership: Sync members, Sync joined, Sync left."
-    ko: "`journalctl -u corosync` 명령의 출력에는 구성원이 바뀔 때마다 Sync members, Sync joined, Sync left가 나옵니다."
+  - en: "`journalctl -t corosync` shows every change of the membership: Sync members, Sync joined, Sync left."
+    ko: "`journalctl -t corosync` 명령의 출력에는 구성원이 바뀔 때마다 Sync members, Sync joined, Sync left가 나옵니다."
 nodes: [node1, node2, node3, node4]
 start: cluster
 conceal: true
@@ -103,8 +103,8 @@ solution:
       ko: DC(designated controller)가 클러스터 전체를 위해 결정합니다. `pcs status` 명령으로도 볼 수 있습니다.
   - on: node4
     run: |
-      journalctl --no-pager -o cat -u corosync | grep 'Sync left' | tail -n 1
-      journalctl --no-pager -o cat -u corosync | sed -n 's/.*Sync left\[[0-9]*\]: /left=/p' | tail -n 1 >>/root/answers.txt
+      journalctl --no-pager -o cat -t corosync | grep 'Sync left' | tail -n 1
+      journalctl --no-pager -o cat -t corosync | sed -n 's/.*Sync left\[[0-9]*\]: /left=/p' | tail -n 1 >>/root/answers.txt
     why:
       en: The current state shows only that all members are there. Past events are in the journal.
       ko: 현재 상태에는 구성원이 모두 있다는 것만 보입니다. 지난 이벤트는 저널에 있습니다.
@@ -194,7 +194,7 @@ checks:
     on: node4
     run: |
       {include:scripts/inspect-answer.sh}
-      left=$(journalctl --no-pager -o cat -u corosync | sed -n 's/.*Sync left\[[0-9]*\]: //p' | tail -n 1)
+      left=$(journalctl --no-pager -o cat -t corosync | sed -n 's/.*Sync left\[[0-9]*\]: //p' | tail -n 1)
       test -n "$left" && test "$(answer left)" = "$left"
     found:
       en: left= in /root/answers.txt is not the last member to leave, according to corosync's journal on node4
@@ -202,7 +202,7 @@ checks:
     point:
       en: The number of the last member to leave is right
       ko: 마지막으로 나간 구성원의 번호가 맞습니다
-    look: labctl exec node4 -- journalctl -u corosync
+    look: labctl exec node4 -- journalctl -t corosync
 at_start: [file, links, memory, votes, dc, left]
 also_right:
   - why:

@@ -1,4 +1,4 @@
-"""Reading a saved CIB in the forms in which people send it (docs/reference/import.md)."""
+"""Reading a saved CIB in the forms in which people send it (docs/reference/inputs.md)."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ ASSUMED_SCHEMA = "pacemaker-3.9"
 @dataclass(frozen=True)
 class CibFile:
     """root: a <cib> element that has <configuration> and <status>; comments are removed.
-    corosync_conf: the text of the corosync.conf in the same archive; empty if there is none.
+    corosync_conf: the text of the corosync.conf in the same archive or directory; empty if there is none.
+    notes: what the user should know about the choice of this CIB, e.g. that other nodes have another one.
     """
 
     root: ET.Element
     corosync_conf: str = ""
+    notes: tuple[str, ...] = ()
 
     @property
     def xml(self) -> str:
@@ -25,26 +27,25 @@ class CibFile:
 
 
 def read(path: Path) -> CibFile:
-    """Read a CIB, a scheduler input or an archive of `pcs config backup`. Nothing is written to disk.
+    """Read a CIB, a scheduler input, or the newest CIB in an archive or directory.
 
+    The path may continue inside an archive, to name one member.
     Raises BadFile with a code "cib.…". The schema is not checked: only Pacemaker can do that.
     """
-    from labctl.pacemaker.cibfile import document, encoding, unpack  # slow, and most labs have no CIB file
+    from labctl.pacemaker.cibfile import choice  # slow, and most labs have no CIB file
 
-    cib, corosync_conf = unpack.contents(path)
-    root = document.parse(encoding.decode(cib), str(path))
-    if root.tag == "configuration":
-        section, root = root, ET.Element("cib", {"validate-with": ASSUMED_SCHEMA})
-        root.append(section)
-    for counter in ("admin_epoch", "epoch", "num_updates"):
-        root.attrib.setdefault(counter, "0")
-    if root.find("status") is None:
-        ET.SubElement(root, "status")
-    return CibFile(root, encoding.decode(corosync_conf))
+    return choice.best_cib(path)
+
+
+def parse(data: bytes, name: str) -> CibFile:
+    """As read(), for the decompressed content of one file."""
+    from labctl.pacemaker.cibfile import document, encoding
+
+    return CibFile(document.completed(document.parse(encoding.decode(data), name), ASSUMED_SCHEMA))
 
 
 def read_text(path: Path) -> str:
     """A file that accompanies a CIB, such as corosync.conf, with the same encodings and limits."""
-    from labctl.pacemaker.cibfile import encoding, unpack
+    from labctl.pacemaker.cibfile import choice, encoding
 
-    return encoding.decode(unpack.decompressed(path))
+    return encoding.decode(choice.one_file(path)[0])

@@ -12,6 +12,7 @@ from labctl.pacemaker.cibfile.encoding import UNDECODED
 
 MAX_DEPTH = 64
 MAX_ELEMENTS = 250_000
+COUNTERS = ("admin_epoch", "epoch", "num_updates")
 
 SAVE = Text("On a cluster node, run: pcs cluster cib > cib.xml")
 COMMENT_OR_ROOT = re.compile(r"<!--|<(?:cib|configuration)(?=\s+[\w:.-]+\s*=|\s*/?>)")
@@ -53,6 +54,18 @@ def parse(text: str, path: str) -> ET.Element:
         )
     if root.tag == "cib" and root.find("configuration") is None:
         raise _not_a_cib(path, Text("It has no <configuration> section."))
+    return root
+
+
+def completed(root: ET.Element, schema: str) -> ET.Element:
+    """A <cib> element with its counters and a status section. schema: for a mere <configuration>."""
+    if root.tag == "configuration":
+        section, root = root, ET.Element("cib", {"validate-with": schema})
+        root.append(section)
+    for counter in COUNTERS:
+        root.attrib.setdefault(counter, "0")
+    if root.find("status") is None:
+        ET.SubElement(root, "status")
     return root
 
 

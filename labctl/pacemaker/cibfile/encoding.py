@@ -5,8 +5,10 @@ from __future__ import annotations
 import codecs
 import contextlib
 import re
+from collections.abc import Iterator
 
 from labctl.base.text import without_colours
+from labctl.pacemaker.cibfile.streams import Stream
 
 # UTF-32 first: its little-endian mark begins with that of UTF-16.
 MARKS = (
@@ -25,10 +27,25 @@ def decode(data: bytes) -> str:
     return re.sub(r"\r+\n?", "\n", without_colours(_characters(data))).replace("\ufeff", "")
 
 
+def as_utf8(stream: Stream) -> Stream:
+    """The stream without a byte order mark, and converted if it is UTF-16 or UTF-32."""
+    if stream.head(3) == codecs.BOM_UTF8:
+        stream.read(3)
+    wide = _wide_encoding(stream.head(400))
+    return Stream(_converted(stream, wide)) if wide else stream
+
+
+def _converted(stream: Stream, name: str) -> Iterator[bytes]:
+    return (text.encode() for text in codecs.iterdecode(stream.blocks(), name, errors="replace"))
+
+
+def _wide_encoding(data: bytes) -> str:
+    return next((name for mark, name in MARKS if data.startswith(mark)), "") or _unmarked_utf16(data[:400])
+
+
 def _characters(data: bytes) -> str:
     """An XML declaration counts last, because an editor that converts a file leaves it unchanged."""
-    wide = next((name for mark, name in MARKS if data.startswith(mark)), "") or _unmarked_utf16(data[:400])
-    if wide:
+    if wide := _wide_encoding(data):
         return data.decode(wide, errors="replace")
     with contextlib.suppress(UnicodeDecodeError):
         return data.decode()
@@ -41,8 +58,8 @@ def _characters(data: bytes) -> str:
 
 
 def _unmarked_utf16(start: bytes) -> str:
-    """In UTF-16, every second byte of ASCII text is zero."""
+    """In UTF-16, every second byte of ASCII text is zero. A log that a crash has padded has both zero."""
     even, odd = start[::2].count(0), start[1::2].count(0)
-    if max(even, odd) <= len(start) // 4:
+    if max(even, odd) <= len(start) // 4 or min(even, odd) > len(start) // 8:
         return ""
     return "utf-16-be" if even > odd else "utf-16-le"

@@ -1,163 +1,300 @@
-"""The bytes of a CIB in a plain file, a compressed file or an archive. Everything stays in memory."""
+"""The files in an input: a plain or compressed file, a directory, or an archive that may hold further ones.
+
+Archives are streamed. Nothing is written under a member's name, and no link is followed on the host.
+"""
 
 from __future__ import annotations
 
-import bz2
-import gzip
-import io
-import lzma
+import contextlib
+import os
 import posixpath
+import re
+import stat
 import tarfile
+import tempfile
+import time
 import zipfile
-import zlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from functools import partial
-from itertools import islice
 from pathlib import Path
-from typing import Any
-
-import zstandard
+from typing import IO, Any, BinaryIO
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
+from labctl.pacemaker.cibfile.streams import BLOCK, DAMAGE, Budget, Damaged, Stream, decompressed
 
-MAX_BYTES = 32 * 2**20  # of the file, and of its content after each decompression
-MAX_LAYERS = 3
-MAX_MEMBERS = 1000
+MAX_BYTES = 32 * 2**20  # of a CIB or another file that is read into memory, after decompression
+MAX_MEMBERS = 1_000_000
+MAX_NESTING = 4  # `sos collect` needs 2, and people zip its result
+MAX_NAME = 4096
 
-DECOMPRESSORS: dict[bytes, Callable[[io.BytesIO], Any]] = {
-    b"BZh": bz2.open,
-    b"\x1f\x8b": gzip.open,
-    b"\xfd7zXZ\x00": lzma.open,
-    b"\x28\xb5\x2f\xfd": lambda file: zstandard.ZstdDecompressor().stream_reader(
-        file, read_across_frames=True
-    ),
-}
-# RuntimeError: an encrypted zip member, or a compression method that zipfile lacks.
-DAMAGE = (
-    OSError, EOFError, ValueError, RuntimeError, OverflowError,
-    zlib.error, lzma.LZMAError, zstandard.ZstdError, tarfile.TarError, zipfile.BadZipFile,
-)  # fmt: skip
-
-# Name, link target (relative to the archive's root; empty for other members), and a regular file's reader.
-Member = tuple[str, str, Callable[[], Any] | None]
+COMPRESSED = re.compile(r"(\.(gz|bz2|xz|zst))+$", re.IGNORECASE)
+ARCHIVE = re.compile(r"\.(tar(\.\w{1,4})?|tgz|tbz2?|txz|tzst|zip)$", re.IGNORECASE)
 
 
-def contents(path: Path) -> tuple[bytes, bytes]:
-    """The CIB, and corosync.conf if the same archive has one."""
-    data = decompressed(path)
-    try:
-        if data[257:262] == b"ustar":
-            return _from_archive(_tar_members(data), path)
-        if data.startswith(b"PK\x03\x04"):
-            return _from_archive(_zip_members(data), path)
-    except DAMAGE as error:
-        raise _damaged(path, error) from None
-    return data, b""
+@dataclass(frozen=True)
+class InputFile:
+    """name: the user's path, continued inside archives.
+    stream: the bytes, which may be compressed; valid until the next file. None for a link.
+    link: a link's target, in the form of `name`; absolute targets stay as they are.
+    path: the file on the host, unless it is in an archive or a pipe.
+    """
+
+    name: str
+    modified: float
+    stream: Stream | None = None
+    link: str = ""
+    path: Path | None = None
 
 
-def decompressed(path: Path) -> bytes:
-    try:
-        with path.open("rb") as file:
-            data = _limited(file, path)
-    except OSError as error:
-        raise BadFile(
-            Text("Cannot read {path}: {reason}.", path=path, reason=error.strerror),
-            fix=Text("Check the file's name and permissions."),
-            code="cib.unreadable",
-        ) from None
-    return _decompress(data, path)
+class Walk:
+    """One pass over an input.
 
+    damaged, unreadable: the reason, by the name of each archive or file that could not be read to its end.
+    outward_links: links that leave their archive; normal in a report, which copies parts of a host.
+    is_single: the input is one file, and no archive.
+    """
 
-def _decompress(data: bytes, path: Path) -> bytes:
-    for _ in range(MAX_LAYERS):
-        opener = next((opener for magic, opener in DECOMPRESSORS.items() if data.startswith(magic)), None)
-        if opener is None:
-            break
-        try:
-            with opener(io.BytesIO(data)) as file:
-                data = _limited(file, path)
-        except DAMAGE as error:
-            raise _damaged(path, error) from None
-    return data
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.damaged: dict[str, str] = {}
+        self.unreadable: dict[str, str] = {}
+        self.outward_links: list[str] = []
+        self.is_single = False
+        self._count = 0
 
+    def __iter__(self) -> Iterator[InputFile]:
+        """Raises BadFile if the input cannot be opened, exceeds a limit, or has a member outside itself."""
+        if os.path.isdir(self.path):
+            yield from self._directory()
+            return
+        name = str(self.path)
+        with open_file(self.path, name) as file:
+            status = os.fstat(file.fileno())
+            is_regular = stat.S_ISREG(status.st_mode)
+            budget = Budget(name, status.st_size)
+            stored = Stream(file, None if is_regular else budget)
+            stream = decompressed(stored, budget)
+            if _is_archive(stream):
+                yield from self._archive(name, stream, budget, 1, file if is_regular and stream is stored else None)
+            else:
+                self.is_single = True
+                yield InputFile(name, status.st_mtime, stream, path=self.path if is_regular else None)
 
-def _limited(file: Any, path: Path) -> bytes:
-    data = bytearray()
-    while block := file.read(2**20):
-        data += block
-        if len(data) > MAX_BYTES:
+    def _directory(self) -> Iterator[InputFile]:
+        pending = [self.path]
+        while pending:
+            directory = pending.pop()
+            try:
+                paths = sorted(directory.iterdir())
+            except OSError as error:
+                if directory == self.path:
+                    raise unreadable(str(directory), error.strerror or "") from None
+                self.unreadable[str(directory)] = error.strerror or ""
+                continue
+            for path in paths:
+                self._count_member()
+                try:
+                    status = path.lstat()
+                    target = os.readlink(path) if stat.S_ISLNK(status.st_mode) else ""
+                    file = path.open("rb") if stat.S_ISREG(status.st_mode) else None
+                except OSError as error:
+                    self.unreadable[str(path)] = error.strerror or ""
+                    continue
+                if stat.S_ISDIR(status.st_mode):
+                    pending.append(path)
+                elif target:
+                    yield InputFile(str(path), status.st_mtime, link=os.path.normpath(directory / target))
+                elif file:
+                    with file:
+                        member = InputFile(str(path), status.st_mtime, Stream(file), path=path)
+                        yield from self._file_or_archive(member, Budget(str(path), status.st_size), 0)
+
+    def _file_or_archive(self, member: InputFile, budget: Budget, depth: int) -> Iterator[InputFile]:
+        if not member.stream or not ARCHIVE.search(member.name):
+            yield member
+            return
+        stream = decompressed(member.stream, budget)
+        if not _is_archive(stream):
+            if not posixpath.basename(member.name).startswith("._"):  # macOS's extended attributes
+                self.damaged[member.name] = "not an archive"
+        elif depth == MAX_NESTING:
             raise BadFile(
-                Text("{path} holds more than {limit} MiB.", path=path, limit=MAX_BYTES >> 20),
-                fix=Text("Save the configuration without the status: pcs cluster cib --config > cib.xml"),
+                Text("{path} nests archives more than {limit} deep.", path=self.path, limit=MAX_NESTING),
+                fix=Text("If you trust the file, unpack it and name the result."),
+                code="cib.too_deep",
+            )
+        else:
+            yield from self._archive(member.name, stream, budget, depth + 1, None)
+
+    def _archive(
+        self, name: str, stream: Stream, budget: Budget, depth: int, seekable: BinaryIO | None
+    ) -> Iterator[InputFile]:
+        is_zip = stream.head(4) == b"PK\x03\x04"
+        try:
+            for inner, modified, link, blocks in (
+                _zip_members(stream, budget, seekable) if is_zip else _tar_members(stream, budget)
+            ):
+                self._count_member()
+                if _leaves(inner):
+                    raise unsafe(inner, name)
+                full = f"{name}/{posixpath.normpath(inner)}"
+                if link:
+                    if _leaves(link):
+                        self.outward_links.append(inner)
+                    target = link if link.startswith("/") else f"{name}/{posixpath.normpath(link)}"
+                    yield InputFile(full, modified, link=target)
+                elif blocks:
+                    yield from self._file_or_archive(InputFile(full, modified, Stream(blocks)), budget, depth)
+        except Damaged as error:
+            self.damaged[name] = str(error)
+
+    def _count_member(self) -> None:
+        self._count += 1
+        if self._count > MAX_MEMBERS:
+            raise BadFile(
+                Text("{path} holds more than {limit} files.", path=self.path, limit=MAX_MEMBERS),
+                fix=Text("Name only the files or directories of the cluster."),
                 code="cib.too_large",
             )
-    return bytes(data)
 
 
-def _tar_members(data: bytes) -> Iterator[Member]:
-    with tarfile.open(fileobj=io.BytesIO(data), mode="r:") as archive:
-        for member in archive:
+# Name, modification time, link target (relative to the archive's root), and a regular file's content.
+_Member = tuple[str, float, str, Iterator[bytes] | None]
+
+
+def _is_archive(stream: Stream) -> bool:
+    head = stream.head(262)
+    return head[257:] == b"ustar" or head.startswith(b"PK\x03\x04")
+
+
+@contextlib.contextmanager
+def _as_damage() -> Iterator[None]:
+    try:
+        yield
+    except DAMAGE as error:
+        raise Damaged(str(error)) from None
+
+
+def _tar_members(stream: Stream, budget: Budget) -> Iterator[_Member]:
+    source: Any = stream
+    with _as_damage(), tarfile.TarFile(fileobj=source) as archive:
+        while member := archive.next():
+            archive.members.clear()  # type: ignore[attr-defined]  # tarfile would keep every header
+            if max(len(member.name), len(member.linkname)) > MAX_NAME or member.size < 0:
+                raise Damaged("invalid header")
+            budget.require(member.size)
             folder = posixpath.dirname(member.name) if member.issym() else ""
             link = posixpath.join(folder, member.linkname) if member.linkname else ""
-            reader = partial(archive.extractfile, member)
-            yield member.name, link, reader if member.isfile() else None
+            is_plain = member.isfile() and not member.issparse()
+            yield member.name, member.mtime, link, _section(stream, member.size) if is_plain else None
+    # tarfile also stops silently at a missing or invalid header.
+    if stream.last_read != bytes(tarfile.BLOCKSIZE):
+        raise Damaged("unexpected end of data")
+    for _ in stream.blocks():  # reaches the compression's checksum
+        pass
 
 
-def _zip_members(data: bytes) -> Iterator[Member]:
-    with zipfile.ZipFile(io.BytesIO(data)) as archive:
-        for member in archive.infolist():
-            if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-                raise ValueError("unsupported compression method")  # zipfile cannot limit their output
-            reader = partial(archive.open, member)
-            yield member.filename.replace("\\", "/"), "", None if member.is_dir() else reader
+def _section(stream: Stream, size: int) -> Iterator[bytes]:
+    while size:
+        block = stream.read1(size)
+        if not block:
+            raise Damaged("unexpected end of data")
+        size -= len(block)
+        yield block
 
 
-def _from_archive(members: Iterable[Member], path: Path) -> tuple[bytes, bytes]:
-    """pcs stores cib.xml and corosync.conf at the top (pcs/config.py, config_backup_path_list).
+def _zip_members(stream: Stream, budget: Budget, seekable: BinaryIO | None) -> Iterator[_Member]:
+    with contextlib.ExitStack() as stack:
+        file: IO[bytes] = seekable or stack.enter_context(tempfile.TemporaryFile())
+        if not seekable:  # a zip file's index is at its end
+            file.writelines(stream.blocks())
+            file.flush()
+        with _as_damage(), zipfile.ZipFile(file) as archive:
+            for member in archive.infolist():
+                if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+                    raise Damaged("unsupported compression method")  # zipfile cannot limit their output
+                if member.flag_bits & 1:
+                    raise Damaged("encrypted")
+                budget.spend(member.file_size)
+                name, modified = member.filename.replace("\\", "/"), time.mktime((*member.date_time, 0, 0, -1))
+                if stat.S_ISLNK(member.external_attr >> 16) and member.file_size <= MAX_NAME:
+                    target = os.fsdecode(archive.read(member))
+                    yield name, modified, posixpath.join(posixpath.dirname(name), target), None
+                else:
+                    blocks = _zip_blocks(partial(archive.open, member))
+                    yield name, modified, "", None if name.endswith("/") else blocks
 
-    The other members, which include the cluster's keys, are not read.
-    """
-    files: dict[str, bytes] = {}
-    names: list[str] = []
-    for number, (name, link, reader) in enumerate(islice(members, MAX_MEMBERS + 1)):
-        if number == MAX_MEMBERS:
-            raise BadFile(
-                Text("The archive {path} has more than {limit} members.", path=path, limit=MAX_MEMBERS),
-                fix=Text("Unpack the archive and name one CIB file."),
-                code="cib.too_large",
-            )
-        if _leaves(name) or _leaves(link):
-            raise BadFile(
-                Text("The member {name!r} of {path} leaves the archive's directory.", name=name, path=path),
-                fix=Text("Do not unpack this archive. Ask for a new one from `pcs config backup`."),
-                code="cib.unsafe_archive",
-            )
-        base = posixpath.basename(name)
-        if reader and base in ("cib.xml", "corosync.conf"):
-            if base == "cib.xml":
-                names.append(name)
-            if base not in files:
-                with reader() as file:
-                    files[base] = _limited(file, path)
-    if len(names) != 1:
-        raise BadFile(
-            Text("The archive {path} has {count} files named cib.xml.", path=path, count=len(names)),
-            details=", ".join(map(repr, names[:10])),
-            fix=Text("Unpack the archive and name one CIB file."),
-            code="cib.several" if names else "cib.not_in_archive",
-        )
-    return files["cib.xml"], files.get("corosync.conf", b"")
+
+def _zip_blocks(opener: Callable[[], IO[bytes]]) -> Iterator[bytes]:
+    with opener() as file:
+        while block := file.read(BLOCK):
+            yield block
 
 
 def _leaves(name: str) -> bool:
     return name.startswith("/") or posixpath.normpath(name).split("/")[0] == ".."
 
 
-def _damaged(path: Path, error: Exception) -> BadFile:
+def content(stream: Stream, name: str, limit: int = MAX_BYTES) -> bytes:
+    """A small file, decompressed. Raises BadFile."""
+    data = bytearray()
+    try:
+        for block in decompressed(stream, Budget(shown(name), 0)).blocks():
+            data += block
+            if len(data) > limit:
+                raise BadFile(
+                    Text("{path} holds more than {limit} MiB.", path=shown(name), limit=limit >> 20),
+                    fix=Text("Save the configuration without the status: pcs cluster cib --config > cib.xml"),
+                    code="cib.too_large",
+                )
+    except Damaged as error:
+        raise damaged(name, str(error)) from None
+    return bytes(data)
+
+
+def open_file(path: Path, name: str) -> BinaryIO:
+    try:
+        return path.open("rb")
+    except OSError as error:
+        raise unreadable(name, error.strerror or "") from None
+
+
+def plain_name(name: str) -> str:
+    """The last part of a name, without the suffixes of compression."""
+    return COMPRESSED.sub("", posixpath.basename(name))
+
+
+def shown(name: str) -> str:
+    """A name for a message: an archive may put control characters or invalid bytes into it."""
+    return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in name)
+
+
+def unreadable(name: str, reason: str) -> BadFile:
     return BadFile(
-        Text("{path} cannot be unpacked: it is damaged, incomplete or encrypted.", path=path),
-        details=ascii(str(error))[1:-1],
+        Text("Cannot read {path}: {reason}.", path=shown(name), reason=reason),
+        fix=Text("Check the file's name and permissions."),
+        code="cib.unreadable",
+    )
+
+
+def damaged(name: str, reason: str) -> BadFile:
+    return BadFile(
+        Text("{path} cannot be unpacked: it is damaged, incomplete or encrypted.", path=shown(name)),
+        details=shown(reason),
         fix=Text("Copy the file again, in binary mode."),
         code="cib.damaged",
+    )
+
+
+def incomplete(name: str) -> Text:
+    return Text("{path} is incomplete or damaged; only its beginning was read.", path=shown(name))
+
+
+def unsafe(member: str, archive: str) -> BadFile:
+    return BadFile(
+        Text("The member {name!r} of {path} leaves the archive's directory.", name=member, path=shown(archive)),
+        fix=Text("Do not unpack this archive. Ask for a new one."),
+        code="cib.unsafe_archive",
     )

@@ -1,0 +1,100 @@
+"""Recognizes the files of a report by their names, and logs with unusual names by their content.
+
+The names are from Pacemaker's tools/report.collector.in and report.common.in (1.1 to 3.0), crmsh's
+crmsh/report/ (formerly hb_report), and the plugins pacemaker, corosync, logs, host and systemd of sos.
+"""
+
+from __future__ import annotations
+
+import re
+from enum import Enum, auto
+
+from labctl.pacemaker.cibfile.choice import CIB_NAMES, COROSYNC_CONF, SCHEDULER_INPUT
+from labctl.pacemaker.cibfile.unpack import plain_name
+
+
+class FileKind(Enum):
+    LOG = auto()
+    SCHEDULER_INPUT = auto()
+    CIB = auto()
+    COROSYNC_CONF = auto()
+    NODE_MARKER = auto()  # only a node's own directory has it
+    HOST_NAME = auto()
+    CLOCK = auto()  # says something about the time zone
+    BINARY_JOURNAL = auto()
+    UNKNOWN = auto()  # its content decides
+    OTHER = auto()
+
+
+SNIFF_BYTES = 2**18
+# The directories at the top of a sos report, or of a copy of a host's files.
+HOST_TREE = re.compile(r"(?:^|/)(?=(?:sos_[a-z]+|etc|proc|sys|usr|run|boot|dev|lib|var/(?:log|lib|spool))/)")
+NESTED_REPORT = re.compile(r"sos_commands/\w+/crm_report/")
+NODE_MARKERS = ("RUNNING", "STOPPED", "sysstats.txt", "permissions.txt")
+LOG_NAME = re.compile(
+    r"(messages|syslog|localmessages|ha-log|ha-debug|cluster-log|journal(_(pacemaker|corosync|sbd))?"
+    r"|(pacemaker|corosync|daemon|kern)\.log)([-.](log|txt|extract|[0-9]+))*",
+    re.IGNORECASE,
+)
+# Excerpts of the logs and output of commands, which would be taken for logs.
+NO_LOG = re.compile(r"(analysis|events|description|sysinfo|crm_verify|fdata|report)\.(txt|out)|\._.*|.*\.(info|dot)")
+IN_HOST_TREE = (
+    (r"sos_(commands|strings)/logs/journalctl_--no-pager[^/]*", FileKind.LOG),
+    (r"sos_commands/(host|general)/hostname|etc/hostname", FileKind.HOST_NAME),
+    (r"sos_commands/systemd/timedatectl|etc/(localtime|timezone)", FileKind.CLOCK),
+    (r"(var|run)/log/journal/.*", FileKind.BINARY_JOURNAL),
+    (r"etc/corosync/corosync\.conf", FileKind.COROSYNC_CONF),
+    (r"var/lib/(pacemaker/cib|heartbeat/crm)/cib\.xml", FileKind.CIB),
+    (r"var/log/(audit|pcsd|sa|installer|anaconda|crmsh|[a-z]+/bundles)/.*", FileKind.OTHER),
+)
+DAEMON_LINE = re.compile(
+    rb"[0-9]:[0-9]{2}:[0-9]{2}[^\n]{0,300}?[ \t]"
+    rb"(?:pacemakerd|pacemaker[-_][a-z]+|crmd|pengine|stonith-ng|lrmd|attrd|cib|corosync) {0,20}(?:\[[0-9A-Z]|:)"
+)
+TIME_STAMP = re.compile(rb"[0-9]:[0-9]{2}:[0-9]{2}")
+
+
+def split_host_tree(name: str, start: int) -> tuple[str, str]:
+    """The top of the host's tree that holds a file, and the rest of the name; empty outside such a tree.
+
+    start: the length of the user's own part of the name, which says nothing about the layout.
+    """
+    match = HOST_TREE.search(name, start)
+    if not match or NESTED_REPORT.search(name, start):
+        return "", ""
+    return name[: match.start()], name[match.end() :]
+
+
+def kind_by_name(name: str, start: int) -> FileKind:
+    base, inner = plain_name(name), split_host_tree(name, start)[1]
+    if SCHEDULER_INPUT.fullmatch(base):
+        return FileKind.SCHEDULER_INPUT
+    if inner:
+        if inner.startswith("sos_strings/") and "/var.log." in inner:  # a shortened file, under its whole path
+            base = plain_name(base.removesuffix(".tailed")).removeprefix("var.log.")
+        elif kind := next((kind for pattern, kind in IN_HOST_TREE if re.fullmatch(pattern, inner)), None):
+            return kind
+        elif not inner.startswith("var/log/"):
+            return FileKind.OTHER
+    elif base in CIB_NAMES:
+        return FileKind.CIB
+    elif base == COROSYNC_CONF:
+        return FileKind.COROSYNC_CONF
+    elif base in NODE_MARKERS:
+        return FileKind.NODE_MARKER
+    elif base == "time.txt":
+        return FileKind.CLOCK
+    if LOG_NAME.fullmatch(base):
+        return FileKind.LOG
+    return FileKind.OTHER if NO_LOG.fullmatch(base) or base.endswith(".blackbox") else FileKind.UNKNOWN
+
+
+def kind_by_content(head: bytes, *, is_named: bool) -> FileKind:
+    """head: the first SNIFF_BYTES of the text. is_named: the user has named this very file."""
+    if head.startswith(b"LPKSHHRH"):  # systemd's docs/JOURNAL_FILE_FORMAT.md
+        return FileKind.BINARY_JOURNAL
+    if is_named and re.search(rb"(?m)^<(cib|configuration)[\s>]", head[:4096]):
+        return FileKind.CIB
+    if is_named and re.search(rb"(?m)^[ \t]*totem[ \t]*\{", head):
+        return FileKind.COROSYNC_CONF
+    return FileKind.LOG if (TIME_STAMP if is_named else DAEMON_LINE).search(head) else FileKind.OTHER

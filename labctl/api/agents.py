@@ -14,6 +14,7 @@ from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
 from labctl.trials.agents.agent import type_name
 from labctl.trials.agents.resource import AgentTestRequest, Mode
+from labctl.trials.agents.source import installed_name
 from labctl.trials.agents.tester import AgentTest
 
 
@@ -39,13 +40,14 @@ def check_agent(
 ) -> AgentResult:
     """Test an OCF resource agent, which includes powering off a node. `.ok` is the verdict.
 
+    file: a file on the host, or the name of an agent on the nodes, e.g. ocf:heartbeat:Dummy.
     Raises UsageError, Busy or ActionFailed if the test cannot start.
     """
     path, request = Path(file), AgentTestRequest.checked(parameters or {}, meta or {}, mode)
     if junit:
         require_output_path(Path(junit))
     lab.require_running()
-    if not path.is_file():
+    if not path.is_file() and not installed_name(path):
         raise UsageError(Text("There is no file {path}.", path=file), code="agent.file_not_found")
     command = f"labctl agent test{lab.flag}"
     with (

@@ -41,10 +41,23 @@ def operation(function: Callable[Concatenate[Subject, P], T]) -> Callable[Concat
 
     The first argument is a Context, or has one as `.context`. Not for generators: their bodies run later.
     """
+    unchecked = unprivileged_operation(function)
 
     @functools.wraps(function)
     def run(subject: Subject, /, *args: P.args, **kwargs: P.kwargs) -> T:
         require_root()
+        return unchecked(subject, *args, **kwargs)
+
+    return run
+
+
+def unprivileged_operation(
+    function: Callable[Concatenate[Subject, P], T],
+) -> Callable[Concatenate[Subject, P], T]:
+    """As operation(), but for any user. For work on files, without a lab."""
+
+    @functools.wraps(function)
+    def run(subject: Subject, /, *args: P.args, **kwargs: P.kwargs) -> T:
         with (subject if isinstance(subject, Context) else subject.context).active():
             cancellation().check()
             return function(subject, *args, **kwargs)

@@ -1,32 +1,67 @@
-"""Chooses the node image whose Pacemaker reads a saved CIB."""
+"""Chooses the programs that read a saved cluster: those of a node image, or those of the host."""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
+from labctl.api.handle import require_root
 from labctl.base.context import Context
-from labctl.base.errors import CommandFailed, HostLacks, UsageError
+from labctl.base.errors import CommandFailed, HostLacks, NotPermitted, UsageError
 from labctl.base.paths import image_store
 from labctl.base.text import Text
-from labctl.image.sandbox import Sandbox, stored_sandbox, version
+from labctl.image.sandbox import (
+    HOST,
+    OLDEST_ON_HOST,
+    Sandbox,
+    host_sandbox,
+    image_record,
+    stored_sandbox,
+    version,
+)
 from labctl.image.store import ImageStore
 from labctl.labfile.family import AUTO, families, load_family
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cibfile import crm_text
+
+CRMSH_FAMILIES = ("debian", "debian13")  # CentOS has no such package
+_OLDEST = ".".join(map(str, OLDEST_ON_HOST))
+
+
+def read_saved(context: Context, file: Path) -> cibfile.CibFile:
+    """As cibfile.read(), but it also accepts crmsh's text. Raises BadFile, HostLacks and NotPermitted."""
+
+    def convert(text: str, name: str) -> cibfile.CibFile:
+        sandbox = _crmsh_sandbox(context)
+        with blaming_the_image(sandbox):
+            return crm_text.converted(sandbox, text, name)
+
+    return cibfile.read(file, convert)
 
 
 def pacemaker_sandbox(context: Context, family: str = AUTO, feature_set: str = "") -> Sandbox:
     """A sandbox with the family's Pacemaker. Its image is pulled or built if it is missing.
 
     With auto: among the stored images, the oldest Pacemaker that supports the CIB's crm_feature_set, and
-    otherwise the newest. Raises UsageError for an unknown family, HostLacks and ActionFailed.
+    otherwise the newest, including the host's. A user other than root always gets the host's.
+    Raises UsageError for an unknown family, NotPermitted, HostLacks and ActionFailed.
     """
     store = ImageStore(image_store())
     names = families() if family == AUTO else [load_family(family).name]
-    stored = [one for name in names if (one := stored_sandbox(name, store))]
-    if not stored:
-        return _obtained(context, family, store)
-    stored.sort(key=lambda one: one.feature_set)
-    return next((one for one in stored if one.feature_set >= version(feature_set)), stored[-1])
+    if os.geteuid() != 0 and (host := host_sandbox()):
+        return host
+    _require_root_without(Text("Pacemaker's tools, version {version} or later", version=_OLDEST))
+    stored = [sandbox for name in names if (sandbox := stored_sandbox(name, store))]
+    stored.sort(key=lambda sandbox: sandbox.feature_set)
+    if sufficient := [sandbox for sandbox in stored if sandbox.feature_set >= version(feature_set)]:
+        return sufficient[0]
+    if family == AUTO and (host := host_sandbox()):
+        stored.append(host)
+    return (
+        max(stored, key=lambda sandbox: sandbox.feature_set) if stored else _obtained(context, family, store)
+    )
 
 
 @contextmanager
@@ -35,12 +70,56 @@ def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
     try:
         yield
     except CommandFailed as error:
+        if sandbox.family == HOST:
+            raise HostLacks(
+                Text("Cannot run Pacemaker's tools of this host."),
+                details=error.details,
+                fix=Text(
+                    "Repair their installation, or run labctl as root with --family to use a node image."
+                ),
+                code="host.sandbox_failed",
+            ) from None
         raise HostLacks(
             Text("A program of the {family} node image is missing or has failed.", family=sandbox.family),
             details=error.details,
             fix=f"labctl build --family {sandbox.family} --force",
             code="host.sandbox_failed",
         ) from None
+
+
+def _require_root_without(programs: Text) -> None:
+    try:
+        require_root()
+    except NotPermitted as error:
+        error.details = Text(
+            "Root is not needed for this command if the host has {programs}.", programs=programs
+        )
+        raise
+
+
+def _crmsh_sandbox(context: Context) -> Sandbox:
+    """The host, if it has crmsh. Otherwise a node image with that package added."""
+    from labctl.host.needs import require_podman
+    from labctl.image.build import node_tag, stored_image
+    from labctl.image.custom import CustomImageSpec, custom_image
+
+    host = host_sandbox()
+    if host and crm_text.is_available(host):
+        return host
+    _require_root_without(Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST))
+    store = ImageStore(image_store())
+    stored = filter(None, (stored_sandbox(name, store) for name in reversed(CRMSH_FAMILIES)))
+    plain = next(stored, None) or _obtained(context, CRMSH_FAMILIES[0], store)
+    if crm_text.is_available(plain):
+        return plain
+    require_podman()
+    base = stored_image(
+        (image_record(node_tag(plain.family), store) or {}).get("id", ""), plain.family, store=store
+    )
+    image = base and custom_image(CustomImageSpec(packages=("crmsh",)), base, store, context.say)
+    if image and (sandbox := stored_sandbox(plain.family, store, image)):
+        return sandbox
+    raise _no_image(plain.family)
 
 
 def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
@@ -54,8 +133,12 @@ def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
     image = node_image(preferred_family(family), store, UpProgress(context.say))
     if sandbox := stored_sandbox(image.family, store):
         return sandbox
-    raise UsageError(
-        Text("There is no up-to-date node image for --family {family}.", family=image.family),
-        fix=f"labctl build --family {image.family}",
+    raise _no_image(image.family)
+
+
+def _no_image(family: str) -> UsageError:
+    return UsageError(
+        Text("There is no up-to-date node image for --family {family}.", family=family),
+        fix=f"labctl build --family {family}",
         code="image.not_found",
     )

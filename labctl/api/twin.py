@@ -9,11 +9,12 @@ from pathlib import Path
 from pydantic import Field
 
 from labctl.api.families import valid_family
-from labctl.api.handle import operation
+from labctl.api.handle import unprivileged_operation
 from labctl.api.result import Result
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
 from labctl.base.context import Context
 from labctl.host.callers import caller_account
+from labctl.image.sandbox import HOST
 from labctl.labfile.family import AUTO
 from labctl.labfile.twin import output as twin_output
 from labctl.labfile.twin.convert import checked, convert
@@ -25,6 +26,7 @@ from labctl.pacemaker.cib import schema
 LAB_FILE = "compose.yaml"
 LIST_FILE = "substitutions.txt"
 COMMON_SCHEMA = schema.version(cibfile.ASSUMED_SCHEMA)
+PACEMAKER_3_FAMILY = "debian13"
 
 
 class ImportResult(Result):
@@ -38,7 +40,7 @@ class ImportResult(Result):
     warnings: list[TwinWarning]
 
 
-@operation
+@unprivileged_operation
 def import_cluster(
     context: Context,
     file: Path | str,
@@ -54,16 +56,18 @@ def import_cluster(
     """
     directory, family = Path(output), valid_family(family)
     twin_output.require_free(directory)
-    source = cibfile.read(Path(file))
+    source = read_saved(context, Path(file))
     conf = source.corosync_conf if corosync_conf is None else cibfile.read_text(Path(corosync_conf)) or "\n"
     sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
     report = TwinReport()
+    for note in source.notes:
+        report.warn("import.input", note)
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
-    if schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
-        family = sandbox.family
+    if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
+        family = PACEMAKER_3_FAMILY if sandbox.family == HOST else sandbox.family
     twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)
-    account = caller_account()
+    account = caller_account() if os.geteuid() == 0 else None
     twin_output.write(
         directory,
         {

@@ -46,7 +46,7 @@ class Source(Result):
     """A saved CIB, and the family whose Pacemaker has read it."""
 
     file: str
-    family: str
+    family: str = Field(description="`host` for the host's own Pacemaker.")
     notes: list[Message]
 
 

@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from labctl.api.handle import operation
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.api.handle import unprivileged_operation
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
 from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
 from labctl.base.context import Context
 from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.diagnose.why.saved import SavedCluster
+from labctl.image.sandbox import HOST
 from labctl.labfile.family import AUTO
-from labctl.pacemaker import cibfile
 
 
-@operation
+@unprivileged_operation
 def why_saved(context: Context, file: Path | str, name: str, *, family: str = AUTO) -> Explanation:
-    """Explain a resource or node of a CIB, a scheduler input or an archive of `pcs config backup`.
+    """Explain a resource or node of a CIB, a scheduler input, a backup, a report or crmsh's text.
 
     Raises BadFile for the file, and UsageError if it has no such name.
     """
@@ -40,7 +40,11 @@ def why_saved(context: Context, file: Path | str, name: str, *, family: str = AU
 
 def open_saved(context: Context, file: Path, family: str) -> tuple[SavedCluster, str]:
     """The cluster in a file, and the family whose scheduler reads it."""
-    cib = cibfile.read(file).root
-    sandbox = pacemaker_sandbox(context, family, cib.get("crm_feature_set", ""))
+    source = read_saved(context, file)
+    sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
     with blaming_the_image(sandbox):
-        return SavedCluster(cib, str(file), sandbox, sandbox.feature_set), sandbox.family
+        saved = SavedCluster(source.root, str(file), sandbox, sandbox.feature_set)
+    saved.notes[:0] = source.notes
+    if sandbox.family == HOST and family != AUTO:
+        saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
+    return saved, sandbox.family

@@ -14,7 +14,10 @@ from labctl.cli import console
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 
-FILE = typer.Argument(metavar="FILE", help="Path of the resource agent on the host.")
+FILE = typer.Argument(
+    metavar="FILE",
+    help="Path of the resource agent on the host, or an installed one, e.g. ocf:heartbeat:Dummy.",
+)
 OPTION = typer.Option("--option", "-o", metavar="NAME=VALUE", help="Set a resource parameter. Repeatable.")
 AS = typer.Option(
     "--as", metavar="MODE", help="Test only this mode. Default: the modes that the agent supports."

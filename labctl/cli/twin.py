@@ -13,7 +13,9 @@ from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, showing_progress
 
-FILE = typer.Argument(metavar="FILE", help="A CIB, a pe-input file, or an archive of `pcs config backup`.")
+FILE = typer.Argument(
+    metavar="FILE", help="A CIB, a pe-input file, a backup or report archive, or crmsh's text."
+)
 OUTPUT = typer.Option("--output", "-o", metavar="DIRECTORY", help="New directory for the twin's files.")
 COROSYNC = typer.Option(
     "--corosync-conf", metavar="FILE", help="The cluster's corosync.conf, for its quorum options and timers."

@@ -5,6 +5,10 @@ Runs alone, with nothing but the standard library, so that it starts quickly.
 
 Run as root: python -I -S jail.py DIRECTORY LAYER:LAYER… COMMAND …
 The layers are relative to the directory, the topmost first.
+
+Any user can run a program of the host, with one of these words in place of the layers:
+    --host    in the same namespaces, with the host's files read-only, and an empty tmpfs on DIRECTORY
+    --plain   only with the limits, in the existing DIRECTORY; for hosts that refuse namespaces
 """
 
 from __future__ import annotations
@@ -15,12 +19,15 @@ import resource
 import sys
 
 SETUP_FAILED = 125  # as in podman-run(1)
+HOST, PLAIN = "--host", "--plain"
 NOBODY = 65534
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "HOME": "/tmp"}  # noqa: S108
 SCRATCH = "mode=1777,size=1g"
 LIMITS = {resource.RLIMIT_AS: 4 * 1024**3, resource.RLIMIT_NPROC: 4096, resource.RLIMIT_CORE: 0}
 # From linux/sched.h (the mount, UTS, IPC, PID and network namespaces), linux/mount.h and linux/prctl.h.
 NAMESPACES = 0x00020000 | 0x04000000 | 0x08000000 | 0x20000000 | 0x40000000
+USER_NAMESPACE = 0x10000000
+SYS_MOUNT_SETATTR, AT_RECURSIVE, ENOSYS = 442, 0x8000, 38
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
 MS_BIND, MS_MOVE, MS_REC, MS_PRIVATE = 0x1000, 0x2000, 0x4000, 0x40000
 PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS = 1, 38
@@ -32,18 +39,57 @@ _libc = ctypes.CDLL(None, use_errno=True)
 def main(directory: str, layers: str, *command: str) -> int:
     """The command's exit code. Everything that it started ends with it, or with the caller."""
     _check(_libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "prctl")
-    _check(_libc.unshare(NAMESPACES), "unshare")
+    if layers == PLAIN:
+        os.chdir(directory)
+        if os.geteuid() == 0:
+            os.chown(".", NOBODY, NOBODY)
+        return _execute(command, directory)
+    _unshare(as_user=layers == HOST and os.geteuid() != 0)
     if init := os.fork():
         return _wait(init)
     _check(_libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "prctl")
-    _enter(directory, layers)
+    if layers == HOST:
+        _protect_host(directory)
+    else:
+        _enter(directory, layers)
     # PID 1 stays root, so the command cannot keep it alive.
     if child := os.fork():
         return _wait(child)
+    return _execute(command, directory if layers == HOST else ENVIRONMENT["HOME"])
+
+
+def _execute(command: tuple[str, ...], home: str) -> int:
     _drop_privileges()
+    _check(_libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "prctl")  # a change of user clears it
+    environment = ENVIRONMENT | {"HOME": home, "TMPDIR": home, "CIB_shadow_dir": home}
     _libc.signal(SIGPIPE, None)  # Python ignores it, and the command would inherit that
     # env(1) searches PATH, because os.execvpe() imports a module, and the host's files are gone.
-    return os.execve("/usr/bin/env", ["env", "--", *command], ENVIRONMENT)  # noqa: S606 (no shell is wanted)
+    return os.execve("/usr/bin/env", ["env", "--", *command], environment)  # noqa: S606 (no shell is wanted)
+
+
+def _unshare(*, as_user: bool) -> None:
+    """A user keeps their ids in a user namespace, so the command starts without its capabilities."""
+    maps = {
+        "setgroups": "deny",
+        "uid_map": f"{os.geteuid()} " * 2 + "1",
+        "gid_map": f"{os.getegid()} " * 2 + "1",
+    }
+    _check(_libc.unshare(NAMESPACES | (USER_NAMESPACE if as_user else 0)), "unshare")
+    for name, text in maps.items() if as_user else ():
+        with open(f"/proc/self/{name}", "w") as file:  # noqa: PTH123 (pathlib is slow to import)
+            file.write(text)
+
+
+def _protect_host(scratch: str) -> None:
+    _mount("none", "/", "", MS_REC | MS_PRIVATE)
+    attributes = (ctypes.c_uint64 * 4)(MS_RDONLY | MS_NOSUID)  # struct mount_attr of mount_setattr(2)
+    size = ctypes.c_size_t(ctypes.sizeof(attributes))
+    answer = _libc.syscall(ctypes.c_long(SYS_MOUNT_SETATTR), -1, b"/", AT_RECURSIVE, attributes, size)
+    if answer and ctypes.get_errno() != ENOSYS:  # before Linux 5.12
+        _check(answer, "mount_setattr")
+    _mount("tmpfs", "/run", "tmpfs", MS_RDONLY)  # hides the sockets of the host's services
+    _mount("tmpfs", scratch, "tmpfs", MS_NOSUID | MS_NODEV, SCRATCH)
+    os.chdir(scratch)
 
 
 def _enter(directory: str, layers: str) -> None:
@@ -64,14 +110,18 @@ def _enter(directory: str, layers: str) -> None:
 
 
 def _drop_privileges() -> None:
+    is_root = os.geteuid() == 0
     for kind, wanted in LIMITS.items():
+        if kind == resource.RLIMIT_NPROC and not is_root:  # it would count the user's other threads
+            continue
         hard = resource.getrlimit(kind)[1]
         limit = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
         resource.setrlimit(kind, (limit, limit))
     _check(_libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "prctl")
-    os.setgroups([])
-    os.setgid(NOBODY)
-    os.setuid(NOBODY)
+    if is_root:
+        os.setgroups([])
+        os.setgid(NOBODY)
+        os.setuid(NOBODY)
 
 
 def _wait(pid: int) -> int:

@@ -1,12 +1,20 @@
-"""Runs a node image's programs without a lab, for input that is not trusted (docs/adr/0030-sandbox.md)."""
+"""Runs Pacemaker's tools without a lab, for input that is not trusted (docs/adr/0030-sandbox.md).
+
+They are those of a node image, or those of the host.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import os
 import re
+import shutil
 import sys
+import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
 from labctl.base import run
 from labctl.base.errors import HostLacks, TimedOut
@@ -15,37 +23,55 @@ from labctl.host import jail
 from labctl.image.build import EMPTY_CIB, node_tag
 from labctl.image.store import ImageStore
 
+HOST = "host"  # in place of a family
+OLDEST_ON_HOST = (2, 1, 5)  # the oldest Pacemaker of a family; ./lab has the same rule
+HOST_SCRATCH = Path("/dev/shm")  # noqa: S108 (covered by an empty tmpfs; the tools may be in /tmp)
+# They locate an installation outside of /usr.
+HOST_VARIABLES = ("LD_LIBRARY_PATH", "PYTHONPATH", "PCMK_schema_directory")
+PROBE = 'set -e; crm_simulate --version; cibadmin --empty; ls "$PCMK_schema_directory"/pacemaker-3.0.rng'
+PROBE_SECONDS = 30.0
+
 
 @dataclass(frozen=True)
 class Sandbox:
-    """A family's node image, ready to run commands. It holds no process or mount, and threads may share it.
+    """A node image or the host, ready to run commands. It holds no process or mount; threads may share it.
 
-    layers: relative to the directory, the topmost first.
+    family: HOST for the host's own programs.
+    layers: relative to the directory, the topmost first; for the host, the mode of labctl.host.jail.
     feature_set: the newest crm_feature_set that its Pacemaker supports, e.g. (3, 16, 2).
+    variables: NAME=VALUE, in addition to the jail's environment.
     """
 
     family: str
     directory: Path
     layers: tuple[str, ...]
     feature_set: tuple[int, ...]
+    variables: tuple[str, ...] = ()
 
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> run.RunResult:
-        """Run a command as Node.run() does, but as the user nobody and without a network.
+        """Run a command as Node.run() does, but without privileges and without a network.
 
-        It starts in /tmp, which is the only writable directory, and empty for each command.
+        It starts in $TMPDIR, which is the only writable directory, and empty for each command.
         Raises HostLacks if the host refuses the sandbox, TimedOut, and CommandFailed.
         """
-        prefix = [sys.executable, "-I", "-S", jail.__file__, str(self.directory), ":".join(self.layers)]
+        is_plain = self.layers == (jail.PLAIN,)
         try:
-            result = run.run([*prefix, *argv], timeout=timeout, check=False, stdin=stdin)
+            with (
+                tempfile.TemporaryDirectory(prefix="labctl-") if is_plain else contextlib.nullcontext()
+            ) as scratch:
+                place = [scratch or str(self.directory), ":".join(self.layers)]
+                prefix = [sys.executable, "-I", "-S", jail.__file__, *place, *self.variables]
+                result = run.run([*prefix, *argv], timeout=timeout, check=False, stdin=stdin)
         except TimedOut:
             late = Text("{tool} did not finish within {seconds:.0f} s.", tool=argv[0], seconds=timeout)
             raise TimedOut(late) from None
         if result.rc == jail.SETUP_FAILED and result.stderr.startswith("jail: "):
             raise HostLacks(
-                Text("Cannot run the programs of the {family} node image.", family=self.family),
+                Text("Cannot run Pacemaker's tools of this host.")
+                if self.family == HOST
+                else Text("Cannot run the programs of the {family} node image.", family=self.family),
                 details=result.stderr.strip(),
                 fix="labctl doctor",
                 code="host.sandbox_failed",
@@ -54,13 +80,37 @@ class Sandbox:
         return result.required() if check else result
 
 
-def stored_sandbox(family: str, store: ImageStore) -> Sandbox | None:
+def host_sandbox() -> Sandbox | None:
+    """The sandbox of the tools on the host's PATH; None if they are missing, too old or do not run."""
+    path = f"{os.environ.get('PATH', '')}:{jail.ENVIRONMENT['PATH']}"
+    program = shutil.which("crm_simulate", path=path)
+    if program is None:
+        return None
+    prefix = Path(program).resolve().parent.parent
+    variables = {"PATH": path, "PCMK_schema_directory": str(prefix / "share/pacemaker")}
+    variables |= {name: os.environ[name] for name in HOST_VARIABLES if os.environ.get(name)}
+    # The host may be a cluster node. With this, no tool turns to its live CIB.
+    variables["CIB_file"] = "/nonexistent"
+    for mode in (jail.HOST, jail.PLAIN):
+        sandbox = Sandbox(HOST, HOST_SCRATCH, (mode,), (), tuple(map("=".join, variables.items())))
+        try:
+            result = sandbox.run(["sh", "-c", PROBE], timeout=PROBE_SECONDS, check=False)
+        except HostLacks:  # e.g. in a container, or under AppArmor's restriction of user namespaces
+            continue
+        if not result.ok or version(result.stdout.partition("\n")[0])[:3] < OLDEST_ON_HOST:
+            return None
+        return replace(sandbox, feature_set=_feature_set(result.stdout))
+    return None
+
+
+def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbox | None:
     """The sandbox of the family's stored image, up to date or not; None without an image.
 
+    image_id: an image that is based on it.
     Reads the store's index and its layers' short names (containers/storage, drivers/overlay), which is
     much faster than asking podman.
     """
-    image = next((one for one in store.records("images") if node_tag(family) in one.get("names", ())), None)
+    image = image_record(image_id or node_tag(family), store)
     if image is None:
         return None
     directory = store.graph_root / "overlay"
@@ -71,8 +121,18 @@ def stored_sandbox(family: str, store: ImageStore) -> Sandbox | None:
         empty_cib = next(filter(Path.is_file, copies)).read_text()
     except (KeyError, FileNotFoundError, StopIteration):  # removed meanwhile, or not a node image
         return None
-    found = re.search(r'crm_feature_set="([^"]*)"', empty_cib)
-    return Sandbox(family, directory, layers, version(found[1] if found else ""))
+    return Sandbox(family, directory, layers, _feature_set(empty_cib))
+
+
+def image_record(name: str, store: ImageStore) -> dict[str, Any] | None:
+    """The entry of the store's index that has this name or id."""
+    records = store.records("images")
+    return next((record for record in records if name in (record["id"], *record.get("names", ()))), None)
+
+
+def _feature_set(cib: str) -> tuple[int, ...]:
+    match = re.search(r'crm_feature_set="([^"]*)"', cib)
+    return version(match[1] if match else "")
 
 
 def version(text: str) -> tuple[int, ...]:

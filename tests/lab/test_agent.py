@@ -324,3 +324,31 @@ def test_direct_calls_get_pacemakers_environment(lab, write, mode, notify, kinds
     assert direct.keys() == real.keys()
     for kind in real:
         assert direct[kind] == real[kind], kind
+
+
+def split_off_library(agent: Path) -> Path:
+    """Move the agent's code into a file beside it, which the agent then reads."""
+    library = agent.with_name("acme-functions")
+    library.write_text(agent.read_text())
+    agent.write_text('#!/bin/sh\n. "$(dirname "$0")/acme-functions"\n')
+    return library
+
+
+def test_an_agent_finds_its_library_on_the_host(lab, write):
+    agent = write("sleeper")
+    split_off_library(agent)
+    assert run_test(lab, agent).having("failed") == []
+
+
+def test_an_installed_agent_is_tested_by_its_name_and_stays(lab, write):
+    agent, provider = write("sleeper"), "/usr/lib/ocf/resource.d/acme"
+    install = 'mkdir -p "$1" && printf %s "$3" >"$1/$2" && chmod +x "$1/$2"'
+    for file in (split_off_library(agent), agent):
+        for node in NODES:
+            lab.on(node, "sh", "-c", install, "sh", provider, file.name, file.read_text())
+    try:
+        assert run_test(lab, Path("ocf:acme:sleeper")).having("failed") == []
+        assert lab.on(NODES[0], "ls", provider).stdout.split() == ["acme-functions", "sleeper"]
+    finally:
+        for node in NODES:
+            lab.on(node, "rm", "-rf", provider)

@@ -115,10 +115,11 @@ def test_rewritten_parts_follow_the_schema(run_import, sandbox):
         (cib('<primitive id="odd" class="ocf"/>'), "cib.invalid", "odd"),
         (cib(primitive("$(id)")), "cib.invalid", "$(id)"),
         (cib('<swarm id="new"/>', schema="9.1"), "cib.newer_schema", "swarm"),
+        (cib(primitive("twice") * 2, schema="9.1"), "cib.invalid", "twice"),
         (cib('<bundle id="box"/>'), "import.bundle", "box"),
         (SHOP[:3000], "cib.truncated", "input"),
     ],
-    ids=["invalid", "command as id", "newer syntax", "bundle", "cut"],
+    ids=["invalid", "command as id", "newer syntax", "repeated id", "bundle", "cut"],
 )
 def test_a_refusal_names_the_cause_and_writes_nothing(run_import, tmp_path, text, error, word):
     refused(run_import(text), BAD_FILE, word, error=error)

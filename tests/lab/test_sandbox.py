@@ -77,7 +77,7 @@ def replace_program(sandbox, tmp_path, monkeypatch):
     def replace_(name, script):
         real = shell(sandbox, 'cd -P "$(dirname "$(command -v "$1")")" && pwd', name).stdout.strip()
         path = tmp_path / "layer" / real.lstrip("/") / name
-        path.parent.mkdir(parents=True)
+        path.parent.mkdir(parents=True, exist_ok=True)
         if script is None:
             os.mknod(path, stat.S_IFCHR, 0)  # a whiteout of overlayfs
         else:
@@ -111,10 +111,21 @@ def read_cib(command, schema, directory):
 def test_a_broken_program_is_no_fault_of_the_cib(replace_program, tmp_path, case, script):
     command, schema, program = case
     replace_program(program, script)
+    if (program, script) == ("python3", None):  # Pacemaker validates instead
+        replace_program("cibadmin", None)
     with pytest.raises(HostLacks) as raised:
         read_cib(command, schema, tmp_path)
     assert raised.value.code == "host.sandbox_failed"
     assert raised.value.fix.startswith("labctl build --family ")
+
+
+@pytest.mark.parametrize("program", ["xmllint", "python3"])
+def test_an_image_without_a_validator_still_tells_valid_from_invalid(replace_program, tmp_path, program):
+    replace_program(program, None)
+    assert read_cib("import", "3.9", tmp_path).resources
+    (tmp_path / "odd.xml").write_text(cib('<primitive id="odd" class="ocf"/>'))
+    with raises_code("cib.invalid"):
+        twin.import_cluster(Context(), tmp_path / "odd.xml", tmp_path / "odd")
 
 
 def test_a_refusal_by_pacemaker_is_a_fault_of_the_cib(replace_program, tmp_path):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Sequence
 from typing import Protocol
 from xml.etree import ElementTree as ET
@@ -13,7 +14,7 @@ from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.pacemaker.cib.elements import parse_xml
 
-SCHEMAS = "/usr/share/pacemaker"
+IN_SCHEMAS = 'cd "${PCMK_schema_directory:-/usr/share/pacemaker}"'
 SECONDS = 300.0
 SHOWN_ERRORS = 5
 # Follows a Pacemaker tool in a shell script, and ends the script if the failure says nothing about the input:
@@ -28,7 +29,10 @@ CIB_file=$file cibadmin --upgrade --force >&2; {EXIT_IF_BROKEN}
 # Prints the errors as JSON, or null for a valid CIB. Every node image has lxml, but not xmllint.
 VALIDATE = """
 import json, sys
-from lxml import etree
+try:
+    from lxml import etree
+except ImportError:
+    sys.exit(127)
 schema, cib = etree.RelaxNG(file=sys.argv[1]), etree.parse(sys.stdin.buffer)
 def describe(error):
     names = [f'element {e.tag} id="{e.get("id")}"' if e.get("id") else f"element {e.tag}"
@@ -36,6 +40,15 @@ def describe(error):
     return ": ".join([*names, error.message])
 print(json.dumps(None if schema.validate(cib) else [describe(e) for e in list(schema.error_log)[:100]]))
 """
+NOT_INSTALLED = 127
+# For a host without lxml. Prints nothing if the CIB is valid; the errors are less precise.
+VALIDATE_BY_PACEMAKER = f"""
+file=$(mktemp) && trap 'rm -f "$file"' EXIT && cat >"$file" || exit
+errors=$(CIB_file=$file cibadmin --query -V 2>&1 >/dev/null); {EXIT_IF_BROKEN}
+[ $code = 0 ] || printf '%s\\n' "${{errors:-exit code $code}}"
+"""
+# Elements whose id refers to another element, or is no XML ID (xml/*.rng).
+NOT_IDENTIFIED = frozenset({"node", "resource_ref", "obj_ref", "role", "acl_target", "acl_group"})
 
 
 class CommandRunner(Protocol):
@@ -65,19 +78,24 @@ def accepted(runner: CommandRunner, configuration: ET.Element, declared: str, na
     A CIB of a newer Pacemaker passes as long as it uses no newer syntax. name: of the file, for the error.
     Raises BadFile for the configuration, and the runner's error if the validation cannot run.
     """
-    listing = runner.run(["sh", "-c", f"cd {SCHEMAS} && ls pacemaker-*.rng"], timeout=SECONDS).stdout.split()
+    listing = runner.run(["sh", "-c", f"{IN_SCHEMAS} && ls pacemaker-*.rng"], timeout=SECONDS).stdout.split()
     known = sorted(filter(version, (file.removesuffix(".rng") for file in listing)), key=version)
     newest = {version(schema)[0]: schema for schema in known}
     candidates = dict.fromkeys([*([declared] if declared in known else []), *reversed(newest.values())])
     ET.indent(configuration, level=1)
     details = ""
     for schema in candidates:
-        text = ET.tostring(document(configuration, schema), encoding="unicode")
-        argv = ["python3", "-I", "-c", VALIDATE, f"{SCHEMAS}/{schema}.rng"]
-        errors = json.loads(runner.run(argv, stdin=text, timeout=SECONDS).stdout)
+        errors = _errors(runner, configuration, schema)
         if errors is None:
             return schema
         details = details or "\n".join(list(dict.fromkeys(errors))[:SHOWN_ERRORS])
+    if repeated := _repeated_ids(configuration):  # invalid in every schema, including newer ones
+        raise BadFile(
+            Text("{path} uses the id {id!r} more than once.", path=name, id=repeated[0]),
+            details=details,
+            fix=Text("Correct these elements."),
+            code="cib.invalid",
+        )
     if version(declared) > version(known[-1]):
         raise BadFile(
             Text(
@@ -96,6 +114,22 @@ def accepted(runner: CommandRunner, configuration: ET.Element, declared: str, na
         fix=Text("Correct these elements."),
         code="cib.invalid",
     )
+
+
+def _errors(runner: CommandRunner, configuration: ET.Element, schema: str) -> list[str] | None:
+    text = ET.tostring(document(configuration, schema), encoding="unicode")
+    argv = ["sh", "-c", f'{IN_SCHEMAS} && exec python3 -I -c "$@"', "sh", VALIDATE, f"{schema}.rng"]
+    result = runner.run(argv, stdin=text, timeout=SECONDS, check=False)
+    if result.rc == NOT_INSTALLED:
+        output = runner.run(["sh", "-c", VALIDATE_BY_PACEMAKER], stdin=text, timeout=SECONDS).stdout
+        return output.splitlines() or None
+    errors: list[str] | None = json.loads(result.required().stdout)
+    return errors
+
+
+def _repeated_ids(configuration: ET.Element) -> list[str]:
+    ids = Counter(element.get("id") for element in configuration.iter() if element.tag not in NOT_IDENTIFIED)
+    return [name for name, count in ids.items() if name and count > 1]
 
 
 def upgraded(

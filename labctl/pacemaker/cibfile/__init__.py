@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree as ET
@@ -26,15 +27,18 @@ class CibFile:
         return ET.tostring(self.root, encoding="unicode")
 
 
-def read(path: Path) -> CibFile:
+CrmConverter = Callable[[str, str], CibFile]  # from a text in crmsh's syntax, and its file's name
+
+
+def read(path: Path, convert: CrmConverter | None = None) -> CibFile:
     """Read a CIB, a scheduler input, or the newest CIB in an archive or directory.
 
-    The path may continue inside an archive, to name one member.
+    The path may continue inside an archive, to name one member. crmsh's text needs a converter.
     Raises BadFile with a code "cib.…". The schema is not checked: only Pacemaker can do that.
     """
     from labctl.pacemaker.cibfile import choice  # slow, and most labs have no CIB file
 
-    return choice.best_cib(path)
+    return choice.best_cib(path, convert)
 
 
 def parse(data: bytes, name: str) -> CibFile:

@@ -8,7 +8,7 @@ Other members, which include the cluster's keys, are not read.
 
 from __future__ import annotations
 
-import os
+import contextlib
 import posixpath
 import re
 from dataclasses import dataclass, replace
@@ -18,7 +18,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cibfile import CibFile, encoding, parse, unpack
+from labctl.pacemaker.cibfile import CibFile, CrmConverter, crm_text, encoding, parse, unpack
 from labctl.pacemaker.cibfile.streams import Stream
 from labctl.pacemaker.cibfile.unpack import Walk, plain_name, shown
 
@@ -62,18 +62,31 @@ class CibCopy:
         return bool(names_differ or (self.nodes and other.nodes and self.nodes.isdisjoint(other.nodes)))
 
 
-def best_cib(path: Path) -> CibFile:
+def best_cib(path: Path, convert: CrmConverter | None) -> CibFile:
     if _outer_file(path):
         data, conf = one_file(path)
-        return replace(parse(data, shown(str(path))), corosync_conf=conf)
+        return replace(_single(data, shown(str(path)), convert), corosync_conf=conf)
     walk, search = Walk(path), _Search()
     for file in walk:
         if not file.stream:
             continue
         if walk.is_single:
-            return parse(unpack.content(file.stream, file.name), file.name)
+            return _single(unpack.content(file.stream, file.name), shown(file.name), convert)
         search.consider(file.name, file.modified, file.stream)
     return search.result(walk)
+
+
+def _single(data: bytes, name: str, convert: CrmConverter | None) -> CibFile:
+    try:
+        return parse(data, name)
+    except BadFile as error:
+        if (
+            error.code != "cib.not_a_cib"
+            or not convert
+            or not crm_text.is_crm_text(text := encoding.decode(data))
+        ):
+            raise
+    return convert(text, name)
 
 
 def one_file(path: Path) -> tuple[bytes, str]:
@@ -105,7 +118,9 @@ def one_file(path: Path) -> tuple[bytes, str]:
 
 def _outer_file(path: Path) -> Path | None:
     """The archive, if the path continues inside one."""
-    return next((parent for parent in path.parents if os.path.isfile(parent)), None)
+    with contextlib.suppress(OSError):  # opening the path reports it
+        return next(filter(Path.is_file, path.parents), None)
+    return None
 
 
 class _Search:
@@ -145,7 +160,7 @@ class _Search:
 
     def result(self, walk: Walk) -> CibFile:
         names = [*(copy.name for copy in self._copies), *self._errors]
-        is_backup = f"{walk.path}/cib.xml" in names and len(names) == 1 and not walk.path.is_dir()
+        is_backup = f"{walk.path}/cib.xml" in names and not walk.path.is_dir()
         if is_backup and walk.outward_links:
             raise unpack.unsafe(walk.outward_links[0], str(walk.path))
         if walk.damaged and (is_backup or not (self._best or self._newest_input)):

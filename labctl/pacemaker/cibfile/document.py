@@ -8,7 +8,7 @@ from xml.parsers import expat
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.pacemaker.cibfile.encoding import UNDECODED
+from labctl.pacemaker.cibfile import encoding
 
 MAX_DEPTH = 64
 MAX_ELEMENTS = 250_000
@@ -128,12 +128,8 @@ def _malformed(rest: bytes, error: expat.ExpatError, path: str) -> BadFile:
     line = rest.split(b"\n", 1)[0].decode(errors="surrogatepass")
     if reason == expat.errors.XML_ERROR_UNDEFINED_ENTITY or re.match(r"(<!)?(DOCTYPE|ENTITY)", line):
         return _entities(path)
-    if UNDECODED.search(line):
-        return BadFile(
-            Text("Line {line} of {path} is neither UTF-8 nor UTF-16.", line=error.lineno, path=path),
-            fix=Text("Convert the file, e.g.: iconv -f CP949 -t UTF-8"),
-            code="cib.encoding",
-        )
+    if encoding.UNDECODED.search(line):
+        return encoding.unknown(path, error.lineno)
     if reason in (expat.errors.XML_ERROR_NO_ELEMENTS, expat.errors.XML_ERROR_UNCLOSED_TOKEN):
         return BadFile(
             Text("{path} ends in the middle of the CIB, at line {line}.", path=path, line=error.lineno),

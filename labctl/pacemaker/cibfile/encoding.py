@@ -7,7 +7,8 @@ import contextlib
 import re
 from collections.abc import Iterator
 
-from labctl.base.text import without_colours
+from labctl.base.errors import BadFile
+from labctl.base.text import Text, without_colours
 from labctl.pacemaker.cibfile.streams import Stream
 
 # UTF-32 first: its little-endian mark begins with that of UTF-16.
@@ -33,6 +34,14 @@ def as_utf8(stream: Stream) -> Stream:
         stream.read(3)
     wide = _wide_encoding(stream.head(400))
     return Stream(_converted(stream, wide)) if wide else stream
+
+
+def unknown(path: str, line: int) -> BadFile:
+    return BadFile(
+        Text("Line {line} of {path} is neither UTF-8 nor UTF-16.", line=line, path=path),
+        fix=Text("Convert the file, e.g.: iconv -f CP949 -t UTF-8"),
+        code="cib.encoding",
+    )
 
 
 def _converted(stream: Stream, name: str) -> Iterator[bytes]:

@@ -66,7 +66,7 @@ class Walk:
 
     def __iter__(self) -> Iterator[InputFile]:
         """Raises BadFile if the input cannot be opened, exceeds a limit, or has a member outside itself."""
-        if os.path.isdir(self.path):
+        if os.path.isdir(self.path):  # noqa: PTH112 (Path.is_dir() raises without permission)
             yield from self._directory()
             return
         name = str(self.path)
@@ -77,7 +77,9 @@ class Walk:
             stored = Stream(file, None if is_regular else budget)
             stream = decompressed(stored, budget)
             if _is_archive(stream):
-                yield from self._archive(name, stream, budget, 1, file if is_regular and stream is stored else None)
+                yield from self._archive(
+                    name, stream, budget, 1, file if is_regular and stream is stored else None
+                )
             else:
                 self.is_single = True
                 yield InputFile(name, status.st_mtime, stream, path=self.path if is_regular else None)
@@ -97,7 +99,7 @@ class Walk:
                 self._count_member()
                 try:
                     status = path.lstat()
-                    target = os.readlink(path) if stat.S_ISLNK(status.st_mode) else ""
+                    target = str(path.readlink()) if stat.S_ISLNK(status.st_mode) else ""
                     file = path.open("rb") if stat.S_ISREG(status.st_mode) else None
                 except OSError as error:
                     self.unreadable[str(path)] = error.strerror or ""
@@ -218,7 +220,10 @@ def _zip_members(stream: Stream, budget: Budget, seekable: BinaryIO | None) -> I
                 if member.flag_bits & 1:
                     raise Damaged("encrypted")
                 budget.spend(member.file_size)
-                name, modified = member.filename.replace("\\", "/"), time.mktime((*member.date_time, 0, 0, -1))
+                name, modified = (
+                    member.filename.replace("\\", "/"),
+                    time.mktime((*member.date_time, 0, 0, -1)),
+                )
                 if stat.S_ISLNK(member.external_attr >> 16) and member.file_size <= MAX_NAME:
                     target = os.fsdecode(archive.read(member))
                     yield name, modified, posixpath.join(posixpath.dirname(name), target), None
@@ -294,7 +299,9 @@ def incomplete(name: str) -> Text:
 
 def unsafe(member: str, archive: str) -> BadFile:
     return BadFile(
-        Text("The member {name!r} of {path} leaves the archive's directory.", name=member, path=shown(archive)),
+        Text(
+            "The member {name!r} of {path} leaves the archive's directory.", name=member, path=shown(archive)
+        ),
         fix=Text("Do not unpack this archive. Ask for a new one."),
         code="cib.unsafe_archive",
     )

@@ -58,13 +58,15 @@ class Collection:
                 Text("Cannot unpack {path} in {directory}.", path=path, directory=tempfile.gettempdir()),
                 details=error.strerror or "",
                 fix=Text("Set TMPDIR to a directory with more free space."),
-                code="host.temporary_space",
+                code="host.disk_full",
             ) from None
         self.damaged |= walk.damaged
         self.gaps += map(truncated, walk.damaged)
         for name, reason in walk.unreadable.items():
             if kinds.kind_by_name(name, len(str(walk.path))) is not FileKind.OTHER:
-                self.gaps.append(ReportGap("report.unreadable", unpack.unreadable(name, reason).message, file=name))
+                self.gaps.append(
+                    ReportGap("report.unreadable", unpack.unreadable(name, reason).message, file=name)
+                )
 
     def _consider(self, member: InputFile, walk: Walk) -> None:
         start = len(str(walk.path))
@@ -88,7 +90,9 @@ class Collection:
             directory = posixpath.dirname(directory)
         file = None
         if member.stream and kind not in (FileKind.NODE_MARKER, FileKind.BINARY_JOURNAL):
-            file = ReportFile(member.name, member.modified, member.path or self._copy(member, walk), self.add_gap)
+            file = ReportFile(
+                member.name, member.modified, member.path or self._copy(member, walk), self.add_gap
+            )
         self.files[member.name] = KeptFile(member.name, kind, directory, bool(top), file, member.link)
 
     def _copy(self, member: InputFile, walk: Walk) -> Path:

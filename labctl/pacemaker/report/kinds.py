@@ -37,7 +37,10 @@ LOG_NAME = re.compile(
     re.IGNORECASE,
 )
 # Excerpts of the logs and output of commands, which would be taken for logs.
-NO_LOG = re.compile(r"(analysis|events|description|sysinfo|crm_verify|fdata|report)\.(txt|out)|\._.*|.*\.(info|dot)")
+NO_LOG = re.compile(
+    r"(analysis|events|description|sysinfo|crm_verify|fdata|report)\.(txt|out)"
+    r"|\._.*|.*\.(info|dot|blackbox)"
+)
 IN_HOST_TREE = (
     (r"sos_(commands|strings)/logs/journalctl_--no-pager[^/]*", FileKind.LOG),
     (r"sos_commands/(host|general)/hostname|etc/hostname", FileKind.HOST_NAME),
@@ -70,7 +73,9 @@ def kind_by_name(name: str, start: int) -> FileKind:
     if SCHEDULER_INPUT.fullmatch(base):
         return FileKind.SCHEDULER_INPUT
     if inner:
-        if inner.startswith("sos_strings/") and "/var.log." in inner:  # a shortened file, under its whole path
+        if (
+            inner.startswith("sos_strings/") and "/var.log." in inner
+        ):  # a shortened file, under its whole path
             base = plain_name(base.removesuffix(".tailed")).removeprefix("var.log.")
         elif kind := next((kind for pattern, kind in IN_HOST_TREE if re.fullmatch(pattern, inner)), None):
             return kind
@@ -86,7 +91,7 @@ def kind_by_name(name: str, start: int) -> FileKind:
         return FileKind.CLOCK
     if LOG_NAME.fullmatch(base):
         return FileKind.LOG
-    return FileKind.OTHER if NO_LOG.fullmatch(base) or base.endswith(".blackbox") else FileKind.UNKNOWN
+    return FileKind.OTHER if NO_LOG.fullmatch(base) else FileKind.UNKNOWN
 
 
 def kind_by_content(head: bytes, *, is_named: bool) -> FileKind:

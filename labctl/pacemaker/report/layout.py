@@ -52,7 +52,10 @@ class _Layout:
             name = self._node_name(directory, known)
             known += [name] if name and name not in known else []
             groups[not name, name or directory] += files
-        nodes = [self._node("" if is_nameless else key, groups[is_nameless, key]) for is_nameless, key in sorted(groups)]
+        nodes = [
+            self._node("" if is_nameless else key, groups[is_nameless, key])
+            for is_nameless, key in sorted(groups)
+        ]
         if not any(node.logs or node.scheduler_inputs or node.cib for node in nodes):
             raise self._empty(paths)
         # The top of a report is no node if it has only what the nodes link to.
@@ -60,7 +63,11 @@ class _Layout:
         nodes = [
             node
             for node in nodes
-            if node.name or node.logs or node.scheduler_inputs or node.cib or node.corosync_conf not in {None, *linked}
+            if node.name
+            or node.logs
+            or node.scheduler_inputs
+            or node.cib
+            or node.corosync_conf not in {None, *linked}
         ]
         self._collection.gaps.extend(self._gaps(nodes))
         return Report(tuple(nodes), self._collection.gaps)
@@ -91,7 +98,9 @@ class _Layout:
                 self._members = [name for name, node in nodes.items() if node.get("type") != "remote"]
         if best and (other := next(filter(best.is_of_another_cluster, self._copies.values()), None)):
             message = Text(
-                "{path} and {other} belong to different clusters.", path=shown(best.name), other=shown(other.name)
+                "{path} and {other} belong to different clusters.",
+                path=shown(best.name),
+                other=shown(other.name),
             )
             self._collection.add_gap(ReportGap("report.several_clusters", message, file=other.name))
 
@@ -144,7 +153,9 @@ class _Layout:
                     message = Text("sos kept only the end of {path}.", path=shown(log.name))
                     yield ReportGap("report.log_shortened", message, node.name, log.name)
             if node.name and not node.logs and not has_loose_logs:
-                yield ReportGap("report.no_logs", Text("There is no log of {node}.", node=shown(node.name)), node.name)
+                yield ReportGap(
+                    "report.no_logs", Text("There is no log of {node}.", node=shown(node.name)), node.name
+                )
         if names == {""} and not has_loose_logs:
             yield ReportGap("report.no_logs", Text("There are no logs."))
         elif not has_loose_logs:  # they may be anyone's
@@ -153,7 +164,9 @@ class _Layout:
                     message = Text("There are no files of {node}.", node=shown(name))
                     yield ReportGap("report.missing_node", message, name)
         if not any(node.scheduler_inputs for node in nodes):
-            yield ReportGap("report.no_scheduler_inputs", Text("There are no scheduler inputs (pe-input files)."))
+            yield ReportGap(
+                "report.no_scheduler_inputs", Text("There are no scheduler inputs (pe-input files).")
+            )
         if not any(node.cib for node in nodes):
             yield ReportGap("report.no_cib", Text("There is no CIB."))
         yield from self._binary_journals()

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Final, Literal
 
 from labctl.base.deadline import scaled
-from labctl.base.errors import ActionFailed
+from labctl.base.errors import ActionFailed, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.guest import scripts
@@ -26,6 +26,7 @@ from labctl.trials.agents.environment import (
 )
 from labctl.trials.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
 from labctl.trials.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, AgentTestRequest, ResourceSetup
+from labctl.trials.agents.source import LINK_INSTALLED, installed_name, libraries
 
 DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
 RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"
@@ -41,7 +42,7 @@ HELPER_SECONDS: Final = 8.0  # a process that lives longer belongs to the servic
 
 @dataclass
 class AgentUnderTest:
-    """path: its file on the host.
+    """path: its file on the host, or the name of an installed agent.
 
     metadata, configuration: set by the steps that read the one and choose the other.
     started: the nodes on which the test may have started the resource.
@@ -67,15 +68,33 @@ class AgentUnderTest:
         return f"{DIRECTORY}/{self.name}"
 
     def install(self) -> None:
+        installed = installed_name(self.path)
+        copies = {} if installed else libraries(self.path) | {self.name: self.path.read_bytes()}
         programs = {
-            self.file: self.path.read_bytes(),
+            **{f"{DIRECTORY}/{name}": content for name, content in copies.items()},
             f"{RECORDING_DIRECTORY}/{self.name}": scripts.source("record_notifications.sh").encode(),
             RUNNER: scripts.source("run_agent.py").encode(),
             # For ocf-tester, whose DTD rejects OCF 1.1. The step agent.meta-data validates the metadata.
             f"{TOOLS}/xmllint": b"#!/bin/sh\ncat >/dev/null\n",
         }
+        link = ["sh", "-c", LINK_INSTALLED, "sh", DIRECTORY, self.name, installed[0] if installed else ""]
         for host in self.site.hosts:
-            self.engine.node(host.name).put([File(path, text, 0o755) for path, text in programs.items()])
+            node = self.engine.node(host.name)
+            node.put([File(path, text, 0o755) for path, text in programs.items()])
+            node.run(link, timeout=GRACE)
+
+    def require_installed(self) -> None:
+        """Raises UsageError if the user has named an installed agent that a node lacks."""
+        if not (installed := installed_name(self.path)):
+            return
+        test = ["test", "-f", "/".join([ROOT, "resource.d", *installed])]
+        for host in self.site.hosts:
+            if not self.engine.node(host.name).run(test, timeout=GRACE, check=False).ok:
+                raise UsageError(
+                    Text("The agent {name} is not installed on {node}.", name=self.path, node=host.name),
+                    fix=Text("Install it on all nodes, or name its file on the host."),
+                    code="agent.not_installed",
+                )
 
     def plan(
         self, host: AgentTestNode, actions: Iterable[str], *, instance: str = "", notify: bool = True
@@ -153,6 +172,8 @@ class AgentUnderTest:
 
 def type_name(path: Path) -> str:
     """The resource type: the file name, restricted to characters that Pacemaker accepts."""
+    if installed := installed_name(path):
+        return installed[1]
     return re.sub(r"[^\w.-]", "-", path.name, flags=re.ASCII)
 
 

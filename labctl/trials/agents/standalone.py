@@ -30,6 +30,7 @@ from labctl.trials.agents.metadata import (
     parse_meta_data,
 )
 from labctl.trials.agents.resource import ID, PROVIDER, Mode
+from labctl.trials.agents.source import installed_name
 
 PCS_SECONDS: Final = 60.0
 TESTER_REPEATS: Final = 10  # ocf-tester calls no action more often
@@ -55,6 +56,10 @@ def mode_name(mode: Mode) -> Text:
 def check_file(agent: AgentUnderTest, host: AgentTestNode) -> str:
     """Check that the file is executable and has no syntax errors."""
     node = agent.engine.node(host.name)
+    if installed_name(agent.path):
+        if not node.run(["test", "-x", agent.file], timeout=GRACE, check=False).ok:
+            raise ActionFailed(Text("the file is not executable"))
+        return Text("the agent is installed on the nodes")
     content, name = agent.path.read_bytes(), shlex.quote(str(agent.path))
     first = content.partition(b"\n")[0]
     if not agent.path.stat().st_mode & 0o111:

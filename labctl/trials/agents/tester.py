@@ -47,6 +47,7 @@ class AgentTest:
     def run(self, file: Path, request: AgentTestRequest) -> list[CheckResult]:
         """Run the steps in order, skip the rest after a failure, and always clean up."""
         agent = AgentUnderTest(file, request, self.engine, find_site(self.engine, self.lab))
+        agent.require_installed()
         cluster = AgentTestCluster(agent)
         steps = AgentTestSteps(cluster, self.paths, self.modes)
         cleanup.clear_interrupted(cluster)

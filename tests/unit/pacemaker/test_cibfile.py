@@ -2,10 +2,7 @@
 
 import bz2
 import gzip
-import io
 import lzma
-import tarfile
-import zipfile
 
 import pytest
 import zstandard
@@ -15,7 +12,8 @@ from hypothesis import strategies as st
 from labctl.base.errors import BadFile
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.elements import milliseconds
-from labctl.pacemaker.cibfile import document, unpack
+from labctl.pacemaker.cibfile import crm_text, document
+from tests.rig.archives import tar, zipped
 from tests.rig.errors import raises_code
 
 CONFIGURATION = """<configuration>
@@ -25,29 +23,6 @@ CONFIGURATION = """<configuration>
 </configuration>"""
 CIB = f'<cib validate-with="pacemaker-3.7" epoch="7">\n{CONFIGURATION}\n<status/>\n</cib>\n'
 PLAIN = CIB.encode()
-
-
-def tar(members, mode="w:bz2"):
-    """members: name → content, or the target of a symbolic link as a str."""
-    buffer = io.BytesIO()
-    with tarfile.open(fileobj=buffer, mode=mode) as archive:
-        for name, content in members.items():
-            member = tarfile.TarInfo(name)
-            if isinstance(content, str):
-                member.type, member.linkname = tarfile.SYMTYPE, content
-                archive.addfile(member)
-            else:
-                member.size = len(content)
-                archive.addfile(member, io.BytesIO(content))
-    return buffer.getvalue()
-
-
-def zipped(members):
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
-        for name, content in members.items():
-            archive.writestr(name, content)
-    return buffer.getvalue()
 
 
 @pytest.fixture(scope="module")
@@ -117,7 +92,10 @@ REFUSED = {
     "doctype in utf-16": (f'<!DOCTYPE cib SYSTEM "x.dtd">{CIB}'.encode("utf-16"), "cib.entities"),
     "entity": (PLAIN.replace(b"&amp;", b"&secret;"), "cib.entities"),
     "two": (PLAIN + PLAIN, "cib.several"),
-    "two in an archive": (tar({"a/cib.xml": PLAIN, "b/cib.xml": PLAIN}), "cib.several"),
+    "two clusters": (tar({"a/cib.xml": PLAIN, "b/cib.xml": PLAIN.replace(b'"a"', b'"b"')}), "cib.several"),
+    "cut backup": (tar({"cib.xml": PLAIN, "corosync.conf": bytes(2000)}, "w")[:2000], "cib.damaged"),
+    "cut zstd": (zstandard.compress(PLAIN)[:-3], "cib.damaged"),
+    "crmsh's text without a converter": (b"primitive a Dummy\n", "cib.not_a_cib"),
     "none in an archive": (tar({"cib.xml": "other"}), "cib.not_in_archive"),
     "parent": (tar({"cib.xml": PLAIN, "a/../../x": b""}), "cib.unsafe_archive"),
     "absolute": (tar({"/x": b"", "cib.xml": PLAIN}), "cib.unsafe_archive"),
@@ -125,7 +103,6 @@ REFUSED = {
     "parent in a zip": (zipped({"cib.xml": PLAIN, "..\\x": b""}), "cib.unsafe_archive"),
     "deep": (b"<cib>" + b"<a>" * document.MAX_DEPTH, "cib.too_deep"),
     "many elements": (b"<cib>" + b"<a/>" * document.MAX_ELEMENTS, "cib.too_large"),
-    "many members": (zipped(dict.fromkeys(map(str, range(unpack.MAX_MEMBERS + 1)), b"")), "cib.too_large"),
     "expands": (gzip.compress(b" " * 2**20) * 33, "cib.too_large"),
 }
 
@@ -144,10 +121,70 @@ def test_an_error_has_the_line_number_of_the_file(read):
     assert caught.value.message.values["line"] == 5
 
 
-@pytest.mark.parametrize("name", ["missing", "."])
-def test_a_path_that_is_no_file(tmp_path, name):
-    with raises_code("cib.unreadable"):
+@pytest.mark.parametrize(("name", "code"), [("missing", "cib.unreadable"), (".", "cib.not_in_archive")])
+def test_a_path_that_is_no_file(tmp_path, name, code):
+    with raises_code(code):
         cibfile.read(tmp_path / name)
+
+
+def version(epoch, status="", *, node="a"):
+    text = CIB.replace('epoch="7"', f'epoch="{epoch}"').replace('uname="a"', f'uname="{node}"')
+    return text.replace("<status/>", f"<status>{status}</status>").encode()
+
+
+def test_equal_cibs_of_a_report_are_one(read):
+    members = {"r/a/cib.xml": PLAIN, "r/b/cib.xml": PLAIN, "r/corosync.conf": b"totem {}", "r/a/x": "/etc/x"}
+    cib = read(tar({**members, "r/a/corosync.conf": "../corosync.conf"}))
+    assert (cib.xml, cib.corosync_conf, cib.notes) == (read(PLAIN).xml, "totem {}", ())
+
+
+def test_the_newest_cib_with_a_status_is_chosen_and_a_difference_is_noted(read):
+    old = version(9, '<node_state id="old"/>').replace(
+        b"<resources/>", b'<resources><group id="g"/></resources>'
+    )
+    members = {
+        "a/cib.xml.live": old,
+        "b/cib.xml": version(10),
+        "b/cib.xml.live": version(10, "<node_state/>"),
+    }
+    cib = read(tar({**members, "a/corosync.conf": b"a", "b/corosync.conf": b"b", "c/cib.xml": b""}))
+    assert (cib.root.get("epoch"), len(cib.root.find("status")), cib.corosync_conf) == ("10", 1, "b")
+    assert ["a/cib.xml.live" in cib.notes[0], "c/cib.xml" in cib.notes[1]] == [True, True]
+
+
+def test_without_a_cib_the_newest_scheduler_input_serves(read):
+    cib = read(tar({f"a/pengine/pe-input-{number}.bz2": bz2.compress(version(number)) for number in (10, 9)}))
+    assert (cib.root.get("epoch"), len(cib.notes)) == ("10", 1)
+
+
+def test_a_truncated_report_gives_what_it_has_and_says_so(read):
+    cib = read(tar({"r/a/cib.xml": PLAIN, "r/a/messages": bytes(9000)}, "w")[:5000])
+    assert (cib.root.get("epoch"), len(cib.notes)) == ("7", 1)
+
+
+def test_a_path_continues_inside_archives(tmp_path):
+    inner = {"n/pe-input-1.bz2": bz2.compress(version(1)), "n/cib.xml": PLAIN, "corosync.conf": b"conf"}
+    inner["n/corosync.conf"] = "../corosync.conf"
+    (tmp_path / "all.zip").write_bytes(zipped({"n.tar.xz": tar(inner, "w:xz")}))
+    cib = cibfile.read(tmp_path / "all.zip/n.tar.xz/n/pe-input-1.bz2")
+    assert (cib.root.get("epoch"), cib.corosync_conf) == ("1", "conf")
+    assert cibfile.read_text(tmp_path / "all.zip/n.tar.xz/n/corosync.conf") == "conf"
+    with raises_code("cib.not_in_archive"):
+        cibfile.read(tmp_path / "all.zip/n.tar.xz/n/pe-input-2.bz2")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "primitive a Dummy \\\n  meta x=1\ngroup g a",
+        "east:~ # crm configure show\nprimitive a Dummy \\\n  meta x=1\ngroup g a\neast:~ # ",
+        "$ sudo crm configure primitive a Dummy \\\n  meta x=1\n[root@a ~]# crm conf group g a",
+        "configure\ncrm(live/a)configure# primitive a Dummy \\\n  meta x=1\n  group g a\ncommit\nquit",
+    ],
+)
+def test_crmshs_text_is_found_in_a_transcript(text):
+    assert crm_text.is_crm_text(text)
+    assert crm_text.statements(text).strip() == "primitive a Dummy \\\n  meta x=1\ngroup g a"
 
 
 @settings(max_examples=150, derandomize=True, deadline=None, database=None)

@@ -312,6 +312,23 @@ def test_being_told_something_needs_no_root(clone: Clone, words: tuple[str, ...]
     assert clone.lab(*words).rc == 0
 
 
+@pytest.mark.parametrize(
+    ("version", "command", "code"),
+    [
+        ("2.1.5", "import cib.xml -o twin --family debian", 0),
+        ("2.1.10-1.el9", "why --cib cib.xml web", 0),
+        ("3.0.0", "why --report=sos.tar.xz", 0),
+        ("2.1.2", "import cib.xml -o twin", 77),
+        ("3.0.0", "why web", 77),
+        ("3.0.0", "why --cib cib.xml web --family debian", 77),
+    ],
+)
+def test_saved_clusters_need_no_root_with_the_hosts_pacemaker(clone: Clone, version, command, code) -> None:
+    clone.put("id", "echo 1000")
+    clone.put("crm_simulate", f"echo Pacemaker {version}")
+    assert clone.lab(*command.split()).rc == code
+
+
 def test_an_environment_of_roots_is_mended_by_root(clone: Clone) -> None:
     if os.geteuid() == 0:  # root may write anywhere: a path under a file is one that it cannot
         (clone.base / "file").touch()

@@ -10,10 +10,12 @@ import pytest
 
 from labctl.base.errors import FAILED, USAGE
 from labctl.base.run import RunResult
+from labctl.base.run import run as program
 from labctl.cli.main import run
 from labctl.lab import engine as lab_engine
 from labctl.trials.agents.agent import DIRECTORY
 from labctl.trials.agents.observation import QUERY, SEPARATOR
+from labctl.trials.agents.source import LINK_INSTALLED
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 
@@ -94,6 +96,42 @@ def test_a_cluster_that_starts_nothing_is_not_the_agent_s_fault(engine, file, ca
     report(engine, CRM_MON.replace(before, after))
     refuses(capsys, ["agent", "test", str(file), "--json"], FAILED, code)
     assert not engine.called("put")
+
+
+def test_an_agent_that_the_nodes_lack_is_refused(engine, capsys) -> None:
+    refuses(capsys, ["agent", "test", "ocf:acme:flag", "--json"], USAGE, "agent.not_installed")
+    assert not engine.called("put")
+
+
+def test_only_the_files_that_an_agent_reads_are_copied(engine, file) -> None:
+    file.write_text('#!/bin/sh\n. "$(dirname "$0")/functions"\necho notes >/dev/null\n')
+    beside = {"functions": '. "$here"/.inner', ".inner": "", "notes": "", "other-agent": ""}
+    for name, text in beside.items():
+        file.with_name(name).write_text(text)
+    run(["agent", "test", str(file), "--json"])
+    put = str([call for call in engine.calls if call.method == "put"])
+    assert [name for name in beside if f"{DIRECTORY}/{name}" in put] == ["functions", ".inner"]
+
+
+@pytest.mark.parametrize("is_installed_one", [True, False])
+def test_an_agent_finds_the_library_that_is_installed_beside_it(tmp_path, is_installed_one) -> None:
+    script = '. "$(dirname "$0")/.functions"; echo "$word"'
+    for provider, files in {
+        "acme": {"flag": script, ".functions": "word=acme"},
+        "other": {"more": ""},
+    }.items():
+        (tmp_path / provider).mkdir()
+        for name, text in files.items():
+            (tmp_path / provider / name).write_text(text)
+    own = tmp_path / "labctl"
+    if not is_installed_one:
+        own.mkdir()
+        (own / "flag").write_text(f"{script} copy")
+    program(["sh", "-c", LINK_INSTALLED, "sh", own, "flag", "acme" * is_installed_one], timeout=60)
+    assert program(["sh", own / "flag"], timeout=60).stdout == (
+        "acme\n" if is_installed_one else "acme copy\n"
+    )
+    assert sorted(path.name for path in own.iterdir()) == [".functions", "flag"]
 
 
 @pytest.mark.usefixtures("engine")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from labctl.api.handle import require_root
 from labctl.base.context import Context
-from labctl.base.errors import CommandFailed, HostLacks, NotPermitted, UsageError
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, NotPermitted, UsageError
 from labctl.base.paths import image_store
 from labctl.base.text import Text
 from labctl.image.sandbox import (
@@ -116,7 +116,11 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
     base = stored_image(
         (image_record(node_tag(plain.family), store) or {}).get("id", ""), plain.family, store=store
     )
-    image = base and custom_image(CustomImageSpec(packages=("crmsh",)), base, store, context.say)
+    try:
+        image = base and custom_image(CustomImageSpec(packages=("crmsh",)), base, store, context.say)
+    except ActionFailed as error:
+        error.fix = Text("Make sure that a Debian mirror is reachable, or install crmsh on this host.")
+        raise
     if image and (sandbox := stored_sandbox(plain.family, store, image)):
         return sandbox
     raise _no_image(plain.family)

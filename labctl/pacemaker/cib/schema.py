@@ -41,11 +41,11 @@ def describe(error):
 print(json.dumps(None if schema.validate(cib) else [describe(e) for e in list(schema.error_log)[:100]]))
 """
 NOT_INSTALLED = 127
-# For a host without lxml. Prints nothing if the CIB is valid; the errors are less precise.
+# For a host without lxml. Prints nothing if the CIB is valid; only crm_verify names the elements.
 VALIDATE_BY_PACEMAKER = f"""
 file=$(mktemp) && trap 'rm -f "$file"' EXIT && cat >"$file" || exit
-errors=$(CIB_file=$file cibadmin --query -V 2>&1 >/dev/null); {EXIT_IF_BROKEN}
-[ $code = 0 ] || printf '%s\\n' "${{errors:-exit code $code}}"
+CIB_file=$file cibadmin --query >/dev/null; {EXIT_IF_BROKEN}
+[ $code = 0 ] || {{ crm_verify --xml-file "$file" -V 2>&1; echo "cibadmin: exit code $code"; }}
 """
 # Elements whose id refers to another element, or is no XML ID (xml/*.rng).
 NOT_IDENTIFIED = frozenset({"node", "resource_ref", "obj_ref", "role", "acl_target", "acl_group"})

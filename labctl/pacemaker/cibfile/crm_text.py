@@ -22,7 +22,8 @@ COMMAND = re.compile(
     rf"[ \t]*{PROMPT}?(?:(?:sudo )?crm (?:-\w+ )*)?(?:conf(?:igure)? +)?(?=(?:{KEYWORDS})\s)"
 )
 NO_STATEMENT = re.compile(
-    rf"[ \t]*(?:{PROMPT}.*|((sudo )?crm )?(configure )?(configure|show|verify|commit|end|up|quit|exit|bye)\s*)"
+    rf"[ \t]*(?:{PROMPT}.*|((sudo )?crm )?(configure )?"
+    r"(configure|show|verify|commit|end|up|quit|exit|bye)\s*)"
 )
 TYPICAL = re.compile(r"(?m)^(?:primitive \S+\s|rsc_template \S+\s|property .*[=\\])")
 # crmsh goes on after some errors, e.g. without a member of a group. The exceptions come from the DRIVER.

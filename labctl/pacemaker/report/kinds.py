@@ -27,8 +27,9 @@ class FileKind(Enum):
 
 
 SNIFF_BYTES = 2**18
-# The directories at the top of a sos report, or of a copy of a host's files.
-HOST_TREE = re.compile(r"(?:^|/)(?=(?:sos_[a-z]+|etc|proc|sys|usr|run|boot|dev|lib|var/(?:log|lib|spool))/)")
+# The directories at the top of a copy of a host's files. Some names are too common to count outside of sos.
+HOST_TREE = re.compile(r"/(?=(?:sos_[a-z]+|etc|var/log|var/lib|run/log)/)")
+SOS_TOP = re.compile(r"(?:^|/)sosreport-[^/]*(?=/(?:proc|sys|usr|run|boot|dev|lib|var)/)")
 NESTED_REPORT = re.compile(r"sos_commands/\w+/crm_report/")
 NODE_MARKERS = ("RUNNING", "STOPPED", "sysstats.txt", "permissions.txt")
 LOG_NAME = re.compile(
@@ -39,7 +40,7 @@ LOG_NAME = re.compile(
 # Excerpts of the logs and output of commands, which would be taken for logs.
 NO_LOG = re.compile(
     r"(analysis|events|description|sysinfo|crm_verify|fdata|report)\.(txt|out)"
-    r"|\._.*|.*\.(info|dot|blackbox)"
+    r"|corosync[-_](blackbox|status).*|\._.*|.*\.(info|dot|blackbox)"
 )
 IN_HOST_TREE = (
     (r"sos_(commands|strings)/logs/journalctl_--no-pager[^/]*", FileKind.LOG),
@@ -62,10 +63,11 @@ def split_host_tree(name: str, start: int) -> tuple[str, str]:
 
     start: the length of the user's own part of the name, which says nothing about the layout.
     """
-    match = HOST_TREE.search(name, start)
-    if not match or NESTED_REPORT.search(name, start):
+    tops = [match.end() for match in SOS_TOP.finditer(name) if match.end() >= start]
+    tops += [match.start()] if (match := HOST_TREE.search(name, start)) else []
+    if not tops or NESTED_REPORT.search(name, start):
         return "", ""
-    return name[: match.start()], name[match.end() :]
+    return name[: min(tops)], name[min(tops) + 1 :]
 
 
 def kind_by_name(name: str, start: int) -> FileKind:

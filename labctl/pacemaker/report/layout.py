@@ -27,6 +27,7 @@ from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportN
 # sosreport-HOST[-LABEL]-DATE-RANDOM, and in sos 3 sosreport-HOST-DATEANDTIME (sos/policies, get_archive_name)
 SOS_NAME = re.compile(r"sosreport-(.+?)-(?:[0-9]{4}-[0-9]{2}-[0-9]{2}-[a-z]+|[0-9]{14})")
 HOST_NAME = re.compile(r"[\w.-]{1,255}")
+EMPTY_JOURNAL = b"-- No entries --\n"
 WHOLE_JOURNAL = re.compile(r"/sos_commands/logs/journalctl_--no-pager(_--catalog)?$")
 
 
@@ -113,7 +114,7 @@ class _Layout:
                     if HOST_NAME.fullmatch(text := file.read_text().strip()):
                         host = text if not host or "sos_commands/" in file.name else host
             host = host or (match[1] if (match := SOS_NAME.fullmatch(base)) else "")
-        elif any(kept.kind is FileKind.NODE_MARKER for kept in files) or NESTED_REPORT.search(directory):
+        if any(kept.kind is FileKind.NODE_MARKER for kept in files) or NESTED_REPORT.search(directory):
             host = base if HOST_NAME.fullmatch(base) else ""
         return matching_name(host or base, known) or host
 
@@ -139,6 +140,8 @@ class _Layout:
             if posixpath.dirname(log.name) in complete and not WHOLE_JOURNAL.search(log.name):
                 continue
             size = log.path.stat().st_size
+            if size == len(EMPTY_JOURNAL) and log.path.read_bytes() == EMPTY_JOURNAL:
+                continue
             rivals = [other for other in self._logs[size][-16:] if not is_named or other in logs]
             if size and not any(filecmp.cmp(log.path, other.path, shallow=False) for other in rivals):
                 self._logs[size].append(log)

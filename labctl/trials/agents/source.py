@@ -51,11 +51,7 @@ def libraries(agent: Path) -> dict[str, bytes]:
         names |= {module + b".py" for module in PYTHON_IMPORT.findall(text)}
         for name in sorted({*map(os.fsdecode, names)} - {agent.name, *files}):
             path = directory / name
-            if (
-                len(files) < MAX_LIBRARIES
-                and path.is_file()
-                and path.stat().st_size <= MAX_LIBRARY_BYTES
-            ):
+            if len(files) < MAX_LIBRARIES and path.is_file() and path.stat().st_size <= MAX_LIBRARY_BYTES:
                 files[name] = path.read_bytes()
                 pending.append(files[name])
     return files

@@ -45,6 +45,7 @@ def crm_report_node(host):
         "corosync.conf": CONF,
         "pacemaker.log.extract.txt": log(host),
         "cluster-log.txt": "pacemaker.log.extract.txt",
+        "journal.log": b"-- No entries --\n",
         "analysis.txt": log(host, "excerpt"),
         "pengine/pe-input-3.bz2": INPUT,
     }
@@ -159,6 +160,12 @@ def test_sos_reports_of_two_nodes(save, is_collected):
         )
         assert west.time_zone.utcoffset(SUMMER) == timedelta(hours=2)
         assert gaps(report) == {("log_shortened", "east"), ("log_shortened", "west")}
+
+
+def test_directories_that_are_named_after_the_nodes(save):
+    members = {"cib.xml": CIB, "east/messages": log("east"), "west/var/log/syslog": log("west")}
+    with open_report([save(tar(under("home/dev/outage", members)))]) as report:
+        assert [texts(report.node(name)) for name in ("east", "west")] == [[log("east")], [log("west")]]
 
 
 def test_a_missing_node_is_named(save):

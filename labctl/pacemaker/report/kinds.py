@@ -53,7 +53,8 @@ IN_HOST_TREE = (
 )
 DAEMON_LINE = re.compile(
     rb"[0-9]:[0-9]{2}:[0-9]{2}[^\n]{0,300}?[ \t]"
-    rb"(?:pacemakerd|pacemaker[-_][a-z]+|crmd|pengine|stonith-ng|lrmd|attrd|cib|corosync) {0,20}(?:\[[0-9A-Z]|:)"
+    rb"(?:pacemakerd|pacemaker[-_][a-z]+|crmd|pengine|stonith-ng|lrmd|attrd|cib|corosync)"
+    rb" {0,20}(?:\[[0-9A-Z]|:)"
 )
 TIME_STAMP = re.compile(rb"[0-9]:[0-9]{2}:[0-9]{2}")
 

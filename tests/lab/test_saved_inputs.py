@@ -188,7 +188,9 @@ def test_the_hosts_tools_cannot_write_and_have_no_network(tools, work, monkeypat
 def test_an_archive_of_the_real_crm_report(image, tmp_path):
     sandbox = pacemaker_sandbox(Context(), image.rpartition(":")[2])
     script = """
-    date '+%b %e %T a pacemaker-controld[1]: notice: State transition' >own.log
+    for age in 5 4 3 2 1; do
+        date -d "$age minutes ago" '+%b %e %T a pacemaker-controld[1]: notice: State transition'
+    done >own.log
     crm_report --single-node --nodes "$(uname -n)" --no-search --logfile "$PWD/own.log" --cluster corosync \
         --from "$(date -d '1 hour ago' '+%F %T')" --to "$(date -d '1 hour' '+%F %T')" --dest "$PWD/r" >&2
     uname -n; base64 r.tar.*

@@ -12,16 +12,20 @@ import logging
 import os
 import select
 import socket
+from pathlib import Path
 
+from labctl.base import files
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.bubble import kernel
 from labctl.bubble.start import Bubble
 from labctl.host.callers import CONNECTIONS, PeerUidFilter, callers
 
 log = logging.getLogger("labctl.forward")
 CONNECT_SECONDS = 10.0
+ATF_COM = 2  # arp(7): the lookup is complete
 
 
 async def start_forwarding(
@@ -62,7 +66,7 @@ def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop
         lab = os.pidfd_open(bubble.init)  # readable when it has ended
         stack.callback(os.close, lab)
         permitted = PeerUidFilter(connections, frozenset(callers()))
-        kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
+        _enter_network(bubble)
 
         async def until_stopped() -> None:
             stopped = asyncio.Event()
@@ -74,11 +78,39 @@ def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop
 
         asyncio.run(until_stopped())
         if select.select([lab], [], [], 0)[0]:
-            raise ActionFailed(
-                Text("Lab {lab} is not running.", lab=bubble.lab),
-                fix=f"labctl up{lab_flag(bubble.lab)}",
-                code="lab.not_running",
-            )
+            raise _not_running(bubble)
+
+
+def lab_socket(bubble: Bubble) -> socket.socket:
+    """An unconnected TCP socket in the lab's network, for any thread. Raises ActionFailed."""
+
+    def create() -> socket.socket:
+        try:
+            _enter_network(bubble)
+        except (FileNotFoundError, ProcessLookupError):
+            raise _not_running(bubble) from None
+        return socket.socket()
+
+    with ThreadPool(1) as pool:
+        return pool.submit(create).result()
+
+
+def neighbour(bubble: Bubble, address: str) -> str | None:
+    """The MAC address to which the lab's bridge sends the packets for an IP address (proc_net(5), arp)."""
+    rows = (line.split() for line in files.read(Path(f"/proc/{bubble.init}/net/arp")).splitlines())
+    return next((row[3] for row in rows if row[0] == address and int(row[2], 16) & ATF_COM), None)
+
+
+def _enter_network(bubble: Bubble) -> None:
+    kernel.setns(f"/proc/{bubble.init}/ns/net", kernel.CLONE_NEWNET)
+
+
+def _not_running(bubble: Bubble) -> ActionFailed:
+    return ActionFailed(
+        Text("Lab {lab} is not running.", lab=bubble.lab),
+        fix=f"labctl up{lab_flag(bubble.lab)}",
+        code="lab.not_running",
+    )
 
 
 async def _pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

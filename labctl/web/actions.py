@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import shlex
-from ipaddress import IPv4Address
 from typing import Annotated, Any, Literal
 from urllib.parse import urlsplit
 
@@ -15,6 +13,7 @@ from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
 from labctl.api.result import Result
+from labctl.api.services import address_in_lab
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web.protocol import Incoming
@@ -195,11 +194,10 @@ class DrillRequest(PageAction):
 
 def _require_in_lab(url: str, lab: Lab) -> None:
     """Raises UsageError."""
-    subnets = [network.subnet for network in lab.description().networks]
-    with contextlib.suppress(ValueError):
-        address = IPv4Address(urlsplit(url).hostname)
-        if any(address in subnet for subnet in subnets):
-            return
+    description = lab.description()
+    if address_in_lab(urlsplit(url).hostname or "", description):
+        return
+    subnets = [network.subnet for network in description.networks]
     raise UsageError(
         Text("{url} is not an address in this lab.", url=url),
         fix=Text("use an address in one of these networks: {subnets}", subnets=", ".join(map(str, subnets))),

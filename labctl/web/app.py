@@ -19,7 +19,7 @@ from starlette.websockets import WebSocket
 from labctl.api.lab import Lab
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, NotPermitted, UsageError
-from labctl.web import routes, sockets
+from labctl.web import routes, service, sockets
 from labctl.web.guard import LOOPBACK, OwnUsers, PeerFilter, RequireToken, SameOrigin, error_response
 from labctl.web.settings import WebSettings
 from labctl.web.site import WebSite
@@ -52,7 +52,7 @@ def create_app(
         await site.close()
 
     guards = [*([Middleware(OwnUsers, peers)] if peers else []), Middleware(RequireToken, token)]
-    api = Router([*routes.ROUTES, *sockets.ROUTES], redirect_slashes=False)
+    api = Router([*routes.ROUTES, *service.ROUTES, *sockets.ROUTES], redirect_slashes=False)
     app = Starlette(
         routes=[Mount("/api", api, middleware=guards), *more_routes],
         middleware=[Middleware(SameOrigin, hosts)],
@@ -68,6 +68,7 @@ def page_routes(vendor: Path, static: Path = STATIC) -> list[BaseRoute]:
     mimetypes.add_type("text/javascript", ".js")  # whatever the host's mime.types says
     return [
         WebSocketRoute("/{path:path}", _no_socket),
+        service.FRAME_ROUTE,
         Mount("/vendor", StaticFiles(directory=vendor)),
         Mount("/", StaticFiles(directory=static, html=True, check_dir=False)),
     ]

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator
 from labctl.api import live
 from labctl.api.lab import Lab
 from labctl.api.live_result import LiveState, Update
+from labctl.api.services import ServiceClient
 from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
 from labctl.web.board import MessageBoard
@@ -20,6 +21,7 @@ from labctl.web.terminals import Terminals
 
 LINGER_SECONDS = 30.0  # a reload closes the last tab, and must not lose the power changes of the timeline
 RESTART_SECONDS = 5.0
+SERVICE_REQUESTS = 4  # at once; each holds a thread, and a class shares them
 
 
 class LabSession:
@@ -30,6 +32,7 @@ class LabSession:
         )
         self.terminals = Terminals(lab, settings, self.board, self._grading.after_command)
         self.operations = Operations(lab, settings, self.board, self._grading.after_command)
+        self.service_client, self.service_requests = ServiceClient(lab), asyncio.Semaphore(SERVICE_REQUESTS)
         self._state: LiveState | None = None
         self._observed = asyncio.Event()
         self._users = 0

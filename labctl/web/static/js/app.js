@@ -9,6 +9,7 @@ import { ConnectionBanner, Gate, VisitorBanner } from "./frame/gate.js";
 import { Rail } from "./frame/rail.js";
 import { StatusBar } from "./frame/status.js";
 import { PicturePane } from "./picture/pane.js";
+import { ServiceView } from "./service/view.js";
 import { t } from "./state/language.js";
 import { prefer, preferences } from "./state/preferences.js";
 import { useQuery } from "./state/query.js";
@@ -22,6 +23,7 @@ const VIEWS = {
   course: CourseView,
   exercise: ExerciseView,
   guide: GuideView,
+  service: ServiceView,
   faults: FaultsView,
   snapshots: SnapshotsView,
   drill: DrillView,

@@ -13,7 +13,7 @@ import { DrillChart, measures } from "./drill-chart.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
-const SERVICE_URL = String.raw`http://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
+export const SERVICE_URL = String.raw`http://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
 
 const drills = () => ({
   failover: t("Powers off the node that runs the service."),
@@ -51,7 +51,8 @@ function services() {
 
 /** hidden: it keeps its values for the next drill. */
 function DrillForm({ hidden }) {
-  const [form, setForm] = useState({ name: "failover", resource: "", url: "", faults: "5", minutes: "5" });
+  const defaults = { name: "failover", resource: "", url: "", faults: "5", minutes: "5" };
+  const [form, setForm] = useState({ ...defaults, ...state.drillTarget });
   const bound = (name) => ({
     name,
     value: form[name],

@@ -38,6 +38,7 @@ export function Rail({ view }) {
     link("guide", "book", t("Guide")),
   ];
   const actions = [
+    link("service", "window", t("Service")),
     link("faults", "bolt", t("Faults"), state.live.faults.length),
     link("snapshots", "camera", t("Snapshots")),
     link("drill", "chart", t("Drill")),

@@ -42,6 +42,7 @@ const PATHS = {
   terminal: "M5 7l5 5-5 5M13 18h6",
   ticket: "M3 6h18v4a2 2 0 0 0 0 4v4H3v-4a2 2 0 0 0 0-4z",
   trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
+  window: "M3 4h18v16H3zM3 9h18M6 6.5h.1M9 6.5h.1",
   wrench: "M14.5 3.5a5.5 5.5 0 0 0-4.5 7.5l-6.5 6.5 3 3L13 14a5.5 5.5 0 0 0 7.5-6L17 11l-4-4z",
 };
 

@@ -1,0 +1,206 @@
+// The learner's own web service: its page, and which node answers.
+import { SERVICE_URL } from "../actions/drill.js";
+import { seconds, t, timeOfDay } from "../state/language.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { labRuns, state } from "../state/store.js";
+import { showView } from "../state/views.js";
+import { Button, IconButton, Loading, Notice, Section } from "../ui/controls.js";
+import { html, useEffect, useState } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Panel } from "../ui/panel.js";
+import { Problem } from "../ui/problem.js";
+import { client, goBack, noteSeen, open, parsedUrl, setRepeat } from "./client.js";
+import { ServiceContent } from "./content.js";
+
+const failures = () => ({
+  refused: t("A node has this address, but nothing listens on the port."),
+  unreachable: t("No running node has this address, or a firewall blocks the port."),
+  timeout: t("The server accepted the connection, but did not answer in time."),
+  closed: t("The server closed the connection before its answer was complete."),
+  "not-http": t("The server on this port does not speak HTTP."),
+});
+
+/** The exercise asks the learner to find out what runs where. */
+const isConcealed = () => state.live.concealed && !state.course?.passed && !state.uncovered;
+
+export function ServiceView() {
+  const own = client();
+  const resources = state.live.clusters.flatMap((cluster) => cluster.sides[0]?.resources ?? []);
+  const revision = resources.map(({ id, group, clone, nodes }) => [id, group, clone, nodes]);
+  const offered = labRuns() && !isConcealed();
+  const query = useQuery(offered ? ofLab("service") : null, { revision });
+  const services = query.data?.services ?? [];
+  useEffect(() => {
+    noteSeen();
+    const timer = setInterval(noteSeen, 500);
+    return () => clearInterval(timer);
+  }, []);
+  useEffect(() => {
+    if (!own.url && services.length === 1) open(services[0].url);
+  }, [services.length]);
+
+  const hostOf = (url) => parsedUrl(url)?.hostname;
+  const service = services.find(({ url }) => hostOf(url) === hostOf(own.url));
+  const others = services.filter((each) => each !== service);
+  return html`
+    <${Panel} title=${t("Service")} footer=${own.url && Footer({ own, service })}>
+      <${AddressBar} own=${own} />
+      ${others.length > 0 &&
+      html`
+        <div class="row wrap">
+          ${others.map(
+            ({ url, resource }) => html`
+              <${Button} data-address=${url} onClick=${() => open(url)}>
+                ${resource}: ${parsedUrl(url).host}
+              <//>
+            `,
+          )}
+        </div>
+      `}
+      ${own.url
+        ? html`
+            <${Outcome} own=${own} />
+          `
+        : html`
+            <${Introduction} query=${offered && query} />
+          `}
+      <${ServiceContent} page=${own.page} visit=${own.visit} hidden=${!own.answer?.status} />
+      ${own.periods.length > 0 &&
+      html`
+        <${Periods} periods=${own.periods} />
+      `}
+    <//>
+  `;
+}
+
+function Introduction({ query }) {
+  return html`
+    <p class="muted">
+      ${t("Open your web server as a client in the lab would, and see which node answers during a failover.")}
+    </p>
+    ${query?.problem &&
+    html`
+      <${Problem} problem=${query.problem} />
+    `}
+    ${query?.data?.services.length === 0 &&
+    html`
+      <${Notice} data-service="none">
+        ${t(
+          "No IP address resource was found. Enter the name of a node, or build a web service in the exercise day3/apache.",
+        )}
+      <//>
+    `}
+  `;
+}
+
+function AddressBar({ own }) {
+  const [typed, setTyped] = useState(null);
+  useEffect(() => setTyped(null), [own.visit]);
+  function submit(event) {
+    event.preventDefault();
+    const text = (typed ?? own.url).trim();
+    const url = text.includes("://") ? text : `http://${text}`;
+    open(parsedUrl(url)?.href ?? encodeURI(url));
+  }
+  return html`
+    <form class="row service-address" onSubmit=${submit}>
+      <${IconButton}
+        icon="forward"
+        label=${t("Back")}
+        data-do="back"
+        disabled=${!own.earlier.length}
+        onClick=${goBack}
+      />
+      <input
+        type="text"
+        name="address"
+        required
+        maxlength="2000"
+        spellcheck=${false}
+        aria-label=${t("The service's address")}
+        placeholder="http://192.168.90.210/"
+        value=${typed ?? own.url}
+        onInput=${(event) => setTyped(event.target.value)}
+      />
+      <${Button} type="submit" data-do="open-service">${t("Open")}<//>
+    </form>
+  `;
+}
+
+const toneOf = ({ status }) => (!status ? "bad" : status < 400 ? "good" : "warn");
+const nodeOf = ({ node }) => (isConcealed() ? null : node);
+
+function Outcome({ own: { answer, problem, repeat } }) {
+  if (problem)
+    return html`
+      <${Problem} problem=${problem} />
+    `;
+  if (!answer)
+    return html`
+      <${Loading} />
+    `;
+  const node = nodeOf(answer);
+  const headline = node ? t("{node} answers", { node }) : t("The service answers");
+  return html`
+    <${Notice}
+      tone=${repeat ? toneOf(answer) : "neutral"}
+      role="status"
+      data-answer=${answer.failure ?? answer.status}
+      data-by=${node}
+    >
+      <p>
+        <b>${answer.failure ? t("No answer") : headline}</b>
+        ${answer.status && ` · HTTP ${answer.status}`}${!repeat && ` · ${t("at the last request")}`}
+      </p>
+      ${answer.failure &&
+      html`
+        <p>${failures()[answer.failure]}</p>
+      `}
+    <//>
+  `;
+}
+
+function Periods({ periods }) {
+  const icons = { good: "done", warn: "alert", bad: "failed" };
+  const titleOf = (period) =>
+    [nodeOf(period), (period.status !== 200 || !nodeOf(period)) && `HTTP ${period.status}`]
+      .filter(Boolean)
+      .join(" · ");
+  return html`
+    <${Section} title=${t("Who answered")}>
+      <ol class="service-periods small" tabindex="0">
+        ${periods.map(
+          (period) => html`
+            <li class="row" data-period=${period.status ? (nodeOf(period) ?? "unknown") : "none"}>
+              <${Icon} name=${icons[toneOf(period)]} tone=${toneOf(period)} />
+              <span class="muted">${timeOfDay(period.from)}</span>
+              <b class="grow">${period.status ? titleOf(period) : t("No answer")}</b>
+              <span>${seconds(Math.max(0, period.to - period.from))}</span>
+            </li>
+          `,
+        )}
+      </ol>
+    <//>
+  `;
+}
+
+function Footer({ own, service }) {
+  const canDrill = service && own.url.length <= 200 && new RegExp(`^${SERVICE_URL}$`).test(own.url);
+  const drill = () => showView("drill", { drillTarget: { resource: service.resource, url: own.url } });
+  return html`
+    <label class="row grow small">
+      <input
+        type="checkbox"
+        name="repeat"
+        checked=${own.repeat}
+        onChange=${(event) => setRepeat(event.target.checked)}
+      />
+      ${t("Reload every second")}
+    </label>
+    ${canDrill &&
+    html`
+      <${Button} icon="chart" data-do="drill-service" onClick=${drill}>${t("Test it in a drill")}<//>
+    `}
+  `;
+}

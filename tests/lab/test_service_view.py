@@ -1,0 +1,261 @@
+"""The service view in Chromium, alone and behind a class's gateway, with web servers instead of a lab."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import json
+import re
+import threading
+from types import SimpleNamespace
+
+import pytest
+import uvicorn
+from playwright.sync_api import expect
+
+from labctl.api import services
+from labctl.api.handle import LabHandle
+from labctl.api.lab import Lab
+from labctl.base.context import Context
+from labctl.bubble.start import Bubble
+from labctl.classroom.gateway import create_gateway
+from labctl.classroom.record import Store
+from labctl.classroom.roster import RosterEntry
+from labctl.labfile.load import load_lab
+from labctl.web import instance
+from labctl.web.app import create_app, page_routes
+from labctl.web.server import libraries, uvicorn_config
+from tests.rig import page_states as states
+from tests.rig.classroom import PageClient
+from tests.rig.page import HANGUL, chromium, new_tab
+from tests.rig.service_network import VIP, ServiceNetwork
+
+HOME = f"http://{VIP}/"
+MEMBERS = states.names(4)
+GROUP = [states.resource(name, "node1", group="shop") for name in ("vip", "web")]
+STATE = states.lab(states.cluster("lab", MEMBERS, states.side(MEMBERS, GROUP)))
+
+
+@pytest.fixture(scope="module")
+def network():
+    lab = load_lab("x")
+    with ServiceNetwork() as made, pytest.MonkeyPatch.context() as patch:
+        made.start(lab)
+        offered = services.ServiceAddresses(services=[services.ServiceAddress(url=HOME, resource="shop")])
+        patch.setattr(LabHandle, "require_running", lambda own: Bubble(own.name, made.bridge, made.bridge))
+        patch.setattr(LabHandle, "resolved", lambda _: SimpleNamespace(lab=lab, timeout_factor=1.0))
+        patch.setattr(services, "addresses", lambda _: offered)
+        yield made
+
+
+@contextlib.contextmanager
+def served(app, listener):
+    server = uvicorn.Server(uvicorn_config(app))
+    thread = threading.Thread(target=server.run, args=([listener],))
+    thread.start()
+    try:
+        yield
+    finally:
+        server.should_exit = True
+        thread.join(60)
+
+
+@pytest.fixture(scope="module")
+def own_page(network, tmp_path_factory):
+    listener, address = instance.listen(0, None)
+    lab = Lab("x", Context(state_dir=tmp_path_factory.mktemp("own")))
+    with served(create_app(lab, address.token, more_routes=page_routes(libraries(print))), listener):
+        yield PageClient(address.url, lab.name)
+
+
+@pytest.fixture(scope="module")
+def class_page(network, tmp_path_factory):
+    listener, address = instance.listen(0, None)
+    context, vendor = Context(state_dir=tmp_path_factory.mktemp("class")), libraries(print)
+    with context.active():
+        store = Store("ha")
+        record = store.change(lambda new: new.with_roster([RosterEntry("Kim")])[0])
+        gateway = create_gateway(store, context, vendor)
+    [student] = record.enrolled
+    with served(gateway, listener):
+        url = f"http://127.0.0.1:{address.port}/{student.id}/#token={student.token}"
+        yield PageClient(url, record.lab_of(student))
+
+
+@pytest.fixture(params=["own_page", "class_page"])
+def any_page(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture(autouse=True)
+def _on_node1(network):
+    network.move("node1")
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with chromium() as launched:
+        yield launched
+
+
+@pytest.fixture
+def tab(browser):
+    with new_tab(browser) as opened:
+        yield opened
+
+
+def show(tab, client, state=STATE):
+    """Open the view, and return the content of its frame."""
+
+    def feed(socket):
+        if "/events" in socket.url:
+            socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
+            socket.send(json.dumps({"type": "state", "state": state.document()}))
+
+    tab.page.route_web_socket(re.compile(""), feed)
+    tab.open(client.url)
+    tab.go("service")
+    return tab.find(service="content").content_frame
+
+
+def visit(tab, address):
+    tab.page.fill("[name=address]", address)
+    tab.press("open-service")
+
+
+def periods(tab):
+    return tab.find(period=True).evaluate_all("(rows) => rows.map((row) => row.dataset.period)")
+
+
+def ask(client, url, **more):
+    return client.request("POST", "service", json={"url": url, **more}).json()
+
+
+def test_a_failover_shows_the_outage_and_the_next_node(any_page, network, tab):
+    content = show(tab, any_page)
+    tab.see(answer=200, by="node1")
+    expect(content.locator("h1")).to_have_text("Shop on node1")
+    network.move(None)
+    tab.see(answer="unreachable")
+    expect(tab.find(service="content")).to_be_hidden()
+    tab.go("snapshots")
+    network.move("node2")
+    with tab.page.expect_response(lambda response: '"node":"node2"' in response.text()):
+        pass
+    tab.go("service")
+    expect(content.locator("h1")).to_have_text("Shop on node2")
+    assert periods(tab) == ["node2", "none", "node1"]
+    tab.page.evaluate("document.querySelector('iframe').remove()")  # axe-core cannot enter it
+    tab.assert_accessible()
+
+
+def test_styles_images_links_and_redirects_work(any_page, tab):
+    content = show(tab, any_page)
+    expect(content.locator("h1")).to_have_css("color", "rgb(0, 100, 0)")
+    expect(content.locator("#logo")).to_have_js_property("naturalWidth", 48)
+    content.locator("#moved").click()
+    expect(content.locator("h1")).to_have_text("새 주소")
+    expect(tab.page.locator("[name=address]")).to_have_value(f"{HOME}new/")
+    tab.press("back")
+    content.locator("#away").click()
+    tab.see(problem="service.outside_lab")
+    assert tab.page.url == any_page.url.partition("#")[0]
+
+
+def test_forms_and_the_services_cookies_work_without_the_browsers(any_page, tab):
+    tab.page.context.add_cookies([{"name": "other", "value": "private", "url": any_page.address("/")}])
+    content = show(tab, any_page)
+    content.locator("#search").click()
+    assert json.loads(content.locator("pre").inner_text())["path"] == "/echo?q=%ED%95%9C+%EA%B8%80"
+    tab.press("back")
+    content.locator("[name=user]").fill("kim")
+    content.locator("#login").click()
+    received = json.loads(content.locator("pre").inner_text())
+    assert (received["Cookie"], received["Host"]) == ("user=kim", VIP)
+    assert not {"Authorization", "Referer", "Origin"} & received.keys()
+    assert [cookie["name"] for cookie in tab.page.context.cookies()] == ["other"]
+
+
+def test_the_content_runs_no_script_and_has_neither_the_pages_origin_nor_a_network(any_page, tab):
+    content = show(tab, any_page)
+    tab.see(answer=200)
+    visit(tab, f"{VIP}/active")
+    tab.see(service="scripts")
+    expect(content.locator("h1")).to_have_text("unchanged")
+    tab.assert_no_markup()
+    assert tab.errors == []
+    attempts = """async (root, url) => {
+      const script = Object.assign(document.createElement("script"), {textContent: "window.ran = true"});
+      const steps = [() => parent.location.href, () => localStorage.length, () => document.cookie,
+                     () => fetch(url, {mode: "no-cors"}), () => (root.append(script), window.ran.valueOf())];
+      return [origin, document.referrer, ...(await Promise.allSettled(steps.map(async (step) => step())))
+        .map(({status}) => status)];
+    }"""
+    seen = content.locator("html").evaluate(attempts, any_page.address("/favicon.svg"))
+    assert seen == ["null", "", *["rejected"] * 5]
+    tab.page.goto(any_page.address("/service.html"))
+    assert tab.page.evaluate("origin") == "null"
+    tab.errors.clear()  # the policy has reported the attempts
+
+
+def test_the_drill_gets_the_address(own_page, tab):
+    show(tab, own_page)
+    tab.press("drill-service")
+    expect(tab.page.locator("[name=resource]")).to_have_value("shop")
+    expect(tab.page.locator("[name=url]")).to_have_value(HOME)
+
+
+def test_an_exercise_that_conceals_the_cluster_also_conceals_the_node(own_page, tab):
+    show(tab, own_page, STATE.model_copy(update={"concealed": True}))
+    expect(tab.page.locator("[name=address]")).to_have_value("")
+    visit(tab, VIP)
+    tab.see(answer=200)
+    assert "node1" not in tab.find(view="service").inner_text()
+
+
+def test_what_cannot_be_displayed_is_explained(own_page, tab):
+    content = show(tab, own_page)
+    tab.see(answer=200)
+    tab.press("language")
+    for address, data in {
+        f"{VIP}/large": {"undisplayed": True},
+        f"{VIP}:81": {"answer": "refused"},
+        f"{VIP}/archive": {"undisplayed": True},
+        f"{VIP}/loop": {"problem": "service.redirects"},
+        "not an address": {"problem": "service.outside_lab"},
+    }.items():
+        visit(tab, address)
+        expect(tab.see(**data)).to_contain_text(HANGUL)
+    visit(tab, "node2/missing")
+    tab.see(answer=404, by="node2")
+    expect(content.locator("h1")).to_have_text("Not Found")
+
+
+@pytest.mark.parametrize(
+    ("path", "failure"), [("garbage", "not-http"), ("cut", "closed"), ("trickle", "timeout")]
+)
+def test_a_broken_answer_is_a_failure_of_its_node(own_page, monkeypatch, path, failure):
+    if failure == "timeout":
+        monkeypatch.setattr(services, "ANSWER_SECONDS", 1.0)
+    answer = ask(own_page, HOME + path)
+    assert (answer["failure"], answer["node"], answer["status"]) == (failure, "node1", None)
+
+
+def test_a_path_is_sent_encoded(own_page):
+    body = base64.b64decode(ask(own_page, f"{HOME}echo/한?a=%20#part")["body"])
+    assert json.loads(body)["path"] == "/echo/%ED%95%9C?a=%20"
+
+
+def test_only_http_addresses_of_the_lab_are_requested(any_page):
+    own = any_page.address("/")
+    for url in (
+        own,
+        own.replace("127.0.0.1", "localhost"),
+        f"https://{VIP}/",
+        f"http://a@{VIP}/",
+        HOME[:-1] + ":70000",
+    ):
+        assert ask(any_page, url)["error"]["code"] == "service.outside_lab", url
+    assert ask(any_page, HOME, cookie="a=b\r\nX: y")["error"]["code"] == "web.invalid_request"
+    response = any_page.request("POST", "service", json={"url": HOME}, headers={"Authorization": ""})
+    assert response.status_code == 401

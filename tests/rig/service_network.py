@@ -26,7 +26,12 @@ class ServiceNetwork(contextlib.ExitStack):
     def start(self, lab):
         self.bridge = self._isolated("sh", "-c", "echo ready; exec cat")
         address = lab.network("internal").bridge
-        _ip(self.bridge, "link add name lab type bridge", f"address add {address}/24 dev lab", "link set lab up")
+        _ip(
+            self.bridge,
+            "link add name lab type bridge",
+            f"address add {address}/24 dev lab",
+            "link set lab up",
+        )
         self._nodes, self._holder = {}, None
         for node in lab.nodes[:2]:
             [nic] = (each for each in node.interfaces if each.network == "internal")

@@ -4,6 +4,7 @@
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
     ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--parts PART,…] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
+    ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
@@ -33,6 +34,7 @@ from typing import Any
 
 import labctl
 from ci.benchmarks import (
+    bench_audit,
     bench_compare,
     bench_course,
     bench_failover,
@@ -52,8 +54,8 @@ from labctl.image.store import ImageStore
 ROOT = Path(__file__).resolve().parents[1]
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = ("up", "compare", "scale", "start", "snapshot", "course", "failover", "image")
-PARTS = {"compare": bench_compare.PARTS, "scale": tuple(bench_scale.SIZES)}
+BENCHES = ("up", "compare", "scale", "audit", "start", "snapshot", "course", "failover", "image")
+PARTS = {"compare": bench_compare.PARTS, "scale": tuple(bench_scale.SIZES), "audit": tuple(bench_audit.SIZES)}
 PLAIN, UP = "bench-plain", "bench-up"
 
 
@@ -67,6 +69,7 @@ def main() -> int:
             "up": _bench_up,
             "compare": _bench_compare,
             "scale": _bench_scale,
+            "audit": _bench_audit,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
             "course": _bench_course,
@@ -100,7 +103,7 @@ def _arguments() -> argparse.Namespace:
     choices = "; ".join(f"for {bench}: {','.join(parts)}" for bench, parts in PARTS.items())
     parser.add_argument("--parts", metavar="PART,…", help=f"measure only these; {choices}")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
-    parser.add_argument("--commit", help="for compare: the commit to measure against")
+    parser.add_argument("--commit", help="for compare and audit: the commit to measure against")
     parser.add_argument(
         "--idle", type=float, default=bench_compare.IDLE_SECONDS, metavar="SECONDS",
         help="for compare: how long to watch the idle lab (default: %(default).0f)",
@@ -252,6 +255,26 @@ def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:
     print(bench_table.caption(host, arguments.rounds), end="\n\n")
     print(bench_scale.tables(sizes))
     return document
+
+
+def _bench_audit(arguments: argparse.Namespace) -> dict[str, Any]:
+    """Only the other commit's `status` needs a lab. The large cluster is audited once."""
+    family = _prepared(bench_subject.Subject(lab=UP), arguments.family)
+    status: list[float] = []
+    if arguments.commit:
+        with bench_subject.checked_out(arguments.commit) as other:
+            other.prepare(family)
+            with other.own_lab():
+                other.start(4, family)
+                status = [other.repeated("status")["wall"] for _ in range(arguments.rounds)]
+    host = {**_host(), "family": family, "nodes": "4 to 16", "loads": [bench_table.busy()]}
+    sizes = {
+        size: [bench_audit.measure(size, family) for _ in range(arguments.rounds if size == "small" else 1)]
+        for size in arguments.parts
+    }
+    print(bench_table.caption(host, arguments.rounds), end="\n\n")
+    print(bench_audit.tables(sizes, status))
+    return {"host": host, "status": status, "sizes": sizes}
 
 
 def _prepared(subject: bench_subject.Subject, family: str) -> str:

@@ -52,7 +52,7 @@ def _status(subject: Subject, rounds: int) -> Figures:
     return {REPEATED: repeated, CHANGED: [subject.status_after_change()["wall"] for _ in range(rounds)]}
 
 
-def configuration(count: int) -> str:
+def configuration(count: int, nodes: int = NODES) -> str:
     """So many primitives in groups, each with a location rule. It contains every smaller configuration."""
     root = ET.Element("configuration")
     for number in range(count // GROUP):
@@ -60,7 +60,7 @@ def configuration(count: int) -> str:
         for name in (f"app{number}-part{part}" for part in range(GROUP)):
             monitor = {"id": f"{name}-monitor", "name": "monitor", "interval": "1h"}
             group.append(primitive(name, DUMMY, {"fake": name}, [monitor]))
-        home = f"#uname eq node{number % NODES + 1}.example.com"
+        home = f"#uname eq node{number % nodes + 1}.example.com"
         child(root, "constraints").append(rule_location(f"app{number}-home", f"app{number}", home, "100"))
     return ET.tostring(root, encoding="unicode")
 

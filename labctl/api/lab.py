@@ -14,6 +14,7 @@ from labctl.base.paths import DEFAULT_LAB
 if TYPE_CHECKING:
     from typing import Unpack
 
+    from labctl.api.audit import Audit, AuditOptions
     from labctl.api.course.session import Course
     from labctl.api.drill_result import DrillResult
     from labctl.api.drills import DrillName, DrillOptions
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 EXIT_LOCK_SECONDS = 60.0
 
 Function = TypeVar("Function", bound=Callable[..., object])
+Partial = TypeVar("Partial", "Audit", "DrillResult")
 
 
 class _LazyMethod:
@@ -139,12 +141,20 @@ class Lab(LabHandle):
     delete_snapshot = _method(lambda: api.snapshots.delete)
     check_agent = _method(lambda: api.agents.check_agent)
 
+    def audit(self, *, cluster: str | None = None, **options: Unpack[AuditOptions]) -> Audit:
+        """Predict what each failure would do to the services. Changes nothing. `.ok` is the verdict."""
+        from labctl.api.audit import audit
+
+        return self._unless_interrupted(audit(self, cluster=cluster, **options))
+
     def drill(self, name: DrillName, **options: Unpack[DrillOptions]) -> DrillResult:
         """Inject faults under load and measure the recovery. `.ok` is the verdict."""
         from labctl.api.drills import run_drill
 
-        result = run_drill(self, name, **options)
-        if result.interrupted:  # the drill has cleaned up; Ctrl-C must still stop the caller
+        return self._unless_interrupted(run_drill(self, name, **options))
+
+    def _unless_interrupted(self, result: Partial) -> Partial:
+        if result.interrupted:  # the operation has cleaned up; Ctrl-C must still stop the caller
             with self.context.active():
                 self.context.cancel.check()
             raise KeyboardInterrupt

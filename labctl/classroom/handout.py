@@ -3,38 +3,20 @@
 from __future__ import annotations
 
 import html
-import re
 from collections.abc import Iterable, Iterator
 
 from labctl.api.course.results import SolutionStep
 from labctl.api.course.teaching import Answers, Handout, Sheet
+from labctl.base import html_page
 from labctl.base.context import Context
 from labctl.base.text import Text
-
-STYLE = """
-@page { margin: 18mm }
-body { font: 11pt/1.5 system-ui, "Noto Sans CJK KR", "Malgun Gothic", sans-serif; max-width: 46em;
-       margin: auto; word-break: keep-all; overflow-wrap: break-word }
-article + article { break-before: page }
-@media screen { article { margin: 3em 1em } }
-h1 { font-size: 17pt; line-height: 1.25; margin: 0 0 .5em }
-h2 { font-size: 12pt; margin: 1.3em 0 .3em; border-bottom: 1px solid #999; break-after: avoid }
-li { margin: .4em 0; break-inside: avoid }
-code, pre { font: 9.5pt/1.4 ui-monospace, "DejaVu Sans Mono", Consolas, monospace }
-pre { white-space: pre-wrap; margin: .2em 0; padding: .4em .6em; border: 1px solid #bbb }
-.facts { color: #444; font-size: 9.5pt; margin: 0 }
-"""
 
 
 def render(handout: Handout, context: Context) -> str:
     """A complete document in the context's language. It has no scripts and loads nothing."""
     page = _Page(context)
     body = "\n".join(line for sheet in handout.sheets for line in page.sheet(sheet, handout.family))
-    title = page.text(Text("Exercises"))
-    return (
-        f'<!doctype html>\n<html lang="{context.language}">\n<meta charset="utf-8">\n'
-        f"<title>{title}</title>\n<style>{STYLE}</style>\n{body}\n</html>\n"
-    )
+    return html_page.document(Text("Exercises"), body, context)
 
 
 class _Page:
@@ -42,8 +24,7 @@ class _Page:
         self._context = context
 
     def text(self, words: str) -> str:
-        """Translated and escaped; `backticks` become code."""
-        return re.sub(r"`([^`]+)`", r"<code>\1</code>", html.escape(self._context.translate(words)))
+        return html_page.inline(words, self._context)
 
     def sheet(self, sheet: Sheet, family: str) -> Iterator[str]:
         minutes = Text("{count:.0f} min", count=sheet.minutes) if sheet.minutes else ""

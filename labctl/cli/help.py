@@ -20,7 +20,7 @@ def sections() -> dict[str, tuple[str, ...]]:
     """The headings of `labctl --help` and their commands, in the order shown."""
     return {
         Text("Labs"): ("up", "web", "down", "ls", "snapshot", "import"),
-        Text("Inspection"): ("status", "why", "validate", "wait", "logs"),
+        Text("Inspection"): ("status", "why", "validate", "audit", "wait", "logs"),
         Text("Node access"): ("exec", "ssh", "cp", "console", "forward", "ssh-config", "inventory"),
         Text("Failure testing"): ("power", "fault", "drill", "agent"),
         Text("Course"): (

@@ -7,20 +7,18 @@ it balances resources, so one device more or less would move other resources.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from labctl.base.text import Text
 from labctl.labfile.twin.passwords import SECRET_NAME
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true
-from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
+from labctl.pacemaker.cib.policy import fence_targets, is_fencing_on
 
 ADDED_DEVICE = "fence-lab"
 # The parameters of pacemaker-fenced(7) that are independent of the agent, and the agents' common `delay`.
 KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retries))")
-# Agents that take their targets as a parameter of their own.
-TARGETS = ("hostlist", "hostname", "nodename", "port", "plug")
 
 
 def connect(
@@ -34,7 +32,7 @@ def connect(
         if agent.standard != "stonith":
             continue
         old = configuration.declared(device, "instance_attributes")
-        targets = _targets(old, nodes)
+        targets = fence_targets(old, nodes)
         covered.update(map(str.lower, targets))
         new = {key: value for key, value in old.items() if _is_kept(key, value)}
         parameters[device] = {"pcmk_host_list": " ".join(targets), **new}
@@ -63,19 +61,6 @@ def _is_kept(name: str, value: str) -> bool:
     if name in ("pcmk_reboot_action", "pcmk_off_action"):
         return value in ("off", "reboot")
     return KEPT.fullmatch(name) is not None
-
-
-def _targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[str]:
-    """A device without a list asks its hardware, which is assumed to know every node."""
-    is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
-    if is_listed and (listed := fence_hosts(parameters)):
-        return list(listed)
-    own = {word.lower() for key in TARGETS for word in _words(parameters.get(key, ""))}
-    return [node for node in nodes if node.lower() in own] or list(nodes)
-
-
-def _words(value: str) -> list[str]:
-    return re.findall(r"[^\s,;]+", value)
 
 
 def _add_device(configuration: CibConfiguration, targets: Sequence[str], report: TwinReport) -> None:

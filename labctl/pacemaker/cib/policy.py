@@ -6,7 +6,7 @@ Pacemaker Explained, https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemake
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import product
@@ -16,6 +16,9 @@ from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, read_configuration
 from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, REMOTE_AGENT, is_true, score
 from labctl.pacemaker.cib.rules import RuleContext
+
+# Fence agents that take their targets as a parameter of their own.
+TARGET_PARAMETERS = ("hostlist", "hostname", "nodename", "port", "plug")
 
 
 @dataclass(frozen=True)
@@ -267,3 +270,12 @@ def fence_hosts(options: Mapping[str, str]) -> tuple[str, ...]:
     listed = options.get("pcmk_host_list", "").replace(",", " ").replace(";", " ").split()
     mapped = re.findall(r"(?<![^\s;])([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
     return tuple(dict.fromkeys([*listed, *mapped]))
+
+
+def fence_targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[str]:
+    """A device without a list asks its hardware, which is assumed to know every node."""
+    is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
+    if is_listed and (listed := fence_hosts(parameters)):
+        return list(listed)
+    own = re.findall(r"[^\s,;]+", " ".join(parameters.get(key, "") for key in TARGET_PARAMETERS).lower())
+    return [node for node in nodes if node.lower() in own] or list(nodes)

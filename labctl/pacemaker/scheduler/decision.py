@@ -61,6 +61,14 @@ class Decision:
     changes: tuple[Change, ...] = ()
 
 
+@dataclass(frozen=True)
+class Transition:
+    """view: the nodes and resources before it."""
+
+    view: ClusterView
+    graph: ET.Element
+
+
 def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
     """Raises LabError; its code is scheduler.failed if Pacemaker rejects the CIB."""
     result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
@@ -79,13 +87,21 @@ def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
 def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placement | None]:
     """The placement after each CIB's transition, from one command; None where the scheduler failed."""
     # Line breaks in attributes are written as references, so only white space is replaced.
-    lines = "".join(ET.tostring(cib, encoding="unicode").replace("\n", " ") + "\n" for cib in cibs)
-    parts = runner.run(["sh", "-c", MANY], timeout=SECONDS, stdin=lines).stdout.split(SEPARATOR)
-    results: list[Placement | None] = [None] * len(cibs)
+    lines = [ET.tostring(cib, encoding="unicode").replace("\n", " ") for cib in cibs]
+    return [result and placement.after(result.view, result.graph) for result in transitions(runner, lines)]
+
+
+def transitions(
+    runner: CommandRunner, cibs: Sequence[str], timeout: float = SECONDS
+) -> list[Transition | None]:
+    """The transition of each CIB, from one command; None where the scheduler failed. cibs: one line each."""
+    lines = "".join(f"{cib}\n" for cib in cibs)
+    parts = runner.run(["sh", "-c", MANY], timeout=timeout, stdin=lines).stdout.split(SEPARATOR)
+    results: list[Transition | None] = [None] * len(cibs)
     for index in range(min(len(cibs), len(parts) // 2)):
         output, graph = xml_or_none(parts[2 * index]), xml_or_none(parts[2 * index + 1])
         if output is not None and graph is not None and (view := _view(output)):
-            results[index] = placement.after(view, graph)
+            results[index] = Transition(view, graph)
     return results
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from graphlib import CycleError, TopologicalSorter
 from xml.etree import ElementTree as ET
 
@@ -49,7 +49,7 @@ def after(view: ClusterView, graph: ET.Element) -> Placement:
     The graph has only the actions that can run (Pacemaker, lib/pacemaker/pcmk_graph_producer.c). For one
     resource on one node their order is fixed: demote, stop, start, promote.
     """
-    actions = _executed(graph)
+    actions = carry_out(graph, lambda *_: True)
     # A lost remote node keeps its resources if its connection starts again.
     started = {action.get("operation_key", "").removesuffix("_start_0") for action in actions}
     primitives = _active(view, view.lost - started)
@@ -67,19 +67,23 @@ def after(view: ClusterView, graph: ET.Element) -> Placement:
     return Placement(primitives)
 
 
-def _executed(graph: ET.Element) -> list[ET.Element]:
-    """The actions, except for those that wait forever because of a loop in the ordering."""
+def carry_out(graph: ET.Element, perform: Callable[[ET.Element, list[str]], bool]) -> list[ET.Element]:
+    """Perform a graph's actions in order, and return those that have succeeded.
+
+    perform: gets an action and the ids of those before it, and says whether it succeeds. An action waits
+    forever after one that has not, or in a loop of the ordering.
+    """
     actions, waiting = {}, TopologicalSorter[str]()
     for synapse in graph.iterfind("synapse"):
         for action in synapse.iterfind("action_set/*"):
-            actions[action.get("id", "")] = action
             triggers = [trigger.get("id", "") for trigger in synapse.iterfind("inputs/trigger/*")]
+            actions[action.get("id", "")] = action, triggers
             waiting.add(action.get("id", ""), *triggers)
     with contextlib.suppress(CycleError):  # it still hands out everything that the loop does not block
         waiting.prepare()
     executed = []
-    while ready := [name for name in waiting.get_ready() if name in actions]:
-        executed += [actions[name] for name in ready]
+    while ready := [name for name in waiting.get_ready() if name in actions and perform(*actions[name])]:
+        executed += [actions[name][0] for name in ready]
         waiting.done(*ready)
     return executed
 

@@ -1,0 +1,220 @@
+"""Auditing a saved CIB, or the cluster of a lab."""
+
+from __future__ import annotations
+
+import copy
+import math
+import shlex
+from collections.abc import Collection
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TypedDict, Unpack
+from xml.etree import ElementTree as ET
+
+from labctl.api import audit_report
+from labctl.api.audit_result import (
+    Audit,
+)
+from labctl.api.audit_summary import AuditSummary
+from labctl.api.handle import LabHandle, operation
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.base.context import Context
+from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
+from labctl.base.paths import require_output_path
+from labctl.base.text import Text
+from labctl.diagnose.audit import advice
+from labctl.diagnose.audit.baseline import Baseline, has_status
+from labctl.diagnose.audit.failures import KINDS, Failures, InjectedFailure, pairs, single_failures
+from labctl.diagnose.audit.run import AuditRun, BatchScheduler
+from labctl.diagnose.audit.weaknesses import read_waivers
+from labctl.diagnose.why.saved import SavedCluster
+from labctl.labfile.family import AUTO
+from labctl.labfile.twin import corosync, nodes
+from labctl.labfile.twin.report import TwinReport
+from labctl.pacemaker import cibfile
+from labctl.pacemaker.cib.configuration import CibConfiguration
+
+__all__ = ["Audit", "AuditOptions", "audit", "audit_saved"]
+
+MOST_SCENARIOS = 5000
+TWIN = "twin"
+File = Path | str
+
+
+class AuditOptions(TypedDict, total=False):
+    """The options of `labctl audit`. kinds, resources: --kind and --resource."""
+
+    depth: int
+    kinds: Collection[str]
+    resources: Collection[str]
+    waivers: File | None
+    against: File | None
+    against_corosync_conf: File | None
+    junit: File | None
+    html: File | None
+
+
+@dataclass(frozen=True)
+class AuditInput:
+    """name: for messages.  stage: None if no lab can reproduce its failures."""
+
+    name: str
+    cib: ET.Element
+    corosync_conf: str
+    stage: advice.Stage | None = None
+
+
+@operation
+def audit_saved(
+    context: Context,
+    file: File,
+    *,
+    corosync_conf: File | None = None,
+    family: str = AUTO,
+    **options: Unpack[AuditOptions],
+) -> Audit:
+    """Predict what each failure would do to the cluster in a file. `.ok` is the verdict.
+
+    After Ctrl-C it returns the results so far, with `.interrupted`. Raises BadFile, UsageError, HostLacks.
+    """
+    return _audit(context, _read(file, corosync_conf), family, options)
+
+
+@operation
+def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[AuditOptions]) -> Audit:
+    """As audit_saved(), for the CIB and corosync.conf of a lab. cluster: needed if it has several."""
+    # These take long to import, and a saved CIB does not need them.
+    from labctl.diagnose.checks.roster import rosters
+    from labctl.lab.examine import examine_resources
+    from labctl.pacemaker.corosync_conf import COROSYNC_CONF
+    from labctl.pacemaker.scheduler.simulation import live_cib
+
+    lab.require_running()
+    known = lab.resolved()
+    with lab.engine() as engine:
+        running = {
+            roster.name: roster
+            for roster in rosters(known.lab, examine_resources(engine, known, since=0).facts)
+            if roster.view and roster.reference
+        }
+        if not running:
+            raise ActionFailed(
+                Text("No node of lab {lab} reports a running cluster.", lab=lab.name),
+                fix=f"labctl validate{lab.flag}",
+                code="audit.no_cluster",
+            )
+        if cluster is None and len(running) > 1:
+            raise UsageError(
+                Text("Lab {lab} has several clusters: {names}.", lab=lab.name, names=", ".join(running)),
+                fix=f"labctl audit --cluster {shlex.quote(min(running))}{lab.flag}",
+                code="audit.several_clusters",
+            )
+        if cluster is not None and cluster not in running:
+            raise unknown(Text("cluster"), cluster, running, code="audit.not_found")
+        roster = running[min(running) if cluster is None else cluster]
+        node = engine.node(roster.reference or "")
+        cib, conf = live_cib(node), node.get(COROSYNC_CONF).decode(errors="replace")
+    machines = {entry.name: entry.machine for entry in roster.entries if entry.machine}
+    source = AuditInput(lab.name, cib, conf, advice.Stage(lab.name, machines))
+    return _audit(lab.context, source, known.lab.family, options, machine=roster.reference or "")
+
+
+def _read(file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
+    source = cibfile.read(Path(file))
+    conf = source.corosync_conf or default_conf
+    words = ["labctl", "import", str(file), "--output", TWIN]
+    if corosync_conf is not None:
+        conf = cibfile.read_text(Path(corosync_conf)) or "\n"
+        words += ["--corosync-conf", str(corosync_conf)]
+    report, configuration = TwinReport(), CibConfiguration(copy.deepcopy(source.root))
+    settings = corosync.read(conf, report) if conf else corosync.CorosyncSettings()
+    try:
+        nodes.refuse_unsupported(configuration)
+        machines = nodes.machines(configuration, settings, report)
+    except BadFile:
+        return AuditInput(str(file), source.root, conf)
+    names = {advice.QUORUM_DEVICE if own.role == "qnetd" else own.name: own.service for own in machines}
+    setup = (shlex.join(words), f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml")
+    return AuditInput(str(file), source.root, conf, advice.Stage(TWIN, names, setup))
+
+
+def _audit(
+    context: Context, source: AuditInput, family: str, options: AuditOptions, machine: str = ""
+) -> Audit:
+    """machine: in a lab, the node that runs the commands of fixes."""
+    _check(options)
+    waivers = read_waivers(Path(path)) if (path := options.get("waivers")) else ()
+    against = options.get("against")
+    sources = [source]
+    if against:
+        sources.insert(0, _read(against, options.get("against_corosync_conf"), source.corosync_conf))
+    sandbox = pacemaker_sandbox(context, family, source.cib.get("crm_feature_set", ""))
+    scheduler, runs, interrupted = BatchScheduler(sandbox), [], False
+    with blaming_the_image(sandbox):
+        for own in sources:
+            context.say(Text("reading {path}", path=own.name))
+            with_status = has_status(own.cib)
+            saved = SavedCluster(own.cib, own.name, sandbox, sandbox.feature_set)
+            baseline = Baseline(saved, own.corosync_conf, has_status=with_status)
+            scheduler.drive([baseline.prepare()])
+            runs.append(AuditRun(baseline, scheduler))
+        plans = [_plan(run.baseline, options, is_old=run is not runs[-1]) for run in runs]
+        context.note(Text("Scenarios to examine: {count}", count=sum(map(len, plans))))
+        try:
+            for run, plan in zip(runs, plans, strict=True):
+                for depth in (1, 2):
+                    run.examine([failures for failures in plan if len(failures) == depth], context.say)
+        except KeyboardInterrupt:
+            interrupted = True
+    summary = AuditSummary(runs, plans, source.name, source.stage, waivers, machine)
+    result = summary.result(interrupted, str(against) if against else None)
+    if junit := options.get("junit"):
+        audit_report.write_junit(result, Path(junit))
+    if html := options.get("html"):
+        audit_report.write_html(result, Path(html), context)
+    return result
+
+
+def _check(options: AuditOptions) -> None:
+    if wrong := options.keys() - AuditOptions.__annotations__.keys():
+        raise TypeError(f"audit() got an unexpected keyword argument {min(wrong)!r}")
+    if options.get("depth", 1) not in (1, 2):
+        raise UsageError(Text("--depth must be 1 or 2."), fix="labctl audit --help")
+    if options.get("against_corosync_conf") and not options.get("against"):
+        raise UsageError(Text("--against-corosync-conf requires --against."), fix="labctl audit --help")
+    for kind in options.get("kinds", ()):
+        if kind not in KINDS:
+            raise unknown(Text("kind of failure"), kind, KINDS, code="audit.not_found")
+    for path in filter(None, (options.get("junit"), options.get("html"))):
+        require_output_path(Path(path))
+
+
+def _plan(baseline: Baseline, options: AuditOptions, *, is_old: bool) -> list[Failures]:
+    """Raises UsageError."""
+    cluster, kinds, wanted = baseline.cluster, options.get("kinds") or KINDS, options.get("resources", ())
+    for name in () if is_old else wanted:
+        if name not in cluster.elements:
+            raise unknown(Text("resource"), name, cluster.elements, code="audit.not_found")
+
+    def is_wanted(failure: InjectedFailure) -> bool:
+        is_named = not (wanted and failure.instance) or any(
+            own in wanted for own in cluster.names(failure.target)
+        )
+        return failure.kind in kinds and is_named
+
+    singles = list(filter(is_wanted, single_failures(baseline)))
+    with_pairs = options.get("depth") == 2
+    count = len(singles)
+    if with_pairs:  # only an upper bound if counting would take long
+        count += sum(1 for _ in pairs(singles)) if count <= 1000 else math.comb(count, 2)
+    if count > MOST_SCENARIOS:
+        raise UsageError(
+            Text(
+                "The audit would have {count} scenarios; the limit is {limit}.",
+                count=count,
+                limit=MOST_SCENARIOS,
+            ),
+            fix=Text("Select failures with --kind or --resource, e.g. --kind node --kind fence-device."),
+            code="audit.too_many_scenarios",
+        )
+    return [*zip(singles), *(pairs(singles) if with_pairs else ())]

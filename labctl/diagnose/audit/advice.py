@@ -1,0 +1,104 @@
+"""The words and commands of a scenario's finding: what happens, its fix, and how to reproduce it."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from labctl.base.paths import for_lab
+from labctl.base.text import Joined, Text
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.failures import Failures, InjectedFailure
+from labctl.diagnose.audit.weaknesses import AT_RISK, EVEN_SPLIT, UNCERTAIN
+from labctl.diagnose.checks.result import in_node
+from labctl.diagnose.why.suspect import Suspect
+from labctl.diagnose.why.suspects_constraints import listed
+
+QUORUM_DEVICE = ""  # its key among the machines
+
+
+def description(baseline: Baseline, failures: Failures) -> str:
+    first, *second = (failure.clause(baseline) for failure in failures)
+    return Text("{first} and {second}", first=first, second=second[0]) if second else first
+
+
+def message(name: str, failure: str, services: Sequence[str], causes: Sequence[Suspect]) -> str:
+    """name: the finding's id.  failure: its description."""
+    values = {"failure": failure, "names": listed(services), "cause": Joined("; ", [c.text for c in causes])}
+    if name == AT_RISK:
+        return Text("If {failure}, {names} can be active on both sides: {cause}.", **values)
+    if name == UNCERTAIN:
+        return Text("If {failure}, the outcome for {names} is uncertain: {cause}.", **values)
+    if name == EVEN_SPLIT:
+        return Text("If {failure}, neither half has quorum, and both stop {names}.", **values)
+    if services[1:]:
+        return Text("If {failure}, {names} stay down: {cause}.", **values)
+    return Text("If {failure}, {names} stays down: {cause}.", **values)
+
+
+def fix(causes: Sequence[Suspect], failures: Failures) -> str:
+    """A command in a node, or a Text. A cleanup of the injected failure would not prevent it."""
+    injected = {failure.target for failure in failures}
+    for cause in causes:
+        if cause.argv and not (cause.code == "failed" and injected.intersection(cause.resources)):
+            return shlex.join(cause.argv)
+    advice = {
+        "unfenceable": Text("Repair the node's fencing, or add a fencing level with another device."),
+        "fencing": Text("Give the node a fence device that another node can use."),
+        "quorum": Text("Add a node, a quorum device or a tie breaker."),
+        "race": Text("Give one side an advantage, e.g. with pcmk_delay_base or a quorum device."),
+        "failed": Text("Check the operation's on-fail and the resource's migration-threshold."),
+        "room": Text("Give the other nodes enough capacity."),
+        "offline": Text("Provide another node that can run the service."),
+    }
+    otherwise = Text("Try the failure on a cluster that has the real agents.")
+    return next((advice[cause.code] for cause in causes if cause.code in advice), otherwise)
+
+
+@dataclass(frozen=True)
+class Stage:
+    """The lab in which failures can be reproduced.
+
+    machines: by their names in the cluster.  setup: the commands that create a twin; empty for a lab.
+    """
+
+    lab: str
+    machines: Mapping[str, str]
+    setup: tuple[str, ...] = ()
+
+    def commands(self, baseline: Baseline, failures: Failures) -> list[str]:
+        """Empty if the lab cannot have one of the failures."""
+        # A device must have failed by the time that it is needed.
+        ordered = sorted(failures, key=lambda failure: not failure.kind.endswith("-device"))
+        steps = [list(self._inject(baseline, failure)) for failure in ordered]
+        lines = [for_lab(self.lab, line) for step in steps for line in step]
+        return [*self.setup, *lines] if all(steps) else []
+
+    def _inject(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
+        nodes: Sequence[str] = failure.nodes
+        if failure.kind == "fence-device":
+            targets = baseline.fencer.targets
+            others = {node for name, own in targets.items() if name != failure.target for node in own}
+            nodes = [node for node in baseline.cluster.nodes if node.lower() in targets[failure.target]]
+            if any(node.lower() in others for node in nodes):  # all devices of a node share its BMC
+                return
+        elif failure.kind == "quorum-device":
+            nodes = [QUORUM_DEVICE]
+        if not nodes or not set(nodes) <= self.machines.keys():
+            return
+        machines = [self.machines[node] for node in nodes]
+        if failure.kind == "split":
+            rest = [self.machines.get(node, node) for node in sorted(baseline.members - set(nodes))]
+            yield f"labctl fault inject cut --between {','.join(machines)}/{','.join(rest)}"
+        elif not failure.instance:
+            kind = "bmc-gone" if failure.kind == "fence-device" else "power-off"
+            yield f"labctl fault inject {kind} {' '.join(machines)}"
+        elif self.setup:
+            if failure.kind != "monitor":
+                yield in_node(machines[0], "labctl-stub", "fail", failure.instance, failure.kind)
+            yield in_node(machines[0], "labctl-stub", "fail", failure.instance)
+        elif failure.kind == "monitor":
+            yield in_node(
+                machines[0], "crm_resource", "--force-stop", "--force", "--resource", failure.target
+            )

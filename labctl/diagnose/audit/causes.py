@@ -1,0 +1,95 @@
+"""Why a service stays down at the end of a scenario. Except for fencing, the causes are those of `why`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import AuditedService
+from labctl.diagnose.audit.fencer import seconds
+from labctl.diagnose.audit.partition import ClusterSide, reason
+from labctl.diagnose.audit.scenario import Ending, PlayedScenario
+from labctl.diagnose.why.answer import merged
+from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.resource import HELD
+from labctl.diagnose.why.search import ConfirmedCause, Goal
+from labctl.diagnose.why.suspect import Suspect
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.scheduler import placement
+from labctl.pacemaker.scheduler.decision import Transition
+
+
+class DownCauses:
+    """The services of one scenario share the scheduler's answers."""
+
+    def __init__(self, played: PlayedScenario, runner: CommandRunner) -> None:
+        self._played, self._runner = played, runner
+        self._inquiry: Inquiry | None = None
+
+    def of(self, service: AuditedService, ending: Ending) -> tuple[tuple[Suspect, ...], bool]:
+        """The causes, and whether it is certain that they last. Always pass the same ending."""
+        side = next((side for side in ending.sides if side.members), None)
+        if side is None or side.last is None:
+            if any(not side.is_quorate for side in ending.sides):
+                return (reason("quorum", Text("the nodes lose quorum and fence themselves")),), True
+            return (reason("offline", Text("no node is left")),), True
+        inquiry = self._inquiry = self._inquiry or self._inquire(side, side.last)
+        missing = tuple(part for part in service.parts if not ending.nodes(part))
+        goal = Goal(missing or service.parts[:1], promoted=not missing and bool(service.most_promoted))
+        if goal.is_reached(inquiry.cluster.after):
+            causes = side.blockers or self._held(inquiry, service)
+            if not causes:
+                return (_unknown(),), False
+            expiry = self._expires(causes)
+            return (*causes, *filter(None, [expiry])), not expiry
+        finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
+        if by_agent := [cause for cause in finding.causes if self._needs_only_agents(inquiry, cause)]:
+            return tuple(merged(cause.suspect for cause in by_agent)), False
+        # The loss of a node is the scenario itself.
+        suspects = [cause.suspect for cause in finding.causes]
+        lost = self._played.baseline.members - side.members
+        causes = [own for own in suspects if own.code != "offline" or not set(own.nodes) <= lost] or suspects
+        if finding.error:
+            causes = [reason("not-examined", finding.error)]
+        if expiry := self._expires(causes):
+            return (*merged(causes), expiry), False
+        return tuple(merged([*side.blockers, *causes])) or (_unknown(),), True
+
+    def _inquire(self, side: ClusterSide, last: Transition) -> Inquiry:
+        cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
+        return Inquiry(cluster, {}, self._runner)
+
+    def _held(self, inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
+        """The scheduler counts the service as running, and leaves it alone."""
+        suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
+        causes = [
+            suspect for suspect in suspects if suspect.code in (*HELD, "failed", "quorum", "no-fencing")
+        ]
+        return merged(causes)
+
+    def _needs_only_agents(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
+        """Whether the service would run if agents set other attributes."""
+        baseline = self._played.baseline
+        rules = {
+            location.id
+            for location in inquiry.suspects.locations
+            if any(map(baseline.is_set_by_agent, location.attributes))
+        }
+        return all(suspect.code == "promotion" or suspect.id in rules for suspect in cause.remedy)
+
+    def _expires(self, causes: Sequence[Suspect]) -> Suspect | None:
+        """Pacemaker Explained, "Failure Response"."""
+        for cause in causes:
+            for name in map(primitive_of, cause.resources if cause.code == "failed" else ()):
+                timeout = self._played.baseline.cluster.meta(name, "failure-timeout")
+                if seconds(timeout):
+                    text = Text("the cluster may try again after failure-timeout={value}", value=timeout)
+                    return replace(reason("failure-timeout", text), resources=(name,))
+        return None
+
+
+def _unknown() -> Suspect:
+    return reason("unknown", Text("the cause is unknown"))

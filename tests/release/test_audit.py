@@ -1,0 +1,519 @@
+"""`audit --cib`, with the scheduler of the node image."""
+
+import json
+import signal
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from labctl.api.audit import audit_saved
+from labctl.api.sandbox import pacemaker_sandbox
+from labctl.base.context import Context
+from labctl.base.errors import BadFile, UsageError
+from labctl.base.events import Note, Progress
+from labctl.diagnose.audit.rules import RULES
+from labctl.pacemaker.corosync_conf import section
+from labctl.pacemaker.scheduler.saved import assume_online
+from labctl.pacemaker.scheduler.simulation import simulate
+from tests.rig.audited import NODE1, NODE2, NODE3, NODE4, NODES, AuditedLab
+from tests.rig.cib_states import (
+    clone,
+    colocation,
+    element,
+    expression,
+    group,
+    location,
+    monitor,
+    options,
+    order,
+    primitive,
+)
+from tests.rig.cib_states import section as elements
+from tests.rig.docs import page
+from tests.rig.driver import ROOT, labctl
+
+POWER, CUT = f"node:{NODE2}", f"split:{NODE2}"
+QDEVICE = section("device", [("model", "net"), ("votes", 1)], [section("net", [("host", "qnetd")])])
+SAVE_OUTPUT = "crm_simulate --xml-pipe --simulate --quiet --save-output out >/dev/null && cat out"
+
+
+@pytest.fixture
+def family(image):
+    return image.rpartition(":")[2]
+
+
+@pytest.fixture
+def sandbox(family):
+    return pacemaker_sandbox(Context(), family)
+
+
+@pytest.fixture
+def audit(family, tmp_path):
+    def run(lab, *kinds, context=None, **more):
+        cib, conf = lab.save(tmp_path)
+        return audit_saved(context or Context(), cib, corosync_conf=conf, family=family, kinds=kinds, **more)
+
+    return run
+
+
+@pytest.fixture
+def started(sandbox):
+    """Gives a lab the status that Pacemaker itself writes when it starts the resources."""
+
+    def start(lab, attributes=None):
+        assume_online(lab.cib)
+        for state in lab.cib.iter("node_state"):
+            values = (attributes or {}).get(state.get("uname"), {})
+            state.append(element("transient_attributes", options("instance_attributes", values)))
+        text = ET.tostring(lab.cib, encoding="unicode")
+        lab.cib = ET.fromstring(sandbox.run(["sh", "-c", SAVE_OUTPUT], stdin=text, timeout=300).stdout)
+        return lab
+
+    return start
+
+
+def predicted(result, key, service="vip"):
+    [scenario] = [scenario for scenario in result.scenarios if scenario.key == key]
+    [prediction] = [own for own in scenario.services if own.id == service]
+    return prediction
+
+
+def verdict(result, key, service="vip"):
+    prediction = predicted(result, key, service)
+    return prediction.outcome, {cause.code for cause in prediction.causes}
+
+
+def ids(result):
+    return {finding.id for finding in result.findings}
+
+
+def device(name, agent, **parameters):
+    pairs = (element("nvpair", name=key, value=value) for key, value in parameters.items())
+    return element(
+        "primitive", element("instance_attributes", *pairs), id=name, type=agent, **{"class": "stonith"}
+    )
+
+
+def level(index, devices, node=NODE2):
+    return element("fencing-level", target=node, index=index, devices=devices)
+
+
+def on_fail(lab, name, policy):
+    if name == "monitor":
+        lab.get("vip").find("operations/op").set("on-fail", policy)
+    else:
+        lab.get("vip").find("operations").append(element("op", name=name, interval=0, on_fail=policy))
+    return lab
+
+
+def only_on(lab, *nodes):
+    return lab.add(*(location("vip", node) for node in NODES if node not in nodes))
+
+
+def watchdog(lab, timeout="20s"):
+    for node in NODES:
+        lab.remove(f"[@id='fence-{node[:5]}']").remove(f"[@rsc='fence-{node[:5]}']")
+    lab.cib[0].remove(lab.cib.find(".//fencing-topology"))
+    return lab.set("cluster", have_watchdog="true", stonith_watchdog_timeout=timeout)
+
+
+def with_database(lab):
+    monitors = [
+        element("op", name="monitor", interval=n, role=r) for n, r in ((10, "Promoted"), (11, "Unpromoted"))
+    ]
+    lab.add(clone("db-clone", primitive("db", elements("operations", *monitors)), promotable="true"))
+    return lab.add(colocation("vip", "db-clone", with_rsc_role="Promoted"))
+
+
+# -- the default lab, and weaknesses planted in it -------------------------------------------------------
+
+
+@pytest.mark.parametrize("has_status", [False, True])
+def test_the_default_lab_with_a_vip_passes(audit, started, has_status):
+    result = audit(started(AuditedLab()) if has_status else AuditedLab())
+    assert (result.ok, result.services, result.planned, result.examined) == (True, ["vip"], 18, 18)
+    assert ids(result) - {"corosync.one_link"} == {"service.even_split"}
+    outcomes = {scenario.key: scenario.services[0].outcome for scenario in result.scenarios}
+    assert {key for key, outcome in outcomes.items() if outcome == "recovers"} == {
+        POWER, CUT, "monitor:vip", "start:vip", "stop:vip"
+    }  # fmt: skip
+    assert [key for key, outcome in outcomes.items() if outcome == "down"] == list(outcomes)[:3]
+    assert verdict(result, f"split:{NODE3},{NODE4}") == ("down", {"quorum"})
+    assert predicted(result, "monitor:vip").nodes == [NODE2]
+    assert all(NODE2 not in predicted(result, key).nodes for key in (POWER, CUT, "start:vip", "stop:vip"))
+
+
+def crowded(lab):
+    for name in ("vip", "2"):
+        lab.set(name, "utilization", memory=4)
+    return lab.set("cluster", placement_strategy="utilization")
+
+
+def leftover_bans(lab):
+    return lab.add(*(location("vip", node, id=f"cli-ban-vip-on-{node}") for node in (NODE1, NODE3, NODE4)))
+
+
+def in_standby(lab):
+    for number in "134":
+        lab.set(number, "instance_attributes", standby="on")
+    return lab
+
+
+def behind_a_pinned_disk(lab):
+    lab.add(primitive("disk", monitor()), *(location("disk", node) for node in NODES if node != NODE2))
+    return lab.add(order("disk", "vip"))
+
+
+PLANTED = {
+    "no fence device": (lambda lab: lab.remove_device("node2"), POWER, "down", "unfenceable"),
+    "disabled fence device": (
+        lambda lab: lab.set("fence-node2", target_role="Stopped"),
+        POWER,
+        "down",
+        "unfenceable",
+    ),
+    "short name in the host list": (
+        lambda lab: lab.set("fence-node2", "instance_attributes", pcmk_host_list="node2"),
+        POWER,
+        "down",
+        "unfenceable",
+    ),
+    "device only on its target": (
+        lambda lab: lab.remove("[@rsc='fence-node2']").add(
+            *(location("fence-node2", n) for n in NODES if n != NODE2)
+        ),
+        POWER,
+        "down",
+        "unfenceable",
+    ),
+    "fencing disabled": (
+        lambda lab: lab.set("cluster", stonith_enabled="false"),
+        CUT,
+        "at-risk",
+        "fencing-disabled",
+    ),
+    "no wait for fencing": (lambda lab: lab.set("vip", requires="quorum"), CUT, "at-risk", "requires"),
+    "pinned": (lambda lab: only_on(lab, NODE2), POWER, "down", "constraint"),
+    "forgotten bans": (leftover_bans, POWER, "down", "ban"),
+    "pinned dependency": (behind_a_pinned_disk, POWER, "down", "constraint"),
+    "others in standby": (in_standby, POWER, "down", "standby"),
+    "no capacity": (crowded, POWER, "down", "room"),
+    "monitor blocks": (lambda lab: on_fail(lab, "monitor", "block"), "monitor:vip", "down", "failed"),
+    "monitor stops": (lambda lab: on_fail(lab, "monitor", "stop"), "monitor:vip", "down", "failed"),
+    "monitor ignored": (lambda lab: on_fail(lab, "monitor", "ignore"), "monitor:vip", "down", "failed"),
+    "stop blocks": (lambda lab: on_fail(lab, "stop", "block"), "stop:vip", "down", "failed"),
+    "endless starts": (
+        lambda lab: lab.set("cluster", start_failure_is_fatal="false"),
+        "start:vip",
+        "down",
+        "retries",
+    ),
+}
+
+
+@pytest.mark.parametrize("name", PLANTED)
+def test_a_planted_weakness_is_found(audit, name):
+    plant, key, outcome, code = PLANTED[name]
+    result = audit(plant(AuditedLab()), key.partition(":")[0])
+    assert verdict(result, key) == (outcome, {code})
+    [finding] = [finding for finding in result.findings if finding.failure == key]
+    assert (result.ok, finding.severity, "vip" in finding.subjects) == (False, "error", True)
+    assert finding.fix
+
+
+@pytest.mark.parametrize(
+    ("name", "meta", "code"),
+    [("vip", {"is_managed": "false"}, "unmanaged"), ("cluster", {"maintenance_mode": "true"}, "maintenance")],
+)
+def test_an_unmanaged_service_is_not_recovered(audit, started, name, meta, code):
+    result = audit(started(AuditedLab()).set(name, **meta), "node")
+    assert verdict(result, POWER) == ("down", {code})
+    assert "resource.unmanaged" in ids(result)
+
+
+def test_a_recovery_ends_where_crm_simulate_says(audit, started, sandbox):
+    lab = AuditedLab().add(group("app", primitive("a", monitor()), primitive("b", monitor())), primitive("c"))
+    lab.set("a", "instance_attributes", fake='it\'s <"é"> & more')
+    lab.add(colocation("c", "app", "-INFINITY"), order("vip", "app"), clone("all", primitive("d", monitor())))
+    result = audit(started(lab), "node")
+    for node in NODES:
+        where = simulate(sandbox, lab.cib, ["--node-fail", node]).where
+        for service in ("vip", "app", "c", "all"):
+            assert set(predicted(result, f"node:{node}", service).nodes) == where[service], (node, service)
+    assert predicted(result, POWER, "app").outcome == "recovers"  # it is ordered after vip
+
+
+# -- quorum and fencing ------------------------------------------------------------------------------------
+
+
+def test_two_nodes(audit):
+    racing = audit(AuditedLab(2, two_node=1), "node", "split")
+    assert (verdict(racing, POWER)[0], verdict(racing, CUT)) == ("recovers", ("uncertain", {"race"}))
+    assert (racing.ok, "fencing.no_delay" in ids(racing)) == (True, True)
+    for spared, outcome in ((NODE1, "recovers"), (NODE2, "unaffected")):
+        lab = AuditedLab(2, two_node=1).set(
+            f"fence-{spared[:5]}", "instance_attributes", pcmk_delay_base="10s"
+        )
+        result = audit(lab, "split")
+        assert (verdict(result, CUT)[0], predicted(result, CUT).nodes) == (outcome, [spared])
+        assert "fencing.no_delay" not in ids(result)
+    by_priority = (
+        AuditedLab(2, two_node=1).set("vip", priority=1).set("cluster", priority_fencing_delay="15s")
+    )
+    assert verdict(audit(by_priority, "split"), CUT)[0] == "unaffected"
+
+
+def test_quorum_is_derived_again_after_fencing(audit):
+    result = audit(AuditedLab(2), "node", "stop", "split")
+    assert verdict(result, f"node:{NODE1}") == verdict(result, "stop:vip") == ("down", {"quorum"})
+    assert {own.severity for own in result.findings if own.failure == CUT} == {"warning"}
+
+
+def test_a_quorum_device(audit):
+    result = audit(AuditedLab(2, QDEVICE), "node", "split", "quorum-device", depth=2)
+    assert (result.ok, predicted(result, CUT).nodes) == (True, [NODE1])
+    assert verdict(result, "quorum-device:qnetd")[0] == "unaffected"
+    assert verdict(result, f"node:{NODE1}+quorum-device:qnetd") == ("down", {"quorum"})
+
+
+@pytest.mark.parametrize(
+    ("policy", "outcome"), [("freeze", "unaffected"), ("suicide", "down"), ("ignore", "uncertain")]
+)
+def test_an_even_split_follows_the_policy(audit, policy, outcome):
+    result = audit(AuditedLab().set("cluster", no_quorum_policy=policy), "split")
+    assert (result.ok, verdict(result, f"split:{NODE3},{NODE4}")[0]) == (True, outcome)
+
+
+def test_the_outage_includes_the_wait_for_kdump(audit):
+    plain = predicted(audit(AuditedLab(), "node"), POWER).outage
+    lab = AuditedLab().add(device("kdump", "fence_kdump", timeout=40), level(1, "kdump"))
+    lab.cib.find(".//fencing-level[@devices='fence-node2']").set("index", "2")
+    later = predicted(audit(lab, "node"), POWER).outage
+    assert (later.min, later.max > plain.max + 40) == (plain.min + 40, True)
+    assert verdict(audit(lab.remove_device("node2"), "node"), POWER) == ("down", {"unfenceable"})
+
+
+def test_sbd_without_a_disk(audit):
+    result = audit(watchdog(AuditedLab(3)), "node", "split")
+    assert (result.ok, verdict(result, CUT)[0]) == (True, "recovers")
+    assert predicted(result, POWER).outage.min >= 20
+    pair = audit(watchdog(AuditedLab(2, two_node=1)), "node")
+    assert verdict(pair, POWER) == ("uncertain", {"fencing"})
+
+
+def test_unfencing_comes_to_rest(audit):
+    lab = AuditedLab(3).add(device("scsi", "fence_scsi", pcmk_host_list=" ".join(NODES)))
+    assert verdict(audit(lab.set("scsi", provides="unfencing"), "node"), POWER)[0] == "recovers"
+
+
+def test_a_remote_node(audit):
+    connection = element(
+        "primitive", monitor(), id="far", type="remote", provider="pacemaker", **{"class": "ocf"}
+    )
+    lab = AuditedLab(3).add(connection, location("vip", "far", 500))
+    assert verdict(audit(lab, "node"), "node:far") == ("down", {"unfenceable"})
+    result = audit(lab.add(device("fence-far", "fence_ipmilan", pcmk_host_list="far")), "node")
+    assert (result.ok, predicted(result, "node:far").nodes) == (True, [NODE2])
+    assert {predicted(result, f"node:{node}").outcome for node in NODES[:3]} == {"unaffected"}
+
+
+def test_pairs_are_reported_only_if_neither_failure_does_the_harm_alone(audit):
+    lab = AuditedLab(3).remove_device("node3").add(primitive("pinned", monitor()))
+    lab.add(
+        location("pinned", NODE1), location("pinned", NODE3), device("pdu", "fence_apc", pcmk_host_list=NODE2)
+    )
+    result = audit(lab.add(level(2, "pdu")), "node", "fence-device", depth=2)
+    pairs = {
+        own.key: [service.id for service in own.services] for own in result.scenarios if own.failures[1:]
+    }
+    assert pairs == {
+        f"node:{NODE1}+{POWER}": ["vip"],
+        f"{POWER}+node:{NODE3}": ["vip"],
+        f"node:{NODE1}+node:{NODE3}": ["vip", "pinned"],
+    }
+    alone = audit(AuditedLab(3), "node", "fence-device", depth=2)
+    assert (alone.ok, verdict(alone, f"fence-device:fence-node2+{POWER}")) == (
+        True,
+        ("down", {"unfenceable"}),
+    )
+
+
+# -- what agents decide ------------------------------------------------------------------------------------
+
+
+def test_promotion_is_certain_only_with_a_known_score(audit, started):
+    def scored(**scores):
+        attributes = {f"{node}.example.com": {"master-db": value} for node, value in scores.items()}
+        return audit(started(with_database(AuditedLab(3)), attributes), "node", "monitor")
+
+    result = scored(node2=10, node3=5)
+    for service in ("db-clone", "vip"):
+        assert (verdict(result, POWER, service)[0], predicted(result, POWER, service).nodes) == (
+            "recovers",
+            [NODE3],
+        )
+    assert verdict(result, f"monitor:db@{NODE2}", "db-clone") == ("uncertain", {"attribute"})
+    assert verdict(scored(node2=10), POWER, "db-clone") == ("uncertain", {"promotion"})
+    assert verdict(audit(with_database(AuditedLab(3)), "node"), POWER) == ("uncertain", {"attribute"})
+
+
+def test_a_rule_on_connectivity(audit):
+    ping = element("primitive", monitor(), id="ping", type="ping", provider="pacemaker", **{"class": "ocf"})
+    rule = element("rule", expression("pingd", "not_defined"), score="-INFINITY")
+    result = audit(
+        AuditedLab(3).add(clone("pings", ping), element("rsc_location", rule, rsc="vip")), "node", "start"
+    )
+    assert verdict(result, POWER)[0] == "recovers"
+    assert verdict(result, f"start:ping@{NODE2}") == ("uncertain", {"attribute"})
+
+
+def test_a_failure_that_expires_is_uncertain(audit):
+    lab = only_on(AuditedLab(), NODE2).set("vip", migration_threshold=1, failure_timeout="60s")
+    causes = {"constraint", "failed", "failure-timeout"}
+    assert verdict(audit(lab, "monitor"), "monitor:vip") == ("uncertain", causes)
+
+
+# -- rules, waivers and reports ----------------------------------------------------------------------------
+
+
+def careless():
+    lab = AuditedLab(3, two_node=1).set("cluster", no_quorum_policy="ignore", startup_fencing="false")
+    lab.add(
+        device("ipmi", "fence_ipmilan"), device("sbd", "fence_sbd", pcmk_reboot_timeout=5), level(2, "absent")
+    )
+    lab.add(primitive("unwatched"), location("vip", NODE1, id="cli-ban-vip-on-node1"))
+    lab.add(primitive("nowhere", monitor()), *(location("nowhere", node) for node in NODES[:3]))
+    return lab.set("3", "instance_attributes", standby="on")
+
+
+def with_dlm():
+    dlm = element("primitive", monitor(), id="dlm", type="controld", provider="pacemaker", **{"class": "ocf"})
+    return AuditedLab().add(clone("dlm-clone", dlm)).set("cluster", stonith_enabled="false")
+
+
+def test_the_rules(audit, started):
+    failed = started(AuditedLab(3), {NODE1: {"fail-count-vip#monitor_10000": 1}})
+    expected = [
+        (AuditedLab(3), set()),
+        (careless(), {
+            "quorum.two_node", "quorum.ignored", "fencing.startup", "fencing.no_host_list", "sbd.msgwait",
+            "fencing.unknown_device", "resource.no_monitor", "constraint.leftover", "resource.stopped",
+            "node.unavailable",
+        }),
+        (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link"}),
+        (watchdog(AuditedLab(2, two_node=1), "5s"), {"sbd.watchdog_timeout", "sbd.no_quorum"}),
+        (AuditedLab(2, two_node=1, wait_for_all=0), {"fencing.no_delay", "quorum.two_node"}),
+        (failed.set("vip", is_managed="false"), {"resource.failed", "resource.unmanaged"}),
+    ]  # fmt: skip
+    for lab, names in expected:
+        result = audit(lab, "quorum-device")
+        assert (result.ok, ids(result)) == (True, names)
+        assert all(finding.fix and finding.source for finding in result.findings)
+    documented = {row[0].strip("`") for row in page("how-to/audit.md").section("Rules").rows()[1:]}
+    assert {rule.id for rule in RULES} == documented == set().union(*(names for _, names in expected))
+
+
+def test_a_waiver_needs_a_reason_and_covers_only_what_it_names(audit, tmp_path):
+    lab, file = behind_a_pinned_disk(AuditedLab()), tmp_path / "waivers.yaml"
+
+    def waived(*entries):
+        file.write_text(json.dumps({"waivers": entries}))
+        return audit(lab, "node", waivers=file)
+
+    waiver = {"id": "service.down", "failure": "node:node2*", "reason": "local disk"}
+    partly = waived({**waiver, "subject": "disk"})
+    reasons = {tuple(own.subjects): own.waived for own in partly.findings if own.id == "service.down"}
+    assert (partly.ok, reasons) == (False, {("disk",): "local disk", ("vip",): None})
+    assert waived(waiver).ok
+    for wrong, code in (({"reason": " "}, "file.invalid"), ({"id": "service.dwon"}, "audit.unknown_finding")):
+        with pytest.raises(BadFile) as error:
+            waived(waiver | wrong)
+        assert error.value.code == code
+
+
+def test_against_reports_only_the_changes(audit, tmp_path):
+    old, _ = AuditedLab().remove_device("node2").add(primitive("unwatched")).save(tmp_path, "old")
+    same = audit(AuditedLab().remove_device("node2").add(primitive("unwatched")), "node", against=old)
+    assert (same.ok, same.findings, same.scenarios) == (True, [], [])
+    result = audit(
+        on_fail(AuditedLab().add(primitive("unwatched")), "monitor", "stop"), "node", "monitor", against=old
+    )
+    assert {(own.change, own.failure) for own in result.findings} == {
+        ("worse", "monitor:vip"),
+        ("better", POWER),
+    }
+    assert not result.ok
+
+
+def test_the_command_and_its_reports(family, tmp_path):
+    lab = AuditedLab(3).remove_device("node2")
+    lab.add(element("rsc_location", element("rule", expression("#uname", "ne", "<b>\n"), score=1), rsc="vip"))
+    cib, conf = lab.save(tmp_path, "<i>")
+    words = ["audit", f"--cib={cib}", f"--corosync-conf={conf}", f"--family={family}", "--kind=node"]
+    files = [f"--junit={tmp_path / 'audit.xml'}", f"--html={tmp_path / 'audit.html'}"]
+    result = labctl(*words, "--json", *files, check=False)
+    document = json.loads(result.stdout)
+    first = document["scenarios"][0]
+    assert (result.rc, first["failures"][0]["kind"], first["failures"][0]["target"]) == (1, "node", NODE2)
+    assert first["services"][0].items() >= {"id": "vip", "outcome": "down", "nodes": []}.items()
+    finding = document["findings"][0]
+    assert finding["reproduce"][-1] == "labctl fault inject power-off node2 --lab twin"
+    cases = ET.parse(tmp_path / "audit.xml").findall(".//testcase[failure]")
+    assert [case.get("name") for case in cases] == [POWER]
+    html = (tmp_path / "audit.html").read_text()
+    assert (finding["message"] in html, "<i>" in html) == (True, False)
+    text = labctl(*words, check=False)
+    assert (text.rc, finding["message"] in text.stdout) == (1, True)
+
+
+def test_the_documented_example(family):
+    words = page("how-to/audit.md").command("audit --cib examples/twin").split()[1:]
+    words = [str(ROOT / word) if word.startswith("examples") else word for word in words]
+    assert json.loads(labctl(*words, f"--family={family}", "--json", check=False).stdout)["services"]
+
+
+# -- bad input ---------------------------------------------------------------------------------------------
+
+
+def test_a_missing_corosync_conf_and_status_are_assumptions(audit, started, family, tmp_path):
+    complete = audit(started(AuditedLab(2, two_node=1)), "node").assumptions
+    cib, _ = AuditedLab(2).save(tmp_path)
+    result = audit_saved(Context(), cib, family=family, kinds=["node"])
+    assert (result.ok, len(set(result.assumptions) - set(complete))) == (True, 2)
+
+
+def test_refusals(audit):
+    def code(kind, lab, *kinds, **more):
+        with pytest.raises(kind) as error:
+            audit(lab, *kinds, **more)
+        return error.value.code
+
+    other, cut = AuditedLab(), AuditedLab()
+    other.conf, cut.conf = AuditedLab(3).conf, cut.conf[:200]
+    assert code(BadFile, other) == "audit.other_cluster"
+    assert code(BadFile, cut) == "import.invalid_corosync_conf"
+    assert (
+        code(UsageError, AuditedLab(), "nodes")
+        == code(UsageError, AuditedLab(), resources=["vi"])
+        == "audit.not_found"
+    )
+    assert code(UsageError, AuditedLab(), html="/absent/audit.html") == "output.invalid_path"
+    many = AuditedLab().add(*(primitive(f"app{number}", monitor()) for number in range(35)))
+    assert code(UsageError, many, depth=2) == "audit.too_many_scenarios"
+
+
+def test_ctrl_c_leaves_the_results_so_far(audit, tmp_path):
+    events = []
+
+    def interrupt(event):
+        events.append(event)
+        if isinstance(event, Progress) and event.done:
+            signal.raise_signal(signal.SIGINT)
+
+    result = audit(AuditedLab(), depth=2, context=Context(on_event=interrupt), junit=tmp_path / "audit.xml")
+    assert (result.interrupted, result.ok) == (True, False)
+    assert 0 < len(result.scenarios) == result.examined < result.planned
+    assert str(result.planned) in next(event for event in events if isinstance(event, Note)).message
+    assert [
+        case.get("name") for case in ET.parse(tmp_path / "audit.xml").findall(".//testcase[failure]")
+    ] == ["complete"]

@@ -24,7 +24,8 @@ from labctl.pacemaker.corosync_conf import section
 
 RECORDING = Path(__file__).resolve().parents[2] / "tests/unit/recorded/vqsim.jsonl"
 # The simulated nodes are processes, whose reports can arrive after the prompt.
-FEED = 'for line; do sleep 0.7; echo "$line"; done | "$0" -c conf'
+FEED = 'for line; do sleep 1; echo "$line"; done | "$0" -c conf'
+WAIT = "sync on"  # a command without an effect
 TIE = {"auto_tie_breaker": 1}
 # The votes of each node, and the quorum options.
 CLUSTERS: Sequence[tuple[Sequence[int], Mapping[str, object]]] = [
@@ -66,7 +67,7 @@ def quorate(program: str, text: str, commands: Sequence[str]) -> list[int]:
         Path(directory, "conf").write_text(
             text
         )  # version 3.1.7 accepts no path of more than seven characters
-        argv = ["sh", "-c", FEED, program, "timeout 5000", *commands, "show", "exit"]
+        argv = ["sh", "-c", FEED, program, *commands, WAIT, "show", "exit"]
         output = run(argv, timeout=120, cwd=Path(directory)).stdout
     reports = re.findall(r"(\d+):0*(\d+): q=(\d) .*nodes=\[(.*)\]", output.rpartition("show")[2])
     sizes = Counter(partition for partition, *_ in reports)
@@ -82,20 +83,14 @@ def answers(program: str) -> Iterator[dict[str, object]]:
         yield {"conf": text, "splits": {cut: quorate(program, text, [f"split 1:{cut}"]) for cut in cuts}}
     for count, own in DEVICES:
         algorithm = section("net", [("algorithm", "ffsplit" if own else "lms")])
-        text = conf(
-            [1] * count, {}, section("device", [("model", "net"), *[("votes", own)] * bool(own)], [algorithm])
-        )
-        everyone = ",".join(map(str, range(1, count + 1)))
+        values = [("model", "net"), ("timeout", 2000), *[("votes", own)] * bool(own)]
+        text = conf([1] * count, {}, section("device", values, [algorithm]))
         results = {}
         for nodes in splits(count):
-            # vqsim has no qnetd. The vote stays with the larger side, or else with the lowest node id.
-            loser = nodes if 2 * len(nodes) <= count else set(range(1, count + 1)) - set(nodes)
+            # vqsim has no qnetd. The vote goes to the larger side, or else to the lowest node id.
+            winner = nodes if 2 * len(nodes) > count else set(range(1, count + 1)) - set(nodes)
             cut = ",".join(map(str, nodes))
-            commands = [
-                f"qdevice on {everyone}",
-                f"qdevice off {','.join(map(str, loser))}",
-                f"split 1:{cut}",
-            ]
+            commands = [f"split 1:{cut}", f"qdevice on {','.join(map(str, winner))}", WAIT, WAIT]
             results[cut] = quorate(program, text, commands)
         yield {"conf": text, "splits": results}
 

@@ -252,7 +252,7 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     assert lab.up_json()["changed"] is False
 
 
-# -- why, import and a drill ---------------------------------------------------------------------------
+# -- why, audit, import and a drill --------------------------------------------------------------------
 
 
 class TestFiveResources:
@@ -275,6 +275,20 @@ class TestFiveResources:
         assert {node for cause in answer["causes"] for node in cause["nodes"]} == {
             node + FQDN for node in ALL
         }
+
+    def test_audit_predicts_the_loss_of_each_node(self, lab: Driver) -> None:
+        result = Lab(lab.name).audit(kinds=["node"])
+        home = Lab(lab.name).wait_for_resource("cache").node + FQDN
+        outcomes = {
+            scenario.failures[0].target: service.outcome
+            for scenario in result.scenarios
+            for service in scenario.services
+            if service.id == "cache"
+        }
+        assert (result.lab, result.ok, sorted(outcomes)) == (NAME, True, [node + FQDN for node in ALL])
+        assert outcomes[home] == "recovers"
+        assert "resource.failed" in {finding.id for finding in result.findings}
+        assert not any("corosync.conf" in assumption for assumption in result.assumptions)
 
     def test_import_makes_a_twin_in_which_all_resources_start(self, lab: Driver, tmp_path: Path) -> None:
         (tmp_path / "cib.xml").write_text(lab.on("node1", "pcs", "cluster", "cib").stdout)

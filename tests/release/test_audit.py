@@ -233,9 +233,11 @@ def test_an_unmanaged_service_is_not_recovered(audit, started, name, meta, code)
 
 def test_a_recovery_ends_where_crm_simulate_says(audit, started, sandbox):
     lab = AuditedLab().add(group("app", primitive("a", monitor()), primitive("b", monitor())), primitive("c"))
-    lab.set("a", "instance_attributes", fake='it\'s <"é"> & more')
     lab.add(colocation("c", "app", "-INFINITY"), order("vip", "app"), clone("all", primitive("d", monitor())))
-    result = audit(started(lab), "node")
+    started(lab).set(
+        "a", "instance_attributes", fake='é and it\'s <"more"> & more'
+    )  # a digest must cope with it
+    result = audit(lab, "node")
     for node in NODES:
         where = simulate(sandbox, lab.cib, ["--node-fail", node]).where
         for service in ("vip", "app", "c", "all"):
@@ -277,7 +279,7 @@ def test_a_quorum_device(audit):
 
 
 @pytest.mark.parametrize(
-    ("policy", "outcome"), [("freeze", "unaffected"), ("suicide", "down"), ("ignore", "uncertain")]
+    ("policy", "outcome"), [("freeze", "unaffected"), ("suicide", "uncertain"), ("ignore", "uncertain")]
 )
 def test_an_even_split_follows_the_policy(audit, policy, outcome):
     result = audit(AuditedLab().set("cluster", no_quorum_policy=policy), "split")

@@ -25,7 +25,10 @@ class AuditedLab:
             self.remove(f"[@uname='{NODES[number - 1]}']")
             self.remove_device(f"node{number}")
         if nodes < 4 or quorum or device:
-            entries = [section("node", [("name", n), ("nodeid", n[4])]) for n in NODES[:nodes]]
+            entries = [
+                section("node", [("name", n), ("nodeid", n[4]), ("ring0_addr", n), ("ring1_addr", f"b{n}")])
+                for n in NODES[:nodes]
+            ]
             self.conf = (
                 section("totem")
                 + section("nodelist", (), entries)

@@ -89,11 +89,11 @@ class Fencer:
             return _in_any_order(working, [attempt for attempt in attempts if not attempt.succeeds])
         return _first_success(attempts, self._cluster.short(target))
 
-    def timeout(self, device: str) -> float:
-        """The seconds that the agent may run."""
+    def timeout(self, device: str, action: str = "") -> float:
+        """The seconds that the agent may run; by default for the cluster's stonith-action."""
         options, properties = self.devices[device].options, self._cluster.properties
-        default = seconds(properties.get("stonith-timeout"), 60.0)
-        return max(seconds(options.get(f"pcmk_{action}_timeout"), default) for action in ("reboot", "off"))
+        action = action or properties.get("stonith-action", "reboot").removeprefix("power")
+        return seconds(options.get(f"pcmk_{action}_timeout"), seconds(properties.get("stonith-timeout"), 60.0))
 
     def _level(
         self, devices: Sequence[str], target: str, members: Collection[str], broken: Collection[str]
@@ -131,7 +131,8 @@ class Fencer:
             return FenceAttempt(False, Text("no remaining node may use fence device {device}", device=name))
         options = self.devices[name].options
         earliest, latest = _delay(options, target)
-        deadline = latest + TIMEOUT_FACTOR * self.timeout(name)
+        # In a level of several devices, a reboot becomes "off" and "on".
+        deadline = latest + TIMEOUT_FACTOR * max(self.timeout(name), self.timeout(name, "off"))
         if name in broken:
             return FenceAttempt(
                 False, Text("fence device {device} fails", device=name), 0, deadline, deadline

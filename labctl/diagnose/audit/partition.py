@@ -12,7 +12,7 @@ from labctl.diagnose.audit.fencer import FenceAttempt, seconds
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import INFINITY, is_true, score_text
+from labctl.pacemaker.cib.elements import INFINITY, is_true
 from labctl.pacemaker.scheduler.decision import Transition
 from labctl.pacemaker.scheduler.history import SimulatedCib
 from labctl.pacemaker.scheduler.placement import Placement, carry_out
@@ -26,6 +26,7 @@ MOST_TRANSITIONS = 12  # and two more for each node, on which a start may fail
 RECORDED_AS = {"migrate_from": "start", "reload": "start", "reload-agent": "start"}
 NOT_RECORDED = ("notify", "migrate_to", "meta-data")
 ANYWHERE = ""
+DEFAULT_TIMEOUT = 20.0
 
 
 class Span(NamedTuple):
@@ -111,6 +112,7 @@ class ClusterSide:
             delay = seconds(self.cluster.properties.get("transition-delay"))
             self.clock = last_of(self.clock, *self._ends.values()).plus(0, delay)
             if not self._has_changed:
+                self._check_self_fencing()
                 view = self.last.view
                 self.placement = Placement.of(view)
                 for resource in view.resources:
@@ -118,17 +120,29 @@ class ClusterSide:
                 return
         self.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
 
+    def _check_self_fencing(self) -> None:
+        """The DC fences itself last, so with the wrong devices it is the DC that survives."""
+        is_wanted = self.cluster.properties.get("no-quorum-policy") in ("suicide", "fence")
+        if is_wanted and not self.is_quorate and any(own.code == "unfenceable" for own in self.blockers):
+            text = Text("the nodes without quorum must fence themselves, but the last one cannot")
+            self.doubts.append(reason("race", text))
+
+    def timeout(self, resource: str, operation: str, interval: int = 0) -> float:
+        element = self.cluster.element_of(primitive_of(resource))
+        options = self.cluster.configuration.operation(element, operation, interval)
+        return seconds(options.get("timeout"), DEFAULT_TIMEOUT)
+
+    def _tries(self, resource: str) -> int:
+        """How often a start may fail on one node."""
+        if is_true(self.cluster.properties.get("start-failure-is-fatal", "true")):
+            return 1
+        return (
+            max(0, self.cluster.number(primitive_of(resource), "migration-threshold", default=0)) or INFINITY
+        )
+
     def fail_start(self, resource: str, node: str) -> bool:
         """Record a start that fails each time. False if the cluster never stops trying on this node."""
-        name = primitive_of(resource)
-        timeout = {
-            operation: seconds(options.get("timeout"), 20.0)
-            for operation in ("start", "stop")
-            for options in [self.cluster.configuration.operation(self.cluster.element_of(name), operation, 0)]
-        }
-        count = tries = self.cluster.number(name, "migration-threshold", default=INFINITY) or INFINITY
-        if is_true(self.cluster.properties.get("start-failure-is-fatal", "true")):
-            count, tries = INFINITY, 1
+        name, tries = primitive_of(resource), self._tries(resource)
         self.dead.add((resource, node))
         if tries >= INFINITY:
             text = Text(
@@ -140,8 +154,10 @@ class ClusterSide:
             argv = ("pcs", "resource", "meta", name, "migration-threshold=3")
             self.blockers.append(Suspect("retries", text, (), (name,), (node,), argv=argv))
             return False
-        self.cib.record_failure(node, resource, "start", 0, score_text(count))
-        self.clock = self.clock.plus(0, tries * timeout["start"] + (tries - 1) * timeout["stop"])
+        self.cib.record_failure(node, resource, "start", 0, "INFINITY")
+        self.clock = self.clock.plus(
+            0, tries * self.timeout(name, "start") + (tries - 1) * self.timeout(name, "stop")
+        )
         return True
 
     def _perform(self, action: ET.Element, earlier: list[str]) -> bool:
@@ -169,6 +185,8 @@ class ClusterSide:
         if not is_true(options.get("CRM_meta_globally_unique", "true")):
             resource = primitive_of(resource)
         if operation == "start" and not self.broken.isdisjoint({(resource, node), (resource, ANYWHERE)}):
+            if self._tries(resource) < INFINITY:  # for the digest, which the failure takes over
+                self.cib.record(node, primitive, "stop", options)
             self._has_changed |= self.fail_start(resource, node)
             return False
         if operation in NOT_RECORDED:

@@ -8,10 +8,8 @@ from dataclasses import dataclass, field
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures, InjectedFailure
-from labctl.diagnose.audit.fencer import seconds
 from labctl.diagnose.audit.partition import ANYWHERE, ClusterSide, Span, Steps, reason
 from labctl.diagnose.why.suspect import Suspect
-from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.quorum import Partition
 
 # The side that fences at least so much earlier than the other is taken to win.
@@ -166,18 +164,11 @@ class PlayedScenario:
                     side.cib.record_failure(node, name, "start", 0, "1")
             elif failure.kind == "stop":
                 side.cib.record_failure(node, name, "stop", 0, "INFINITY")
-                side.clock = side.clock.plus(0, self._timeout(name, "stop", 0))
+                side.clock = side.clock.plus(0, side.timeout(name, "stop"))
             else:
                 interval = side.cib.monitor_interval(node, name)
                 side.cib.record_failure(node, name, "monitor", interval, "1")
-                side.clock = side.clock.plus(0, interval / 1000 + self._timeout(name, "monitor", interval))
-
-    def _timeout(self, resource: str, operation: str, interval: int) -> float:
-        cluster = self.baseline.cluster
-        options = cluster.configuration.operation(
-            cluster.element_of(primitive_of(resource)), operation, interval
-        )
-        return seconds(options.get("timeout"), 20.0)
+                side.clock = side.clock.plus(0, interval / 1000 + side.timeout(name, "monitor", interval))
 
     def _keeps_quorum(self, members: Partition, before: Partition) -> bool | None:
         quorum = self.baseline.quorum

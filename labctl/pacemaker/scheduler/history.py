@@ -15,6 +15,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.building import child
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import is_true
 from labctl.pacemaker.cib.status import NOT_RUNNING, OK, NodeRecord, ResourceRecord, node_records
 
@@ -102,9 +103,14 @@ class SimulatedCib:
         ET.SubElement(block, "nvpair", id=f"{block.get('id')}-{name}", name=name, value=value)
 
     def _state(self, node: str) -> ET.Element:
-        """A node without a state is a remote or guest node that has never run."""
+        """A node that has never run has none yet."""
         if node.lower() not in self._records:
-            state = ET.SubElement(self._status, "node_state", id=node, uname=node, remote_node="true")
+            listed = CibConfiguration(self._configuration).nodes().get(node)
+            state = ET.SubElement(self._status, "node_state", id=node, uname=node)
+            if listed is None or listed.get("type") == "remote":
+                state.set("remote_node", "true")
+            else:
+                state.set("id", listed.get("id", ""))
             self._records[node.lower()] = NodeRecord(state)
         return self._records[node.lower()].element
 
@@ -116,52 +122,52 @@ class SimulatedCib:
 
     def record(self, node: str, primitive: ET.Element, operation: str, options: Mapping[str, str]) -> None:
         """An action has succeeded. primitive, options: its elements in the transition graph."""
-        history = self._history(node, primitive.get("id", ""), primitive)
+        history = self._history(node, primitive)
         interval = options.get("CRM_meta_interval", "0")
         if operation == "stop":
-            history[:] = [entry for entry in history if "_last_" in entry.get("id", "")]
+            history[:] = [entry for entry in history if not _recurs(entry)]
         code = options.get("CRM_meta_op_target_rc", OK)
         suffix = "last_0" if interval == "0" else f"{operation}_{interval}"
         entry = self._add(history, suffix, operation, interval, code=code, expected=code)
         entry.set("op-digest", _digest(options))
 
     def record_failure(self, node: str, resource: str, operation: str, interval: int, count: str) -> None:
-        """An action has failed; a monitor has found the resource stopped. count: its new fail count."""
-        history = self._history(node, resource, ET.Element("primitive"))
-        # The digest must be that of the configuration, or the scheduler would clear the failure.
-        digests = [
-            entry.get("op-digest", "")
-            for owner in (history, *self._status.iter("lrm_resource"))
-            for entry in (owner if owner.get("id") == history.get("id") else ())
-            if entry.get("interval") == str(interval) and entry.get("operation") != "stop"
-        ]
+        """An action has failed; a monitor has found the resource stopped. count: its new fail count.
+
+        It needs an earlier entry of the same interval: with another digest, the scheduler clears the failure.
+        """
+        history = self._history(node, ET.Element("primitive", id=resource))
+        earlier = sorted(ResourceRecord(history).operations, key=lambda entry: -entry.call)
+        digests = [entry.element.get("op-digest") for entry in earlier if entry.interval == interval]
         code = NOT_RUNNING if operation == "monitor" else ERROR
         entry = self._add(history, "last_failure_0", operation, str(interval), code=code, expected=OK)
-        entry.set("op-digest", next(iter(digests), ""))
+        if digest := next(filter(None, digests), None):
+            entry.set("op-digest", digest)
         key = f"{history.get('id')}#{operation}_{interval}"
         self.set_attribute(node, f"fail-count-{key}", count)
         self.set_attribute(node, f"last-failure-{key}", str(self._now))
 
     def cancel(self, node: str, primitive: ET.Element, interval: str) -> None:
-        history = self._history(node, primitive.get("id", ""), primitive)
-        history[:] = [op for op in history if op.get("interval") != interval or "_last_" in op.get("id", "")]
+        history = self._history(node, primitive)
+        history[:] = [entry for entry in history if not _recurs(entry) or entry.get("interval") != interval]
 
     def clear_failures(self, node: str, primitive: ET.Element) -> None:
-        name = primitive.get("id", "")
-        history = self._history(node, name, primitive)
+        name, history = primitive.get("id", ""), self._history(node, primitive)
         history[:] = [entry for entry in history if not entry.get("id", "").endswith("_last_failure_0")]
         counter = re.compile(rf"(fail-count|last-failure)-{re.escape(name)}(:\d+)?(#.*)?")
         for block in self._state(node).iter("instance_attributes"):
             block[:] = [pair for pair in block if not counter.fullmatch(pair.get("name", ""))]
 
     def delete(self, node: str, primitive: ET.Element) -> None:
-        self._histories(node).remove(self._history(node, primitive.get("id", ""), primitive))
+        self._histories(node).remove(self._history(node, primitive))
 
     def monitor_interval(self, node: str, resource: str) -> int:
         """The shortest interval of the resource's active monitors, in milliseconds; 0 if it has none."""
-        operations = ResourceRecord(self._history(node, resource, ET.Element("primitive"))).operations
-        active = (op for op in operations if op.task == "monitor" and "_last_" not in op.id)
-        return min((op.interval for op in active), default=0)
+        history = self._existing(node, resource)
+        operations = [] if history is None else ResourceRecord(history).operations
+        return min(
+            (op.interval for op in operations if op.task == "monitor" and _recurs(op.element)), default=0
+        )
 
     def drop_probes(self, resources: Collection[str]) -> None:
         """Remove the histories that only say that one of these resources is stopped on a node."""
@@ -177,18 +183,20 @@ class SimulatedCib:
         child(state, "lrm").attrib.setdefault("id", state.get("id", ""))
         return child(child(state, "lrm"), "lrm_resources")
 
-    def _history(self, node: str, name: str, primitive: ET.Element) -> ET.Element:
+    def _existing(self, node: str, name: str) -> ET.Element | None:
         """Old versions of Pacemaker record an anonymous instance with its number."""
-        histories = self._histories(node)
-        same = [history for history in histories if history.get("id") == name] or [
-            history
-            for history in histories
-            if primitive_of(history.get("id", "")) == name and ResourceRecord(history).last_result
+        histories = [
+            own for own in self._histories(node) if primitive_of(own.get("id", "")) == primitive_of(name)
         ]
-        if same:
-            return same[0]
-        agent = {key: value for key, value in primitive.items() if key in ("class", "provider", "type")}
-        return ET.SubElement(histories, "lrm_resource", {"id": name, **agent})
+        same = [history for history in histories if history.get("id") == name]
+        active = [own for own in histories if name == primitive_of(name) and ResourceRecord(own).last_result]
+        return next(iter([*active, *same]), None)
+
+    def _history(self, node: str, primitive: ET.Element) -> ET.Element:
+        if (history := self._existing(node, primitive.get("id", ""))) is not None:
+            return history
+        names = {key: value for key, value in primitive.items() if key in ("id", "class", "provider", "type")}
+        return ET.SubElement(self._histories(node), "lrm_resource", names)
 
     def _add(
         self, history: ET.Element, suffix: str, operation: str, interval: str, *, code: str, expected: str
@@ -206,8 +214,13 @@ class SimulatedCib:
         return ET.SubElement(history, "lrm_rsc_op", values)
 
 
-def simplify_parameters(cib: ET.Element) -> None:
-    """Replace the characters in resource parameters whose digest depends on the version of Pacemaker."""
+def simplify_digests(cib: ET.Element) -> None:
+    """Replace the characters in parameters whose digest depends on the version of Pacemaker.
+
+    The scheduler then repeats the operations whose digests differ, also those of a sanitized report.
+    """
+    for entry in cib.iter("lrm_rsc_op"):
+        entry.attrib.pop("op-secure-digest", None)
     resources = child(child(cib, "configuration"), "resources")
     pairs = resources.findall(".//instance_attributes/nvpair")
     for element in (*pairs, *resources.iterfind("bundle/*"), *resources.iterfind("bundle/storage/*")):
@@ -223,6 +236,10 @@ def _digest(options: Mapping[str, str]) -> str:
         kept["CRM_meta_timeout"] = options["CRM_meta_timeout"]
     text = "".join(f' {name}="{kept[name]}"' for name in sorted(kept))
     return hashlib.md5(f" <parameters{text}/>\n".encode(), usedforsecurity=False).hexdigest()
+
+
+def _recurs(entry: ET.Element) -> bool:
+    return entry.get("interval", "0") != "0" and not entry.get("id", "").endswith("_last_failure_0")
 
 
 def _is_cleanly_stopped(history: ResourceRecord) -> bool:

@@ -20,12 +20,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from labctl.base.run import run
+from labctl.base.threads import in_parallel
 from labctl.pacemaker.corosync_conf import section
 
 RECORDING = Path(__file__).resolve().parents[2] / "tests/unit/recorded/vqsim.jsonl"
 # The simulated nodes are processes, whose reports can arrive after the prompt.
 FEED = 'for line; do sleep 1; echo "$line"; done | "$0" -c conf'
-WAIT = "sync on"  # a command without an effect
 TIE = {"auto_tie_breaker": 1}
 # The votes of each node, and the quorum options.
 CLUSTERS: Sequence[tuple[Sequence[int], Mapping[str, object]]] = [
@@ -67,7 +67,7 @@ def quorate(program: str, text: str, commands: Sequence[str]) -> list[int]:
         Path(directory, "conf").write_text(
             text
         )  # version 3.1.7 accepts no path of more than seven characters
-        argv = ["sh", "-c", FEED, program, *commands, WAIT, "show", "exit"]
+        argv = ["sh", "-c", FEED, program, *commands, "show", "show", "exit"]
         output = run(argv, timeout=120, cwd=Path(directory)).stdout
     reports = re.findall(r"(\d+):0*(\d+): q=(\d) .*nodes=\[(.*)\]", output.rpartition("show")[2])
     sizes = Counter(partition for partition, *_ in reports)
@@ -76,25 +76,27 @@ def quorate(program: str, text: str, commands: Sequence[str]) -> list[int]:
     return sorted(int(node) for _, node, state, _ in reports if state == "1")
 
 
+def answer(program: str, text: str, count: int) -> dict[str, object]:
+    def after(nodes: Sequence[int]) -> tuple[str, list[int]]:
+        cut = ",".join(map(str, nodes))
+        commands = [f"split 1:{cut}"]
+        if "device" in text:  # vqsim has no qnetd. The vote goes to the larger side, or else to node 1.
+            winner = nodes if 2 * len(nodes) > count else set(range(1, count + 1)) - set(nodes)
+            commands += [f"qdevice on {','.join(map(str, winner))}", "show", "show"]
+        return cut, quorate(program, text, commands)
+
+    return {"conf": text, "splits": dict(in_parallel(after, list(splits(count))))}
+
+
 def answers(program: str) -> Iterator[dict[str, object]]:
     for votes, options in CLUSTERS:
-        text = conf(votes, options)
-        cuts = {",".join(map(str, nodes)): None for nodes in splits(len(votes))}
-        yield {"conf": text, "splits": {cut: quorate(program, text, [f"split 1:{cut}"]) for cut in cuts}}
+        yield answer(program, conf(votes, options), len(votes))
     for count, own in DEVICES:
         algorithm = section("net", [("algorithm", "ffsplit" if own else "lms")])
         values = [("model", "net"), ("timeout", 2000), *[("votes", own)] * bool(own)]
-        text = conf([1] * count, {}, section("device", values, [algorithm]))
-        results = {}
-        for nodes in splits(count):
-            # vqsim has no qnetd. The vote goes to the larger side, or else to the lowest node id.
-            winner = nodes if 2 * len(nodes) > count else set(range(1, count + 1)) - set(nodes)
-            cut = ",".join(map(str, nodes))
-            commands = [f"split 1:{cut}", f"qdevice on {','.join(map(str, winner))}", WAIT, WAIT]
-            results[cut] = quorate(program, text, commands)
-        yield {"conf": text, "splits": results}
+        yield answer(program, conf([1] * count, {}, section("device", values, [algorithm])), count)
 
 
 if __name__ == "__main__":
-    lines = [json.dumps(answer) + "\n" for answer in answers(next(iter(sys.argv[1:]), "corosync-vqsim"))]
+    lines = [json.dumps(own) + "\n" for own in answers(next(iter(sys.argv[1:]), "corosync-vqsim"))]
     RECORDING.write_text("".join(lines))

@@ -235,7 +235,7 @@ def test_a_recovery_ends_where_crm_simulate_says(audit, started, sandbox):
     lab = AuditedLab().add(group("app", primitive("a", monitor()), primitive("b", monitor())), primitive("c"))
     lab.add(colocation("c", "app", "-INFINITY"), order("vip", "app"), clone("all", primitive("d", monitor())))
     started(lab).set(
-        "a", "instance_attributes", fake='é and it\'s <"more"> & more'
+        "a", "instance_attributes", state="é", fake='it\'s <"more"> & more'
     )  # a digest must cope with it
     result = audit(lab, "node")
     for node in NODES:
@@ -482,6 +482,12 @@ def test_a_missing_corosync_conf_and_status_are_assumptions(audit, started, fami
     cib, _ = AuditedLab(2).save(tmp_path)
     result = audit_saved(Context(), cib, family=family, kinds=["node"])
     assert (result.ok, len(set(result.assumptions) - set(complete))) == (True, 2)
+
+
+def test_a_cib_without_a_feature_set(audit):
+    lab = AuditedLab(2, two_node=1)
+    del lab.cib.attrib["crm_feature_set"]
+    assert predicted(audit(lab, "start"), "start:vip").nodes == [NODE1]
 
 
 def test_refusals(audit):

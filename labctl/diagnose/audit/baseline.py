@@ -22,7 +22,7 @@ from labctl.pacemaker.cib.policy import FenceSetup, fence_hosts, parse_cib
 from labctl.pacemaker.cib.status import node_records
 from labctl.pacemaker.corosync_conf import CorosyncConf, NodelistEntry, parse_corosync_conf, section, unsigned
 from labctl.pacemaker.quorum import VoteQuorum
-from labctl.pacemaker.scheduler.history import SimulatedCib, simplify_digests
+from labctl.pacemaker.scheduler.history import SimulatedCib, count_failures_by_operation, simplify_digests
 
 
 @dataclass(frozen=True)
@@ -58,6 +58,7 @@ class Baseline:
         self._is_busy = has_status and bool(saved.inquiry.changes)
         cib = SimulatedCib(self.cluster.cib).element()
         simplify_digests(cib)
+        count_failures_by_operation(cib)
         self.cib = SimulatedCib(cib)
         self.side = self._new_side()
 

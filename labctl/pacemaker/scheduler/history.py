@@ -214,6 +214,19 @@ class SimulatedCib:
         return ET.SubElement(history, "lrm_rsc_op", values)
 
 
+def count_failures_by_operation(cib: ET.Element) -> None:
+    """With an old feature set, or none, the scheduler reads only one fail count for each resource.
+
+    generate_fail_regexes() in lib/pengine/failcounts.c.
+    """
+    if tuple(map(int, re.findall("[0-9]{1,9}", cib.get("crm_feature_set", "")))) >= (3, 0, 13):
+        return
+    cib.set("crm_feature_set", "3.0.13")
+    for pair in (pair for record in node_records(cib).values() for pair in record.attributes):
+        if re.fullmatch("(fail-count|last-failure)-[^#]+", pair.name):
+            pair.element.set("name", f"{pair.name}#monitor_0")
+
+
 def simplify_digests(cib: ET.Element) -> None:
     """Replace the characters in parameters whose digest depends on the version of Pacemaker.
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import math
 import shlex
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypedDict, Unpack
@@ -16,8 +16,8 @@ from labctl.api.audit_result import (
     Audit,
 )
 from labctl.api.audit_summary import AuditSummary
-from labctl.api.handle import LabHandle, operation
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.api.handle import LabHandle, operation, unprivileged_operation
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
 from labctl.base.paths import require_output_path
@@ -28,6 +28,7 @@ from labctl.diagnose.audit.failures import KINDS, Failures, InjectedFailure, pai
 from labctl.diagnose.audit.run import AuditRun, BatchScheduler
 from labctl.diagnose.audit.weaknesses import read_waivers
 from labctl.diagnose.why.saved import SavedCluster
+from labctl.image.sandbox import HOST
 from labctl.labfile.family import AUTO
 from labctl.labfile.twin import corosync, nodes
 from labctl.labfile.twin.report import TwinReport
@@ -61,10 +62,11 @@ class AuditInput:
     name: str
     cib: ET.Element
     corosync_conf: str
-    stage: advice.Stage | None = None
+    stage: advice.Stage | None
+    notes: Sequence[str] = ()
 
 
-@operation
+@unprivileged_operation
 def audit_saved(
     context: Context,
     file: File,
@@ -77,7 +79,7 @@ def audit_saved(
 
     After Ctrl-C it returns the results so far, with `.interrupted`. Raises BadFile, UsageError, HostLacks.
     """
-    return _audit(context, _read(file, corosync_conf), family, options)
+    return _audit(context, _read(context, file, corosync_conf), family, options)
 
 
 @operation
@@ -119,8 +121,8 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     return _audit(lab.context, source, known.lab.family, options, machine=roster.reference or "")
 
 
-def _read(file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
-    source = cibfile.read(Path(file))
+def _read(context: Context, file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
+    source = read_saved(context, Path(file))
     conf = source.corosync_conf or default_conf
     words = ["labctl", "import", str(file), "--output", TWIN]
     if corosync_conf is not None:
@@ -132,10 +134,10 @@ def _read(file: File, corosync_conf: File | None, default_conf: str = "") -> Aud
         nodes.refuse_unsupported(configuration)
         machines = nodes.machines(configuration, settings, report)
     except BadFile:
-        return AuditInput(str(file), source.root, conf)
+        return AuditInput(str(file), source.root, conf, None, source.notes)
     names = {advice.QUORUM_DEVICE if own.role == "qnetd" else own.name: own.service for own in machines}
     setup = (shlex.join(words), f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml")
-    return AuditInput(str(file), source.root, conf, advice.Stage(TWIN, names, setup))
+    return AuditInput(str(file), source.root, conf, advice.Stage(TWIN, names, setup), source.notes)
 
 
 def _audit(
@@ -147,7 +149,7 @@ def _audit(
     against = options.get("against")
     sources = [source]
     if against:
-        sources.insert(0, _read(against, options.get("against_corosync_conf"), source.corosync_conf))
+        sources.insert(0, _read(context, against, options.get("against_corosync_conf"), source.corosync_conf))
     sandbox = pacemaker_sandbox(context, family, source.cib.get("crm_feature_set", ""))
     scheduler, runs, interrupted = BatchScheduler(sandbox), [], False
     with blaming_the_image(sandbox):
@@ -155,6 +157,9 @@ def _audit(
             context.say(Text("reading {path}", path=own.name))
             with_status = has_status(own.cib)
             saved = SavedCluster(own.cib, own.name, sandbox, sandbox.feature_set)
+            saved.notes[:0] = own.notes
+            if sandbox.family == HOST and family != AUTO:
+                saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
             baseline = Baseline(saved, own.corosync_conf, has_status=with_status)
             scheduler.drive([baseline.prepare()])
             runs.append(AuditRun(baseline, scheduler))

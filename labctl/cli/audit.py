@@ -72,7 +72,7 @@ def audit(
     Pacemaker's scheduler examines each failure of a node, the network, a resource or a device on a copy of
     the CIB. The cluster is not touched.
     """
-    from labctl.api import audit as api
+    import labctl.api.audit as api
 
     if cib is None and (family or corosync_conf):
         raise UsageError(Text("--family and --corosync-conf require --cib."), fix="labctl audit --help")

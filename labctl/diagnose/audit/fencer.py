@@ -93,7 +93,9 @@ class Fencer:
         """The seconds that the agent may run; by default for the cluster's stonith-action."""
         options, properties = self.devices[device].options, self._cluster.properties
         action = action or properties.get("stonith-action", "reboot").removeprefix("power")
-        return seconds(options.get(f"pcmk_{action}_timeout"), seconds(properties.get("stonith-timeout"), 60.0))
+        return seconds(
+            options.get(f"pcmk_{action}_timeout"), seconds(properties.get("stonith-timeout"), 60.0)
+        )
 
     def _level(
         self, devices: Sequence[str], target: str, members: Collection[str], broken: Collection[str]

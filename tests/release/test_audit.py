@@ -490,6 +490,15 @@ def test_a_cib_without_a_feature_set(audit):
     assert predicted(audit(lab, "start"), "start:vip").nodes == [NODE1]
 
 
+def test_an_old_history_that_numbers_the_instances_of_a_clone(audit, started):
+    lab = started(AuditedLab(2, two_node=1).add(clone("all", primitive("part"))))
+    for number, history in enumerate(lab.cib.iterfind(".//lrm_resource[@id='part']")):
+        history.set("id", f"part:{number}")
+    result = audit(lab, "start", resources=["all"])
+    assert predicted(result, f"start:part@{NODE1}", "all").nodes == [NODE2]
+    assert "service.uncertain" not in ids(result)
+
+
 def test_refusals(audit):
     def code(kind, lab, *kinds, **more):
         with pytest.raises(kind) as error:

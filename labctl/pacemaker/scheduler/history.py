@@ -189,7 +189,7 @@ class SimulatedCib:
             own for own in self._histories(node) if primitive_of(own.get("id", "")) == primitive_of(name)
         ]
         same = [history for history in histories if history.get("id") == name]
-        active = [own for own in histories if name == primitive_of(name) and ResourceRecord(own).last_result]
+        active = [own for own in histories if name == primitive_of(name) and _may_run(ResourceRecord(own))]
         return next(iter([*active, *same]), None)
 
     def _history(self, node: str, primitive: ET.Element) -> ET.Element:
@@ -253,6 +253,11 @@ def _digest(options: Mapping[str, str]) -> str:
 
 def _recurs(entry: ET.Element) -> bool:
     return entry.get("interval", "0") != "0" and not entry.get("id", "").endswith("_last_failure_0")
+
+
+def _may_run(history: ResourceRecord) -> bool:
+    last = max(history.operations, key=lambda operation: operation.call, default=None)
+    return bool(history.last_result or (last and last.has_failed))
 
 
 def _is_cleanly_stopped(history: ResourceRecord) -> bool:

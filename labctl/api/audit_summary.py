@@ -22,6 +22,7 @@ from labctl.base.text import Text
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures
+from labctl.diagnose.audit.partition import Span
 from labctl.diagnose.audit.run import AuditRun, ScenarioVerdict
 from labctl.diagnose.audit.weaknesses import Direction, Waiver, Weakness, changes, weaknesses
 from labctl.diagnose.checks.result import in_node
@@ -142,14 +143,17 @@ def _harm(scenario: ScenarioVerdict) -> tuple[int, ...]:
     )
 
 
+def _outage(span: Span | None) -> OutageRange | None:
+    return OutageRange(min=math.floor(span.least), max=math.ceil(span.most)) if span else None
+
+
 def _scenario(baseline: Baseline, scenario: ScenarioVerdict) -> AuditScenario:
     services = [
         ServicePrediction(
             id=verdict.service,
             outcome=verdict.outcome,
             nodes=list(verdict.nodes),
-            outage=(span := verdict.outage)
-            and OutageRange(min=math.floor(span.least), max=math.ceil(span.most)),
+            outage=_outage(verdict.outage),
             causes=[AuditCause(code=cause.code, id=cause.id, message=cause.text) for cause in verdict.causes],
         )
         for verdict in scenario.services

@@ -88,7 +88,8 @@ def placements(runner: CommandRunner, cibs: Sequence[ET.Element]) -> list[Placem
     """The placement after each CIB's transition, from one command; None where the scheduler failed."""
     # Line breaks in attributes are written as references, so only white space is replaced.
     lines = [ET.tostring(cib, encoding="unicode").replace("\n", " ") for cib in cibs]
-    return [result and placement.after(result.view, result.graph) for result in transitions(runner, lines)]
+    results = transitions(runner, lines)
+    return [placement.after(result.view, result.graph) if result else None for result in results]
 
 
 def transitions(

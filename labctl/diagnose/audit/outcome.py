@@ -198,8 +198,8 @@ class ScenarioJudge:
             argv = ("pcs", "property", "set", f"{setup.switch}=true")
             return Suspect("fencing-disabled", Text("fencing is disabled"), (), id=setup.switch, argv=argv)
         text = Text("{name} does not wait for fencing (meta-attribute requires)", name=name)
-        argv = ("pcs", "resource", "meta", name, "requires=fencing")
-        return Suspect("requires", text, (), (name,), id="requires", argv=argv)
+        command = ("pcs", "resource", "meta", name, "requires=fencing")
+        return Suspect("requires", text, (), (name,), id="requires", argv=command)
 
 
 def _by_agent(attribute: str) -> Suspect:

@@ -57,12 +57,12 @@ class AuditOptions(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class AuditInput:
-    """name: for messages.  stage: None if no lab can reproduce its failures."""
+    """name: for messages.  fault_lab: None if no lab can reproduce its failures."""
 
     name: str
     cib: ET.Element
     corosync_conf: str
-    stage: advice.Stage | None
+    fault_lab: advice.FaultLab | None
     notes: Sequence[str] = ()
 
 
@@ -117,7 +117,7 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
         node = engine.node(roster.reference or "")
         cib, conf = live_cib(node), node.get(COROSYNC_CONF).decode(errors="replace")
     machines = {entry.name: entry.machine for entry in roster.entries if entry.machine}
-    source = AuditInput(lab.name, cib, conf, advice.Stage(lab.name, machines))
+    source = AuditInput(lab.name, cib, conf, advice.FaultLab(lab.name, machines))
     return _audit(lab.context, source, known.lab.family, options, machine=roster.reference or "")
 
 
@@ -137,7 +137,7 @@ def _read(context: Context, file: File, corosync_conf: File | None, default_conf
         return AuditInput(str(file), source.root, conf, None, source.notes)
     names = {advice.QUORUM_DEVICE if own.role == "qnetd" else own.name: own.service for own in machines}
     setup = (shlex.join(words), f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml")
-    return AuditInput(str(file), source.root, conf, advice.Stage(TWIN, names, setup), source.notes)
+    return AuditInput(str(file), source.root, conf, advice.FaultLab(TWIN, names, setup), source.notes)
 
 
 def _audit(
@@ -171,7 +171,7 @@ def _audit(
                     run.examine([failures for failures in plan if len(failures) == depth], context.say)
         except KeyboardInterrupt:
             interrupted = True
-    summary = AuditSummary(runs, plans, source.name, source.stage, waivers, machine)
+    summary = AuditSummary(runs, plans, source.name, source.fault_lab, waivers, machine)
     result = summary.result(interrupted, str(against) if against else None)
     if junit := options.get("junit"):
         audit_report.write_junit(result, Path(junit))

@@ -40,7 +40,7 @@ class AuditSummary:
     runs: Sequence[AuditRun]
     plans: Sequence[Sequence[Failures]]
     name: str
-    stage: advice.Stage | None
+    fault_lab: advice.FaultLab | None
     waivers: Sequence[Waiver]
     machine: str
 
@@ -105,7 +105,7 @@ class AuditSummary:
     def _finding(
         self, change: Direction | None, waived: str | None, same: Sequence[Weakness]
     ) -> AuditFinding:
-        first, stage = same[0], self.stage
+        first, fault_lab = same[0], self.fault_lab
         baseline = self.runs[0 if change == "better" else -1].baseline
         subjects = [weakness.subject for weakness in same if weakness.subject]
         _, message, fix = first.breach or ("", "", "")
@@ -114,7 +114,7 @@ class AuditSummary:
             failures, causes = first.scenario.failures, first.verdict.causes
             message = advice.message(first.id, advice.description(baseline, failures), subjects, causes)
             fix = advice.fix(causes, failures)
-            reproduce = stage.commands(baseline, failures) if stage and change != "better" else []
+            reproduce = fault_lab.commands(baseline, failures) if fault_lab and change != "better" else []
         if self.machine and fix and not isinstance(fix, Text):
             fix = for_lab(self.name, in_node(self.machine, *shlex.split(fix)))
         return AuditFinding(

@@ -57,7 +57,7 @@ def fix(causes: Sequence[Suspect], failures: Failures) -> str:
 
 
 @dataclass(frozen=True)
-class Stage:
+class FaultLab:
     """The lab in which failures can be reproduced.
 
     machines: by their names in the cluster.  setup: the commands that create a twin; empty for a lab.

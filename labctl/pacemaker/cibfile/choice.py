@@ -19,7 +19,7 @@ from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import CibFile, CrmConverter, crm_text, encoding, parse, unpack
-from labctl.pacemaker.cibfile.streams import Stream
+from labctl.pacemaker.cibfile.streams import InputStream
 from labctl.pacemaker.cibfile.unpack import Walk, plain_name, shown
 
 CIB_NAMES = ("cib.xml", "cib.xml.live")
@@ -94,7 +94,7 @@ def one_file(path: Path) -> tuple[bytes, str]:
     archive, wanted = _outer_file(path), str(path)
     if archive is None:
         with unpack.open_file(path, wanted) as plain:
-            return unpack.content(Stream(plain), wanted), ""
+            return unpack.content(InputStream(plain), wanted), ""
     for _ in range(MAX_LINKS):
         walk, search, data, link = Walk(archive), _Search(), None, ""
         for file in walk:
@@ -133,7 +133,7 @@ class _Search:
         self._confs: dict[str, str] = {}
         self._newest_input: tuple[tuple[float, int, str], bytes] | None = None
 
-    def consider(self, name: str, modified: float, stream: Stream) -> None:
+    def consider(self, name: str, modified: float, stream: InputStream) -> None:
         base = plain_name(name)
         try:
             if base in CIB_NAMES and len(self._copies) + len(self._errors) < MAX_COPIES:

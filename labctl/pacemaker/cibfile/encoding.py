@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text, without_colours
-from labctl.pacemaker.cibfile.streams import Stream
+from labctl.pacemaker.cibfile.streams import InputStream
 
 # UTF-32 first: its little-endian mark begins with that of UTF-16.
 MARKS = (
@@ -28,12 +28,12 @@ def decode(data: bytes) -> str:
     return re.sub(r"\r+\n?", "\n", without_colours(_characters(data))).replace("\ufeff", "")
 
 
-def as_utf8(stream: Stream) -> Stream:
+def as_utf8(stream: InputStream) -> InputStream:
     """The stream without a byte order mark, and converted if it is UTF-16 or UTF-32."""
     if stream.head(3) == codecs.BOM_UTF8:
         stream.read(3)
     wide = _wide_encoding(stream.head(400))
-    return Stream(_converted(stream, wide)) if wide else stream
+    return InputStream(_converted(stream, wide)) if wide else stream
 
 
 def unknown(path: str, line: int) -> BadFile:
@@ -44,7 +44,7 @@ def unknown(path: str, line: int) -> BadFile:
     )
 
 
-def _converted(stream: Stream, name: str) -> Iterator[bytes]:
+def _converted(stream: InputStream, name: str) -> Iterator[bytes]:
     return (text.encode() for text in codecs.iterdecode(stream.blocks(), name, errors="replace"))
 
 

@@ -55,7 +55,7 @@ class Budget:
         self._used += count
 
 
-class Stream:
+class InputStream:
     """Reads forwards only. It delivers everything before a damage, and then raises Damaged.
 
     source: a binary file, or an iterator of blocks.
@@ -119,7 +119,7 @@ class Stream:
         return block
 
 
-def _zstd_blocks(stream: Stream) -> Iterator[bytes]:
+def _zstd_blocks(stream: InputStream) -> Iterator[bytes]:
     """zstandard's stream_reader() does not notice a truncated frame. Small inputs bound each output."""
     frame = None
     while data := stream.read(1024):
@@ -139,12 +139,12 @@ DECOMPRESSORS: dict[bytes, Callable[[Any], Any]] = {
 }
 
 
-def decompressed(stream: Stream, budget: Budget | None = None) -> Stream:
+def decompressed(stream: InputStream, budget: Budget | None = None) -> InputStream:
     """The stream without its layers of compression, which are recognized by their first bytes."""
     for _ in range(MAX_LAYERS):
         head = stream.head(6)
         opener = next((opener for magic, opener in DECOMPRESSORS.items() if head.startswith(magic)), None)
         if opener is None:
             break
-        stream = Stream(opener(stream), budget)
+        stream = InputStream(opener(stream), budget)
     return stream

@@ -22,7 +22,7 @@ from typing import IO, Any, BinaryIO
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.pacemaker.cibfile.streams import BLOCK, DAMAGE, Budget, Damaged, Stream, decompressed
+from labctl.pacemaker.cibfile.streams import BLOCK, DAMAGE, Budget, Damaged, InputStream, decompressed
 
 MAX_BYTES = 32 * 2**20  # of a CIB or another file that is read into memory, after decompression
 MAX_MEMBERS = 1_000_000
@@ -43,7 +43,7 @@ class InputFile:
 
     name: str
     modified: float
-    stream: Stream | None = None
+    stream: InputStream | None = None
     link: str = ""
     path: Path | None = None
 
@@ -74,7 +74,7 @@ class Walk:
             status = os.fstat(file.fileno())
             is_regular = stat.S_ISREG(status.st_mode)
             budget = Budget(name, status.st_size)
-            stored = Stream(file, None if is_regular else budget)
+            stored = InputStream(file, None if is_regular else budget)
             stream = decompressed(stored, budget)
             if _is_archive(stream):
                 yield from self._archive(
@@ -110,7 +110,7 @@ class Walk:
                     yield InputFile(str(path), status.st_mtime, link=os.path.normpath(directory / target))
                 elif file:
                     with file:
-                        member = InputFile(str(path), status.st_mtime, Stream(file), path=path)
+                        member = InputFile(str(path), status.st_mtime, InputStream(file), path=path)
                         yield from self._file_or_archive(member, Budget(str(path), status.st_size), 0)
 
     def _file_or_archive(self, member: InputFile, budget: Budget, depth: int) -> Iterator[InputFile]:
@@ -131,7 +131,7 @@ class Walk:
             yield from self._archive(member.name, stream, budget, depth + 1, None)
 
     def _archive(
-        self, name: str, stream: Stream, budget: Budget, depth: int, seekable: BinaryIO | None
+        self, name: str, stream: InputStream, budget: Budget, depth: int, seekable: BinaryIO | None
     ) -> Iterator[InputFile]:
         is_zip = stream.head(4) == b"PK\x03\x04"
         try:
@@ -148,7 +148,9 @@ class Walk:
                     target = link if link.startswith("/") else f"{name}/{posixpath.normpath(link)}"
                     yield InputFile(full, modified, link=target)
                 elif blocks:
-                    yield from self._file_or_archive(InputFile(full, modified, Stream(blocks)), budget, depth)
+                    yield from self._file_or_archive(
+                        InputFile(full, modified, InputStream(blocks)), budget, depth
+                    )
         except Damaged as error:
             self.damaged[name] = str(error)
 
@@ -166,7 +168,7 @@ class Walk:
 _Member = tuple[str, float, str, Iterator[bytes] | None]
 
 
-def _is_archive(stream: Stream) -> bool:
+def _is_archive(stream: InputStream) -> bool:
     head = stream.head(262)
     return head[257:] == b"ustar" or head.startswith(b"PK\x03\x04")
 
@@ -179,7 +181,7 @@ def _as_damage() -> Iterator[None]:
         raise Damaged(str(error)) from None
 
 
-def _tar_members(stream: Stream, budget: Budget) -> Iterator[_Member]:
+def _tar_members(stream: InputStream, budget: Budget) -> Iterator[_Member]:
     source: Any = stream
     with _as_damage(), tarfile.TarFile(fileobj=source) as archive:
         while member := archive.next():
@@ -198,7 +200,7 @@ def _tar_members(stream: Stream, budget: Budget) -> Iterator[_Member]:
         pass
 
 
-def _section(stream: Stream, size: int) -> Iterator[bytes]:
+def _section(stream: InputStream, size: int) -> Iterator[bytes]:
     while size:
         block = stream.read1(size)
         if not block:
@@ -207,7 +209,7 @@ def _section(stream: Stream, size: int) -> Iterator[bytes]:
         yield block
 
 
-def _zip_members(stream: Stream, budget: Budget, seekable: BinaryIO | None) -> Iterator[_Member]:
+def _zip_members(stream: InputStream, budget: Budget, seekable: BinaryIO | None) -> Iterator[_Member]:
     with contextlib.ExitStack() as stack:
         file: IO[bytes] = seekable or stack.enter_context(tempfile.TemporaryFile())
         if not seekable:  # a zip file's index is at its end
@@ -242,7 +244,7 @@ def _leaves(name: str) -> bool:
     return name.startswith("/") or posixpath.normpath(name).split("/")[0] == ".."
 
 
-def content(stream: Stream, name: str, limit: int = MAX_BYTES) -> bytes:
+def content(stream: InputStream, name: str, limit: int = MAX_BYTES) -> bytes:
     """A small file, decompressed. Raises BadFile."""
     data = bytearray()
     try:

@@ -10,7 +10,7 @@ from pathlib import Path
 from labctl.base.errors import BadFile, HostLacks
 from labctl.base.text import Text
 from labctl.pacemaker.cibfile import encoding, unpack
-from labctl.pacemaker.cibfile.streams import Damaged, Stream, decompressed
+from labctl.pacemaker.cibfile.streams import Damaged, InputStream, decompressed
 from labctl.pacemaker.cibfile.unpack import InputFile, Walk, shown
 from labctl.pacemaker.report import kinds
 from labctl.pacemaker.report.kinds import FileKind
@@ -106,7 +106,7 @@ class Collection:
         return path
 
 
-def _text_head(stream: Stream) -> bytes:
+def _text_head(stream: InputStream) -> bytes:
     """The start of a file's text, which leaves the stream where it is."""
-    text = encoding.as_utf8(decompressed(Stream(iter([stream.head(4 * kinds.SNIFF_BYTES)]))))
+    text = encoding.as_utf8(decompressed(InputStream(iter([stream.head(4 * kinds.SNIFF_BYTES)]))))
     return text.head(kinds.SNIFF_BYTES)

@@ -99,7 +99,7 @@ def kind_by_name(name: str, start: int) -> FileKind:
 
 def kind_by_content(head: bytes, *, is_named: bool) -> FileKind:
     """head: the first SNIFF_BYTES of the text. is_named: the user has named this very file."""
-    if head.startswith(b"LPKSHHRH"):  # systemd's docs/JOURNAL_FILE_FORMAT.md
+    if head.startswith(b"LPKSHHRH"):  # systemd's "Journal File Format"
         return FileKind.BINARY_JOURNAL
     if is_named and re.search(rb"(?m)^<(cib|configuration)[\s>]", head[:4096]):
         return FileKind.CIB

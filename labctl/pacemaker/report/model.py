@@ -59,19 +59,21 @@ class ReportFile:
         """
         with unpack.open_file(self.path, self.name) as file:
             budget = streams.Budget(unpack.shown(self.name), self.path.stat().st_size)
-            stream = streams.decompressed(streams.Stream(file), budget)
+            stream = streams.decompressed(streams.InputStream(file), budget)
             with io.BufferedReader(_UntilDamage(encoding.as_utf8(stream), self), streams.BLOCK) as reader:
                 yield reader
 
     def read_cib(self) -> cibfile.CibFile:
         """The content of a CIB or a scheduler input. Raises BadFile."""
         with unpack.open_file(self.path, self.name) as file:
-            return cibfile.parse(unpack.content(streams.Stream(file), self.name), unpack.shown(self.name))
+            return cibfile.parse(
+                unpack.content(streams.InputStream(file), self.name), unpack.shown(self.name)
+            )
 
     def read_text(self) -> str:
         """The content of a small file, such as corosync.conf. Raises BadFile."""
         with unpack.open_file(self.path, self.name) as file:
-            return encoding.decode(unpack.content(streams.Stream(file), self.name))
+            return encoding.decode(unpack.content(streams.InputStream(file), self.name))
 
 
 @dataclass(frozen=True)
@@ -132,7 +134,7 @@ def truncated(name: str) -> ReportGap:
 
 
 class _UntilDamage(io.RawIOBase):
-    def __init__(self, stream: streams.Stream, file: ReportFile) -> None:
+    def __init__(self, stream: streams.InputStream, file: ReportFile) -> None:
         self._stream, self._file = stream, file
 
     def readable(self) -> bool:

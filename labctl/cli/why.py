@@ -2,30 +2,44 @@
 
 from __future__ import annotations
 
+import os
+import re
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from labctl.base.errors import UsageError
-from labctl.base.paths import DEFAULT_LAB
+from labctl.base.paths import DEFAULT_LAB, require_output_path
 from labctl.base.text import Text, printable
 from labctl.cli import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, LabOption, open_lab, showing_progress
 from labctl.cli.status_text import print_events
+from labctl.cli.why_text import print_overview
+
+if TYPE_CHECKING:
+    from labctl.api.why_overview import Overview
 
 
 def register(app: typer.Typer) -> None:
-    examples = ["labctl why web", "labctl why node2", "labctl why --cib pe-input-42.bz2 web"]
-    add(app, "why", why, result="labctl.api.why_result:Explanation", examples=examples)
+    examples = [
+        "labctl why", "labctl why web", "labctl why node2", "labctl why --cib pe-input-42.bz2 web",
+        "labctl why --report sosreport-node1.tar.xz sosreport-node2.tar.xz --html outage.html",
+    ]  # fmt: skip
+    results = ["labctl.api.why_result:Explanation", "labctl.api.why_overview:Overview"]
+    add(app, "why", why, result=results, examples=examples)
 
 
 def why(
-    name: Annotated[
-        str, typer.Argument(metavar="RESOURCE|NODE", help="Name of a resource, group, clone or node.")
-    ],
+    names: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[RESOURCE|NODE]",
+            help="Name of a resource, group, clone or node. With --report, also further files.",
+        ),
+    ] = None,
     cib: Annotated[
         Path | None,
         typer.Option(
@@ -34,21 +48,81 @@ def why(
             help="Explain a saved CIB or scheduler input instead of the lab's cluster.",
         ),
     ] = None,
+    report: Annotated[
+        list[Path] | None,
+        typer.Option(
+            "--report",
+            metavar="FILE",
+            help="Explain the incidents in archives of crm_report, `crm report` or sos, or in log files.",
+        ),
+    ] = None,
+    page: Annotated[
+        Path | None,
+        typer.Option("--html", metavar="FILE", help="Also write the overview as a page with timelines."),
+    ] = None,
     family: FamilyOption = None,
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
 ) -> None:
-    """Explain where a resource runs or why it is stopped, or the state of a node.
+    """Explain where a resource runs or why it is stopped, the state of a node, or what has happened.
 
-    With --cib no lab is needed: the scheduler of the node image of --family reads the file.
+    Without a name, list the incidents of the lab or the report, or the decisions for a saved CIB.
+    With --cib or --report no lab is needed: the scheduler of the node image of --family reads the files.
     """
+    words = names or []
+    files = [Path(word) for word in words if report and _is_file_name(word)]
+    name, *others = [word for word in words if Path(word) not in files] or [""]
+    if others:
+        raise _misuse(Text("Expected one resource or node, but got {names}.", names=", ".join([name, *others])))
+    if cib and report:
+        raise _misuse(Text("--cib and --report exclude each other."))
+    if family and not (cib or report):
+        raise _misuse(Text("--family requires --cib or --report."))
+    if page and name and not report:
+        raise _misuse(Text("--html is for the overview, so it takes no name without --report."))
+    if name and not report:
+        _explain(name, cib, family or "auto", lab, as_json=as_json)
+        return
+    if page:
+        require_output_path(page)
+        if page.resolve() in [own.resolve() for own in (cib, *(report or ()), *files) if own]:
+            raise _misuse(Text("--html would overwrite the input {path}.", path=page))
+    overview = _overview([*(report or ()), *files], cib, name, family or "auto", lab)
+    if page:
+        from labctl.base.files import write
+        from labctl.cli import why_page
+
+        write(page, why_page.page(overview))
+    if as_json:
+        console.document(overview.document())
+    else:
+        print_overview(overview)
+
+
+def _is_file_name(word: str) -> bool:
+    """A misspelt archive counts, too, so that the error is about a file."""
+    return "/" in word or os.path.lexists(word) or bool(re.search(r"\.(tar|t?gz|t?bz2?|t?xz|zip|log|txt)$", word))
+
+
+def _misuse(message: str) -> UsageError:
+    return UsageError(message, fix="labctl why --help")
+
+
+def _overview(files: list[Path], cib: Path | None, name: str, family: str, lab: str) -> Overview:
+    if not (files or cib):
+        return open_lab(lab).overview()
+    from labctl.api.why_report import why_report, why_transition
+
+    with showing_progress("labctl why") as context:
+        return why_transition(context, cib, family=family) if cib else why_report(context, files, name, family=family)
+
+
+def _explain(name: str, cib: Path | None, family: str, lab: str, *, as_json: bool) -> None:
     if cib is not None:
         from labctl.api.why_saved import why_saved
 
         with showing_progress("labctl why") as context:
-            result = why_saved(context, cib, name, family=family or "auto")
-    elif family:
-        raise UsageError(Text("--family requires --cib."), fix="labctl why --help")
+            result = why_saved(context, cib, name, family=family)
     else:
         result = open_lab(lab).why(name)
     if as_json:

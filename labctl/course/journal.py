@@ -20,7 +20,7 @@ from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.diagnose.checks.resource_state import short
-from labctl.pacemaker.commands import JOURNAL
+from labctl.pacemaker.commands import FILTERED, JOURNAL
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,
     OF_NODES,
@@ -41,7 +41,6 @@ TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
 # The sync keeps the line if a virtual machine loses power right afterwards.
 WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
 # $0 has the markers, one on each line; grep exits with 1 if it selects nothing.
-READ = 'set -o pipefail; "$@" | { grep -aF "$0" || [ $? = 1 ]; }'
 
 
 @dataclass(frozen=True)
@@ -101,7 +100,7 @@ def lines_of(env: ExerciseEnv, node: str, programs: Collection[str]) -> list[str
     """A node's cluster events, and all lines of these programs. Raises LabError."""
     wanted = (TAG, *programs)
     markers = "\n".join([*EVENT_MARKERS, *PLACEMENT_MARKERS, *(f" {name}[" for name in wanted)])
-    argv = ["bash", "-c", READ, markers, *JOURNAL, *(f"--identifier={name}" for name in wanted)]
+    argv = ["bash", "-c", FILTERED, markers, *JOURNAL, *(f"--identifier={name}" for name in wanted)]
     return env.node(node).run(argv, timeout=SECONDS).stdout.splitlines()
 
 

@@ -22,6 +22,8 @@ JOURNAL = (
     "journalctl", "--no-pager", "-q", "-o", "short-unix",
     "-t", "corosync", "-t", "pacemaker-controld", "-t", "pacemaker-schedulerd",
 )  # fmt: skip
+# For bash -c: the lines of a command's output that contain one of the lines of $0.
+FILTERED = 'set -o pipefail; "$@" | { grep -aF "$0" || [ $? = 1 ]; }'
 # The part of its argument that a script in labctl.guest takes them from.
 FOR_GUEST = {"crm_mon": CRM_MON, "corosync_tools": COROSYNC_TOOLS, "journalctl": JOURNAL}
 

@@ -1,7 +1,6 @@
 """What has happened in the cluster: the journals of corosync and Pacemaker, read as events.
 
-The messages are those of Pacemaker 2.1 and 3.0 (daemons/controld/controld_execd.c, controld_fencing.c,
-lib/pengine/unpack.c) and of corosync 3 (exec/vsf_quorum.c).
+These are the events that a running lab reports; labctl.pacemaker.logs.messages knows the messages.
 """
 
 from __future__ import annotations
@@ -9,6 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
+
+from labctl.pacemaker.logs.messages import DONE, Statement, statement_of
 
 # A node sends only the lines that contain one of the markers of the function that is to read them.
 EVENT_MARKERS = (
@@ -22,25 +23,15 @@ TRANSITION_MARKERS = ("S_IDLE",)
 LINE = re.compile(
     r"(?P<at>\d+\.\d+) (?P<host>\S+) (?P<program>[\w-]+)\[\d+\]:\s+(?P<message>(?:\w+: )?(?P<words>.*))"
 )
-RESULT = re.compile(r"Result of (\w+) operation for (\S+) on (\S+): (.*?)(?: \| .*)?$")
-DECIDED = re.compile(r"Cluster node (\S+) (will be fenced|is unclean): (.*)")
-FENCED = re.compile(
-    r"Peer (\S+) was( not)? terminated \((\w+)\) by (\S+) on behalf of ([^@:]+)(?:@\S+)?: (.*)"
-)
-MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:([ \d]*)")
-# The scheduler's summary of a transition (lib/pacemaker/pcmk_output.c, rsc_action_item()).
-LEAVES = re.compile(r"Actions: (?:Move|Stop|Recover) +([^\s:]+)\S* +\( *(?:[A-Z][a-z]+ )?(\S+)")
 # The DC's controller logs these around each transition (do_state_transition() in controld_fsa.c).
 TRANSITIONS = {"-> S_IDLE": "idle", "S_IDLE ->": "busy"}
-ACTIVE = frozenset({"ok", "promoted", "master"})  # results of a probe
-STARTS = "starting up"
-NO_QUORUM, HAS_QUORUM = "within the non-primary component", "within the primary component"
 TOGETHER = 15.0  # seconds within which several nodes log the same event
 # Seconds within which one node logs the same event again. The scheduler repeats its decision in every
 # transition, and a fencing is announced once for each client that asked for it.
 REPEATS = {"to-fence": TOGETHER, "fenced": 1.0}
 # The kinds that are about a node; the others are about a resource.
 OF_NODES = frozenset({"joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced"})
+REPORTED = frozenset({*DONE.values(), "failed", "to-fence", "fenced", "not-fenced"})  # as they are logged
 
 
 @dataclass(frozen=True)
@@ -59,9 +50,6 @@ class LogEvent:
     node: str = ""
     task: str = ""
     reason: str = ""
-
-
-DONE = {"start": "started", "stop": "stopped", "promote": "promoted", "demote": "demoted"}
 
 
 def history(journals: Mapping[str, Iterable[str]], names: Mapping[int, str]) -> tuple[LogEvent, ...]:
@@ -98,19 +86,19 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
     """The events of one journal, from its lines with EVENT_MARKERS."""
     members: frozenset[str] | None = None
     lost = False  # a node without quorum has left the others, not they it
-    for line in _parsed(lines):
-        at, words = float(line["at"]), line["words"]
-        if line["program"] != "corosync":
-            yield from _of_pacemaker(at, words)
-        elif STARTS in words:
+    for at, host, statement in _statements(lines):
+        if statement.kind in REPORTED:
+            yield LogEvent(at, *statement[:5])
+        elif statement.kind == "corosync-started":
             members = None  # whom a node meets when it starts has not joined just now
-        elif HAS_QUORUM in words:
+        elif statement.kind == "quorate":
             lost = False
-        elif NO_QUORUM in words:
+        elif statement.kind == "quorum-lost":
             lost = True
-            yield LogEvent(at, "quorum-lost", line["host"], line["host"])
-        elif listed := MEMBERS.search(words):
-            present = frozenset(names.get(int(number), f"node {number}") for number in listed[1].split())
+            yield LogEvent(at, "quorum-lost", host, host)
+        elif statement.kind == "members":
+            ids = statement.reason.split()
+            present = frozenset(names.get(int(number), f"node {number}") for number in ids)
             if members is None and len(present) < 2:
                 continue  # it has found nobody yet
             if members is not None and not lost:
@@ -124,12 +112,12 @@ def read_placements(lines: Iterable[str]) -> Iterator[LogEvent]:
 
     The kinds: "active" and "inactive" as a probe found it, and "leaves" as the scheduler decided.
     """
-    for line in _parsed(lines):
-        at, words = float(line["at"]), line["words"]
-        if (result := RESULT.match(words)) and result[1] == "probe":
-            yield LogEvent(at, "active" if result[4].lower() in ACTIVE else "inactive", result[2], result[3])
-        elif leaves := LEAVES.match(words):
-            yield LogEvent(at, "leaves", leaves[1], leaves[2])
+    for at, _, statement in _statements(lines):
+        if statement.task == "probe":
+            kind = "active" if statement.kind == "active" else "inactive"
+            yield LogEvent(at, kind, statement.about, statement.node)
+        elif statement.kind == "planned" and statement.task in ("Move", "Stop", "Recover"):
+            yield LogEvent(at, "leaves", statement.about.partition(":")[0], statement.node)
 
 
 def read_transitions(node: str, lines: Iterable[str]) -> Iterator[LogEvent]:
@@ -157,22 +145,7 @@ def _parsed(lines: Iterable[str]) -> Iterator[re.Match[str]]:
     return filter(None, map(LINE.match, lines))
 
 
-def _of_pacemaker(at: float, words: str) -> Iterator[LogEvent]:
-    if done := RESULT.match(words):
-        task, resource, node, result = done.groups()
-        status = result.lower()  # Pacemaker 3 capitalises it
-        if status == "ok":
-            if task in DONE:
-                yield LogEvent(at, DONE[task], resource, node)
-        # A probe finds out whether something runs; a promoted instance says so at each monitor.
-        elif task != "probe" and status not in ("promoted", "master", "cancelled"):
-            yield LogEvent(at, "failed", resource, node, task, result)
-    elif decided := DECIDED.match(words):
-        yield LogEvent(at, "to-fence", decided[1], task=decided[2], reason=decided[3])
-    elif fenced := FENCED.match(words):
-        target, not_, action, by, client, result = fenced.groups()
-        if not_:
-            yield LogEvent(at, "not-fenced", target, by, action, result)
-        else:
-            asked = "" if client.startswith("pacemaker-controld") else client.partition(".")[0]
-            yield LogEvent(at, "fenced", target, by, action, asked)
+def _statements(lines: Iterable[str]) -> Iterator[tuple[float, str, Statement]]:
+    for line in _parsed(lines):
+        if statement := statement_of(line["program"], line["message"]):
+            yield float(line["at"]), line["host"], statement

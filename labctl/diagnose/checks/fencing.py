@@ -181,9 +181,13 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
             CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
         )
     for target in view.being_fenced:
-        problems.append(
-            CheckProblem(Text("{host} is being fenced", host=target), after=of_name("node", target))
+        actions = {own.action for own in view.fencings if (own.target, own.status) == (target, "pending")}
+        text = (
+            Text("{host} is being unfenced", host=target)
+            if actions == {"on"}
+            else Text("{host} is being fenced", host=target)
         )
+        problems.append(CheckProblem(text, after=of_name("node", target)))
         hint = in_node(asked, "pcs", "stonith", "history")
     good = Text("{count} fence devices are started.", count=len(needed))
     return replace(judged(check, None, problems, good=good, hint=hint, look=look), restorable=restorable)

@@ -72,7 +72,9 @@ def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] 
         return None
     last = fenced[-1]
     decided = [one for one in events if (one.kind, one.about) == ("to-fence", host) and one.at <= last.at]
-    if last.reason:
+    # A node passes the request to fence itself on to the fencer of another one, which is then the client.
+    is_passed_on = last.reason == "pacemaker-fenced" and decided and last.at - decided[-1].at < 300
+    if last.reason and not is_passed_on:
         return last, Text("fencing was requested by {client}", client=last.reason)
     return last, why_fenced(decided[-1].reason) if decided else Text(
         "the cluster scheduled the fencing automatically"

@@ -13,7 +13,7 @@ from labctl.diagnose.why.search import Goal, Search, Trial
 from labctl.diagnose.why.suspect import Suspect, without
 from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.scheduler.decision import Change, Decision, placements
+from labctl.pacemaker.scheduler.decision import Change, Decision, decide, placements
 from labctl.pacemaker.scheduler.placement import Placement
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
@@ -58,6 +58,10 @@ class Inquiry:
 
     def without(self, trial: Trial) -> ET.Element:
         return without(self.cluster.cib, trial)
+
+    def changes_without(self, trial: Trial) -> Sequence[Change]:
+        """The transition's summary without these suspects. Raises LabError."""
+        return decide(self._runner, self.without(trial)).changes if self._runner else self.changes
 
     def _schedule(self, trials: Sequence[Trial]) -> list[Placement | None]:
         if self._runner is None:

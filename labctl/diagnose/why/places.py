@@ -193,6 +193,13 @@ class Places:
         reach.extend(companions)
         own = cluster.names(self._primitive)
         names = {name for primitive in reach.steps for name in cluster.names(primitive)}
+        fulfilled = [
+            score
+            for location in self._suspects.locations
+            if location.is_certain and not location.role and set(own).intersection(location.resources)
+            for node, score in location.scores.items()
+            if node in self._after
+        ]
         for location in self._suspects.locations:
             wanted = [node for node, score in location.scores.items() if score > 0]
             concerned = [name for name in location.resources if name in names]
@@ -208,7 +215,7 @@ class Places:
                         other=concerned[0],
                     )
                 met.append(reason(text))
-            elif is_own:
+            elif is_own and max(location.scores.values()) >= sum(fulfilled):  # or it has what it prefers
                 barred = [place.message for place in places if place.node in wanted and place.codes]
                 why = (
                     Joined("; ", dict.fromkeys(barred))

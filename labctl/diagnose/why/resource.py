@@ -28,7 +28,7 @@ from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.scheduler.decision import decide
+from labctl.pacemaker.scheduler.decision import Change, decide
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import ClusterView
 
@@ -172,10 +172,20 @@ class Story:
         own = {primitive_of(part) for part in self._parts}
         restarts = (step for step in self._inquiry.changes if step.action in ("restart", "recover"))
         if restart := next((step for step in restarts if step.subject in own and stays(step.subject)), None):
-            why = restart.reason or Text("it has failed, or its node has")
+            why = self._failures(restart) or restart.reason or Text("it has failed, or its node has")
             yield AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
             )
+        elif recovery := next((step for step in self._inquiry.changes if step.subject in own), None):
+            if why := self._failures(recovery):
+                yield AnswerLine(Text("It has to be recovered: {reason}.", reason=why))
+
+    def _failures(self, change: Change) -> str:
+        """The failures that a recovery is for: those on the nodes where the status has it as failed."""
+        failed = (item for item in find(self._cluster.view, change.subject) if item.failed)
+        nodes = {node for item in failed for node in item.nodes} if change.action == "recover" else set()
+        suspects = self._inquiry.suspects.of([change.subject])
+        return Joined("; ", [own.text for own in suspects if own.code == "failed" and nodes & set(own.nodes)])
 
     def _introduction(self, finding: GoalFinding) -> Iterator[AnswerLine]:
         goal = finding.goal
@@ -219,7 +229,7 @@ class Story:
         elif self._is_live and any(
             cluster.after.nodes(part) and not cluster.now.nodes(part) for part in self._parts
         ):
-            yield reason(BUSY.text, BUSY.argv)
+            yield self._unfencing() or reason(BUSY.text, BUSY.argv)
         if not set(self._now) & set(self._after):
             return
         if "blocked" in states:
@@ -236,6 +246,21 @@ class Story:
                     and (not suspect.nodes or suspect.nodes[0] in self._now)
                 ):
                     yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
+
+    def _unfencing(self) -> AnswerLine | None:
+        """The scheduler assumes that unfencing succeeds, so only the fencing history shows that it does not."""
+        cluster = self._cluster
+        history = sorted(cluster.view.fencings, key=lambda event: (event.status == "pending", event.at))
+        last = {event.target: event for event in history if event.action == "on"}
+        waiting = [last[node] for node in self._after if node in last and last[node].status != "success"]
+        if not waiting:
+            return None
+        devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
+        values = {"nodes": self._names([event.target for event in waiting]), "devices": listed(devices) or "?"}
+        if waiting[0].status == "pending":
+            return reason(Text("the unfencing of {nodes} with {devices} has not finished", **values), BUSY.argv)
+        text = Text("the unfencing of {nodes} with {devices} has failed", **values)
+        return reason(Joined(": ", filter(None, (text, waiting[0].reason))), ("pcs", "stonith", "history"))
 
     def _dependents(self) -> Iterator[AnswerLine]:
         """The stopped resources that cannot run without this one."""

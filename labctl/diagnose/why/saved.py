@@ -12,8 +12,12 @@ from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, 
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import Story
 from labctl.diagnose.why.suspects_constraints import listed
+from labctl.labfile.twin.passwords import masker
+from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
+
+MOST_EXAMINED = 5  # resources in an overview; each takes several runs of the scheduler
 
 
 class SavedCluster:
@@ -44,6 +48,9 @@ class SavedCluster:
                 )
             )
         use_old_words(cib)
+        mask = masker(CibConfiguration(cib))
+        for operation in cib.iterfind("status//lrm_rsc_op[@exit-reason]"):
+            operation.set("exit-reason", mask(operation.attrib["exit-reason"]))
         self.cib = cib
         self.inquiry = Inquiry.of(decide_saved(runner, cib, path), runner)
 
@@ -51,6 +58,33 @@ class SavedCluster:
         cluster = self.inquiry.cluster
         resources = (name for primitive in cluster.parents for name in reversed(cluster.names(primitive)))
         return list(dict.fromkeys([*resources, *cluster.nodes]))
+
+    def overview(self) -> list[AnswerLine]:
+        """What the transition does, with the causes of its first stops and moves."""
+        cluster, changes = self.inquiry.cluster, self.inquiry.changes
+        lines = [fence_line(cluster.short(own.subject), own.reason) for own in changes if own.action == "fence"]
+        actions = [change for change in changes if change.action != "fence"]
+        disrupted = dict.fromkeys(own.subject for own in actions if own.action not in ("start", "promote"))
+        # One member stands for its group: the others follow it.
+        tops = {cluster.top(name): name for name in reversed(disrupted)}
+        examined = list(reversed(tops.values()))[:MOST_EXAMINED]
+        for name in examined:
+            lines += account.lines if (account := self.of_resource(name)) else ()
+        others: dict[str, list[str]] = {}
+        for change in actions:
+            if change.subject not in examined:
+                others.setdefault(change.action, []).append(change.subject)
+        for action, subjects in others.items():
+            names = listed(list(dict.fromkeys(subjects)), 20)
+            lines.append(AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=action)))
+        if not changes:
+            lines.append(AnswerLine(Text("The scheduler starts, stops and fences nothing.")))
+        return lines
+
+    def stopped(self) -> list[str]:
+        """The primitives that run nowhere after the transition."""
+        cluster = self.inquiry.cluster
+        return [name for name in cluster.parents if not cluster.after.nodes(name)]
 
     def of_resource(self, name: str) -> ResourceAccount | None:
         return Story(self.inquiry, name).account() if find(self.inquiry.cluster.view, name) else None

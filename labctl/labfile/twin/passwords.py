@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -48,6 +49,16 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
                 target.set("value", cleaned)
                 report.add("password", f"{subject}: {name}", "", REMOVED)
     configuration.remove(unwanted)
+
+
+def masker(configuration: CibConfiguration) -> Callable[[str], str]:
+    """As without_passwords(), but it also removes the configuration's own wherever they appear."""
+    pairs = (pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", "")))
+    values = {pair.get("value", "") for pair in pairs} - {"true", "false"}
+    secrets = sorted((value for value in values if len(value) > 3), key=len, reverse=True)
+    # As whole words only, because a weak password may be part of a name.
+    known = re.compile("|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(own)}(?![\w-])" for own in secrets) or "$^")
+    return lambda text: text and without_passwords(known.sub(REMOVED, text))
 
 
 def without_passwords(text: str) -> str:

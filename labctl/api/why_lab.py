@@ -1,0 +1,69 @@
+"""The incidents of a running lab."""
+
+from __future__ import annotations
+
+from labctl.api.cluster_events import HISTORY_SECONDS
+from labctl.api.handle import LabHandle, operation
+from labctl.api.why_overview import MissingFile, NodeLog, Overview, node_logs
+from labctl.base.errors import ActionFailed
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.diagnose.checks.resource_state import stopped
+from labctl.diagnose.checks.roster import Roster, rosters
+from labctl.diagnose.incidents.live import live_files, read_journal
+from labctl.diagnose.incidents.result import Incident
+from labctl.diagnose.incidents.review import IncidentReview, review
+from labctl.lab.examine import examine_resources
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.logs.records import ParsedLog
+
+
+@operation
+def overview(lab: LabHandle) -> Overview:
+    """The incidents of the last six hours, from the journals of the nodes that run."""
+    lab.require_running()
+    known = lab.resolved()
+    incidents: list[Incident] = []
+    logs: list[NodeLog] = []
+    notes: list[str] = []
+    missing: list[MissingFile] = []
+    with lab.engine() as engine:
+        facts = examine_resources(engine, known, since=1.0).facts
+        clusters = rosters(known.lab, facts)
+        for roster in clusters:
+            result = _review(engine, roster, facts, missing)
+            # `import` cannot read a file in a node.
+            incidents += [incident.model_copy(update={"twin": ""}) for incident in result.incidents]
+            logs += node_logs(result.logs)
+            notes += result.notes
+    return Overview(
+        lab=lab.name,
+        incidents=sorted(incidents, key=lambda incident: incident.time),
+        logs=logs,
+        missing=missing,
+        notes=notes,
+        stopped=[resource.id for roster in clusters if roster.view for resource in stopped(roster.view)],
+    )
+
+
+def _review(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingFile]) -> IncidentReview:
+    machines = {member.name: member.machine for member in roster.members if member.machine}
+    nodes = {name: engine.node(own) for name, own in machines.items() if isinstance(facts.get(own), NodeFacts)}
+
+    def journal(name: str) -> ParsedLog | None:
+        try:
+            return read_journal(nodes[name], name, HISTORY_SECONDS) if name in nodes else None
+        except ActionFailed:
+            return None
+
+    with ThreadPool(len(machines) or 1) as pool:
+        journals = dict(zip(machines, pool.map(journal, machines), strict=True))
+    for name in (name for name, log in journals.items() if log is None):
+        message = Text("The journal of {node} cannot be read now.", node=machines[name])
+        missing.append(MissingFile(code="report.no_logs", message=message, node=name, file=""))
+    reference = facts.get(roster.reference or "")
+    cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None
+    scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
+    return review(live_files([log for log in journals.values() if log], nodes, scheduler, cib))

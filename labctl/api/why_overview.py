@@ -1,0 +1,53 @@
+"""The result of `why` without a name."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from labctl.api.result import Message, Result, optional
+from labctl.api.why_result import Reason, Source
+from labctl.diagnose.incidents.account import stamp
+from labctl.diagnose.incidents.result import Incident
+from labctl.pacemaker.logs.merge import MergedLogs
+
+
+class NodeLog(Result):
+    """The time that a node's cluster messages cover."""
+
+    node: str
+    start: str
+    end: str
+    skew: float = Field(description="The most seconds by which its clock was ahead; negative if behind.")
+
+
+class MissingFile(Result):
+    code: str
+    message: Message
+    node: str
+    file: str
+
+
+class Overview(Result):
+    """What has happened in a lab or a report, or what a saved transition does."""
+
+    lab: str = Field(default="", description="Empty for a report or a saved CIB.")
+    incidents: list[Incident] = Field(default=[], description="Oldest first.")
+    logs: list[NodeLog] = []
+    missing: list[MissingFile] = []
+    notes: list[Message] = []
+    reasons: list[Reason] = Field(default=[], description="For a saved CIB: the scheduler's decisions.")
+    stopped: list[str] = Field(default=[], description="For a lab or a saved CIB: what runs nowhere.")
+    cib: Source | None = optional(description="Only for a saved CIB.")
+
+
+def node_logs(logs: MergedLogs) -> list[NodeLog]:
+    zones = {record.host: record.zone for record in logs.records}
+    return [
+        NodeLog(
+            node=node,
+            start=stamp(start, zones[node]),
+            end=stamp(end, zones[node]),
+            skew=round(logs.skews.get(node, 0.0), 1),
+        )
+        for node, (start, end) in sorted(logs.spans.items())
+    ]

@@ -1,0 +1,119 @@
+"""Explaining the incidents in report archives and logs, or a saved transition, without a lab."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import time
+from collections.abc import Iterator, Sequence
+from functools import cache
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+from labctl.api.handle import unprivileged_operation
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
+from labctl.api.why_overview import MissingFile, Overview, node_logs
+from labctl.api.why_result import Reason, Source
+from labctl.api.why_saved import open_saved
+from labctl.base.context import Context, cancellation
+from labctl.base.errors import BadFile, unknown
+from labctl.base.text import Text, printable
+from labctl.diagnose.incidents.review import ClusterFiles, NamedInput, review
+from labctl.diagnose.why.saved import SavedCluster
+from labctl.image.sandbox import Sandbox
+from labctl.labfile.family import AUTO, load_family
+from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
+from labctl.pacemaker.logs.lines import marked_lines
+from labctl.pacemaker.logs.records import ParsedLog, parse_log
+from labctl.pacemaker.report import Report, open_report
+
+YEAR_2001 = 978307200  # an older modification time has been reset
+
+
+@unprivileged_operation
+def why_report(
+    context: Context, files: Sequence[Path | str], name: str = "", *, family: str = AUTO
+) -> Overview:
+    """The incidents in report archives, directories and logs. name: only those of a resource or node.
+
+    Raises BadFile for the files, and UsageError if they have no such name.
+    """
+    if family != AUTO:
+        load_family(family)
+
+    @cache
+    def sandbox(feature_set: str) -> Sandbox:
+        return pacemaker_sandbox(context, family, feature_set)
+
+    def load(cib: ET.Element, path: str) -> SavedCluster:
+        context.say(Text("running the scheduler on {file}", file=printable(Path(path).name)))
+        runner = sandbox(cib.get("crm_feature_set", ""))
+        with blaming_the_image(runner):
+            return SavedCluster(cib, path, runner, runner.feature_set)
+
+    with open_report(files) as report:
+        zones = {node.name: node.time_zone for node in report.nodes if node.time_zone}
+        result = review(
+            ClusterFiles(
+                _logs(report),
+                lambda host, path: _scheduler_input(report, host, path),
+                load,
+                _cib(report),
+                _corosync(report),
+                zones,
+            ),
+            name,
+        )
+        if name and name not in result.names:
+            raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
+        missing = [MissingFile(code=gap.code, message=gap.message, node=gap.node, file=gap.file) for gap in report.gaps]
+    notes = list(result.notes)
+    if not result.logs.records:
+        notes.append(Text("The files have no message of Pacemaker or corosync in a known format."))
+    return Overview(incidents=result.incidents, logs=node_logs(result.logs), missing=missing, notes=notes)
+
+
+@unprivileged_operation
+def why_transition(context: Context, file: Path | str, *, family: str = AUTO) -> Overview:
+    """What the scheduler decides for a saved CIB or scheduler input. Raises BadFile."""
+    saved, family = open_saved(context, Path(file), family)
+    return Overview(
+        reasons=[Reason(message=line.text, hint=shlex.join(line.argv)) for line in saved.overview()],
+        stopped=saved.stopped(),
+        cib=Source(file=str(file), family=family, notes=saved.notes),
+    )
+
+
+def _logs(report: Report) -> Iterator[ParsedLog]:
+    for node in report.nodes:
+        for log in node.logs:
+            cancellation().check()
+            modified = log.modified if YEAR_2001 < log.modified < time.time() + 86400 else time.time()
+            with log.open() as stream:
+                yield parse_log(marked_lines(stream), log.name, node.name or Path(log.name).name, modified)
+
+
+def _scheduler_input(report: Report, host: str, path: str) -> NamedInput | None:
+    """An input without a node is anyone's; its time shows whether it is the right one."""
+    owners = [report.node(host), *(node for node in report.nodes if not node.name)]
+    if file := next(filter(None, (node.scheduler_input(path) for node in owners if node)), None):
+        with contextlib.suppress(BadFile):
+            return file.name, file.read_cib().root
+    return None
+
+
+def _cib(report: Report) -> ET.Element | None:
+    inputs = sorted(
+        (file for node in report.nodes for file in node.scheduler_inputs.values()), key=lambda file: file.modified
+    )
+    for file in [*(node.cib for node in report.nodes if node.cib), *inputs[-1:]]:
+        with contextlib.suppress(BadFile):
+            return file.read_cib().root
+    return None
+
+
+def _corosync(report: Report) -> CorosyncConf | None:
+    for file in (node.corosync_conf for node in report.nodes if node.corosync_conf):
+        with contextlib.suppress(BadFile):
+            return parse_corosync_conf(file.read_text())
+    return None

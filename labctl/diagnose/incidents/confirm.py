@@ -1,0 +1,174 @@
+"""Runs the scheduler on an incident's saved inputs, with and without the cause that the logs show."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.incidents.draft import IncidentDraft, node_of
+from labctl.diagnose.incidents.plans import LoggedPlan
+from labctl.diagnose.incidents.result import IncidentCause
+from labctl.diagnose.why.answer import ResourceAccount, merged
+from labctl.diagnose.why.saved import SavedCluster
+from labctl.diagnose.why.suspect import Suspect
+from labctl.diagnose.why.suspects_constraints import listed
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.logs.records import LogRecord
+from labctl.pacemaker.scheduler.decision import Change
+
+MOST_INPUTS = 2  # in which a cause is looked for
+MOST_RESOURCES = 3  # whose stop or move is examined
+DISRUPTIVE = frozenset({"fence", "recover", "restart", "stop", "move", "demote"})
+OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
+"""The cluster in a transition's input; None if that is missing or unreadable."""
+
+
+@dataclass
+class SchedulerVerdict:
+    """cause: of an intended change.  remedies: commands that undo it, or let a stopped resource run."""
+
+    is_confirmed: bool = False
+    cause: IncidentCause | None = None
+    findings: list[str] = field(default_factory=list)
+    remedies: list[tuple[str, ...]] = field(default_factory=list)
+
+
+def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
+    """Raises LabError if the scheduler cannot be run."""
+    verdict, origin = SchedulerVerdict(), draft.origin
+    plans = [plan for plan in draft.plans if plan.at >= origin.at - 1]
+    if draft.records[0].kind in ("planned", "stopped", "demoted") and draft.plans:
+        first = draft.plans[0]
+        if origin.kind != "failed" or all(action.task != "Recover" for action in first.actions):
+            _explain_change(verdict, first, open_plan, is_cause=draft.is_intended)
+    if origin.kind not in ("planned", "stopped", "demoted"):
+        acting = [plan for plan in plans if plan.disruptions or _fences(draft, plan)]
+        # The side that has survived a split comes first.
+        fencers = {record.node for record in draft.of("fenced")}
+        for plan in sorted(acting, key=lambda plan: plan.host not in fencers and bool(draft.loss))[:MOST_INPUTS]:
+            if not verdict.is_confirmed and (saved := open_plan(plan)):
+                _test_cause(verdict, draft, plan, saved)
+    # What was down for longer than the cluster took to settle has been held back by something.
+    last = plans[-1] if plans else None
+    stuck = [own for own in draft.outages if last and (own.end is None or own.end > last.at + 60)]
+    if stuck and last and not draft.is_intended and (saved := open_plan(last)):
+        for resource in list(dict.fromkeys(outage.resource for outage in stuck))[:MOST_RESOURCES]:
+            _explain_stop(verdict, resource, saved.of_resource(resource))
+    return verdict
+
+
+def _fences(draft: IncidentDraft, plan: LoggedPlan) -> bool:
+    return any(own.host == plan.host and abs(own.at - plan.at) < 3 for own in draft.of("to-fence"))
+
+
+def _number(plan: LoggedPlan) -> str:
+    return plan.saved.task if plan.saved else ""
+
+
+def _test_cause(verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster) -> None:
+    inquiry, origin = saved.inquiry, draft.origin
+    suspects: list[Suspect]
+    if origin.kind == "failed":
+        suspects = [own for own in inquiry.suspects.of([origin.about]) if own.code == "failed"]
+        suspects = [own for own in suspects if origin.node in own.nodes]
+        removed = Text("the failure of {resource}", resource=origin.about)
+    else:
+        nodes = set(draft.loss.nodes) if draft.loss else {node_of(origin)}
+        suspects = [
+            own
+            for own in inquiry.suspects.general
+            if own.code == "quorum" or (own.code in ("offline", "shutdown") and nodes.intersection(own.nodes))
+        ]
+        names = listed([inquiry.cluster.short(node) for own in suspects for node in own.nodes])
+        removed = Text("the state of {nodes}", nodes=names) if names else Text("the loss of quorum")
+    if not suspects:
+        return
+    remaining = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
+    caused = [
+        change
+        for change in inquiry.changes
+        if change.action in DISRUPTIVE and (change.subject, change.action) not in remaining
+    ]
+    if caused:
+        verdict.is_confirmed = True
+        verdict.findings.append(
+            Text(
+                "On the input of transition {number}, the scheduler decides: {actions}. Without {cause}, it does"
+                " not.",
+                number=_number(plan),
+                actions=listed(list(dict.fromkeys(map(_action, caused))), 6),
+                cause=removed,
+            )
+        )
+
+
+def _action(change: Change) -> str:
+    """In Pacemaker's words."""
+    return f"{change.action} {change.subject}"
+
+
+def _causes(account: ResourceAccount | None) -> Iterator[tuple[str, Suspect]]:
+    """The confirmed causes of a stop or move, each with the resource that it applies to."""
+    for finding in account.findings if account else ():
+        if finding.effect != "missing":
+            yield from ((cause.resource, cause.suspect) for cause in finding.causes)
+
+
+def _explain_change(verdict: SchedulerVerdict, plan: LoggedPlan, open_plan: OpenPlan, *, is_cause: bool) -> None:
+    if (saved := open_plan(plan)) is None:
+        return
+    cluster = saved.inquiry.cluster
+    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
+    actions = [action for action in plan.disruptions if primitive_of(action.about) not in devices]
+    cause = next(filter(None, (_cause_of(action, saved, verdict) for action in actions[:MOST_RESOURCES])), None)
+    if cause is None:
+        return
+    if not is_cause:
+        verdict.remedies.clear()
+        verdict.findings.append(Text("The operation was part of a planned change: {cause}.", cause=cause.message))
+        return
+    verdict.cause, verdict.is_confirmed = cause, True
+    verdict.findings.append(
+        Text("The scheduler confirms the cause on the input of transition {number}.", number=_number(plan))
+    )
+    written = [saved.cib.get(name) for name in ("update-client", "update-user", "update-origin")]
+    if all(written) and (time := saved.cib.get("cib-last-written")):
+        verdict.findings.append(
+            Text(
+                "The configuration was last changed with {client} by {user} on {node}, at {time}.",
+                **dict(zip(("client", "user", "node"), written, strict=True)),
+                time=time,
+            )
+        )
+
+
+def _cause_of(action: LogRecord, saved: SavedCluster, verdict: SchedulerVerdict) -> IncidentCause | None:
+    resource, cluster = primitive_of(action.about), saved.inquiry.cluster
+    reasons = [change.reason for change in saved.inquiry.changes if change.subject == resource]
+    if not reasons:
+        return None  # this Pacemaker decides differently
+    if cluster.top(resource) not in {*cluster.elements, *cluster.guests}:
+        text = Text("{resource} was removed from the configuration", resource=resource)
+        return IncidentCause(code="removed", message=text, resource=resource, node="")
+    if any("definition change" in reason for reason in reasons):
+        text = Text("the parameters of {resource} were changed", resource=resource)
+        return IncidentCause(code="reconfigured", message=text, resource=resource, node="")
+    causes = list(_causes(saved.of_resource(resource)))
+    # Where it ran, not why the other nodes cannot take it.
+    causes = [own for own in causes if not own[1].nodes or action.node in own[1].nodes] or causes
+    if not causes:
+        return None
+    subject, suspect = causes[0]
+    verdict.remedies += [suspect.argv] if suspect.argv else []
+    node = action.node if action.node in suspect.nodes else next(iter(suspect.nodes), "")
+    return IncidentCause(code=suspect.code, message=suspect.text, resource=subject, node=node)
+
+
+def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAccount | None) -> None:
+    findings = [own for own in account.findings if own.effect in ("stopped", "unpromoted")] if account else []
+    suspects = merged(dict.fromkeys(cause.suspect for finding in findings for cause in finding.causes))
+    if suspects:
+        reasons = Joined("; ", [suspect.text for suspect in suspects[:4]])
+        verdict.findings.append(Text("{resource} stayed down: {reasons}.", resource=resource, reasons=reasons))
+        verdict.remedies += [suspect.argv for suspect in suspects[:4] if suspect.argv]

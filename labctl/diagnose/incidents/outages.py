@@ -1,0 +1,62 @@
+"""Follows where each resource runs, to find the times in which it ran nowhere."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from labctl.diagnose.incidents.draft import IncidentDraft, Outage
+from labctl.diagnose.incidents.index import RecordIndex
+
+Role = tuple[str, bool]  # a resource, and whether it is about the promoted role
+
+
+class OutageTracker:
+    """devices: fence devices, which are no services.  clones: the primitives that have several instances."""
+
+    def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
+        self._index, self._devices, self._clones = index, devices, clones
+        self._active: dict[Role, dict[str, bool]] = {}  # a node is missing while its state is unknown
+        self._dead: dict[str, tuple[float, IncidentDraft]] = {}
+        self.open: dict[Role, Outage] = {}
+
+    def up(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
+        """Returns the outage that this ends."""
+        self._active.setdefault(role, {})[node] = True
+        self._dead.pop(node, None)
+        if outage := self.open.pop(role, None):
+            outage.end, outage.node = max(at, outage.start), node
+            outage.is_exact &= is_exact
+        return outage
+
+    def down(self, role: Role, node: str, at: float, incident: IncidentDraft) -> None:
+        resource, promoted = role
+        nodes = self._active.setdefault(role, {})
+        was_active, nodes[node] = nodes.get(node), False
+        if not promoted and self._active.get((resource, True), {}).get(node):
+            self.down((resource, True), node, at, incident)
+        if resource in self._devices or role in self.open or any(nodes.values()):
+            return
+        if promoted and was_active is False:
+            return
+        others_unknown = not nodes.keys() | self._dead.keys() >= set(self._index.nodes)
+        if promoted or resource not in self._clones or not others_unknown:
+            missing = set(self._index.without_log(at)) - {node, *self._dead}
+            outage = self.open[role] = Outage(resource, promoted, at, incident, is_exact=not missing)
+            incident.outages.append(outage)
+
+    def assume(self, role: Role, node: str) -> None:
+        """The scheduler has found it active there, which the logs may not have shown."""
+        nodes = self._active.setdefault(role, {})
+        if role not in self.open and (node not in nodes or not self._index.logs.spans.get(node)):
+            nodes[node] = True
+            if node in self._dead:
+                self.down(role, node, *self._dead[node])
+
+    def node_died(self, node: str, at: float, incident: IncidentDraft) -> None:
+        self._dead.setdefault(node, (at, incident))
+        for role, nodes in list(self._active.items()):
+            if nodes.get(node):
+                self.down(role, node, at, incident)
+
+    def node_returned(self, node: str) -> None:
+        self._dead.pop(node, None)

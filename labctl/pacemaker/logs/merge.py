@@ -1,0 +1,119 @@
+"""Merges the logs of a cluster's nodes into one list of records, in the order in which they happened."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import tzinfo
+from operator import attrgetter
+
+from labctl.pacemaker.logs.clocks import SKEW_SECONDS, InputTime, correct_skews, settle_zones
+from labctl.pacemaker.logs.records import MAX_RECORDS, LogRecord, ParsedLog
+from labctl.pacemaker.report.model import matching_name
+
+# The kinds whose `about` is a node. If it is empty, it is the node that has logged the message.
+ABOUT_NODES = frozenset({
+    "lost", "member", "to-fence", "fenced", "not-fenced", "not-unfenced", "gave-up", "fence-requested",
+    "device-failed", "fence-delayed", "shutdown", "standby",
+})  # fmt: skip
+_TIME = attrgetter("at")
+
+
+@dataclass(frozen=True)
+class MergedLogs:
+    """reference: the node whose clock the times follow.  skews: seconds by which a clock was ahead of it.
+
+    is_cut: older records were dropped.  spans: for each node, the times of its first and last record.
+    """
+
+    records: list[LogRecord]
+    reference: str = ""
+    skews: Mapping[str, float] = field(default_factory=dict)
+    spans: Mapping[str, tuple[float, float]] = field(default_factory=dict)
+    has_year: bool = True
+    has_zone: bool = True
+    is_cut: bool = False
+
+
+def merge_logs(
+    logs: Iterable[ParsedLog],
+    nodes: Sequence[str] = (),
+    *,
+    zones: Mapping[str, tzinfo] = {},
+    input_time: InputTime = lambda _host, _path: None,
+    written: float | None = None,
+) -> MergedLogs:
+    """nodes: the cluster's names, as far as they are known.  written: a time in the CIB, for the year."""
+    files = _newest(logs)
+    times = [log.records[-1].at for log in files if log.records and not log.undated]
+    times = times or ([written] if written else [])
+    times = times or [log.records[-1].at for log in files if log.records and log.is_dated]
+    for log in files:
+        if times and log.undated and not log.is_dated:
+            log.move_near(max(times))
+    hosts = _by_node([record for log in files for record in log.records], nodes)
+    has_zone = settle_zones(hosts, zones, input_time)
+    hosts = {host: _without_copies(records) for host, records in hosts.items()}
+    reference, skews = correct_skews(hosts)
+    return MergedLogs(
+        sorted((record for records in hosts.values() for record in records), key=_TIME),
+        reference,
+        skews,
+        {host: (records[0].at, records[-1].at) for host, records in hosts.items()},
+        has_year=all(log.is_dated or not log.undated for log in files),
+        has_zone=has_zone,
+        is_cut=any(log.is_cut for log in files),
+    )
+
+
+def _newest(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
+    files: list[ParsedLog] = []
+    for new in logs:
+        files.append(new)
+        if sum(len(log.records) for log in files) > MAX_RECORDS:
+            oldest = sorted(record.at for log in files for record in log.records)[-MAX_RECORDS]
+            for log in files:
+                log.records = [record for record in log.records if record.at >= oldest]
+                log.undated = [record for record in log.undated if record.at >= oldest]
+            new.is_cut = True
+    return files
+
+
+def _by_node(records: Sequence[LogRecord], nodes: Sequence[str]) -> dict[str, list[LogRecord]]:
+    """Replace host names by the cluster's names for its nodes, which can be altogether different."""
+    own = {record.host: record.node for record in records if record.kind in ("started", "stopped", "active")}
+    mentioned = {record.about for record in records if record.kind in ("lost", "member", "to-fence")}
+    known = sorted({*nodes, *mentioned, *own.values()})
+    names = {host: matching_name(host, known) for host in {record.host for record in records}}
+    for host in sorted(names, key=len, reverse=True):
+        # A node also logs the results of the remote nodes that it connects to.
+        targets = {record.node for record in records if record.host == host and record.kind == "started"}
+        if not names[host] and len(targets) == 1 and not targets & set(names.values()):
+            names[host] = targets.pop()
+        names[host] = names[host] or matching_name(host, [name for name in names.values() if name]) or host
+    hosts: dict[str, list[LogRecord]] = {}
+    for record in records:
+        record.host = names[record.host]
+        if record.kind in ABOUT_NODES and not record.about:
+            record.about = record.host
+        hosts.setdefault(record.host, []).append(record)
+    return hosts
+
+
+def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
+    """Syslog, the journal and Pacemaker's own file repeat each other. The most exact copy is kept."""
+    kept: list[LogRecord] = []
+    recent: dict[tuple[str, ...], list[tuple[int, set[str]]]] = {}  # the position, and the files that have it
+    for record in sorted(records, key=_TIME):
+        earlier = recent.setdefault(record.key, [])
+        earlier[:] = [copy for copy in earlier[-8:] if record.at - kept[copy[0]].at <= SKEW_SECONDS]
+        for position, files in earlier:
+            if record.file not in files:
+                files.add(record.file)
+                if record.at % 1 and not kept[position].at % 1:
+                    kept[position] = record
+                break
+        else:
+            earlier.append((len(kept), {record.file}))
+            kept.append(record)
+    return sorted(kept, key=_TIME)

@@ -1,0 +1,111 @@
+"""The messages of one log file as records, with the year that the file may lack."""
+
+from __future__ import annotations
+
+import sys
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from datetime import date
+
+from labctl.pacemaker.logs.lines import DAY, EPOCH, NO_YEAR, parse_line
+from labctl.pacemaker.logs.messages import statement_of
+
+MAX_RECORDS = 200_000  # the newest are kept
+MAX_TEXT_BYTES = 500  # of a line that is kept as evidence
+UNUSED = frozenset({"inactive", "members"})  # frequent, and of no use for incidents
+HALF_YEAR, LEAP_YEAR = 183 * DAY, 366 * DAY
+NO_YEAR_START = date(NO_YEAR, 1, 1).toordinal()
+TOLERANCE = 2 * DAY  # between a file's last line and its modification time, whatever the zone
+
+
+@dataclass(slots=True, eq=False)
+class LogRecord:
+    """A Statement with its source. host: the node that has logged it.
+
+    at: seconds since 1970 if `zone` is known, which is in seconds east of UTC; otherwise the wall clock.
+    """
+
+    at: float
+    zone: int | None
+    host: str
+    file: str
+    line: int
+    text: bytes
+    kind: str
+    about: str = ""
+    node: str = ""
+    task: str = ""
+    reason: str = ""
+    detail: str = ""
+    skew: float = 0.0  # what has been subtracted from the time
+
+    @property
+    def key(self) -> tuple[str, ...]:
+        """Equal for the copies of a message."""
+        return self.kind, self.about, self.node, self.task, self.reason, self.detail
+
+
+@dataclass
+class ParsedLog:
+    """undated: those of the records whose line has no year.  is_dated: their year is certain."""
+
+    records: list[LogRecord]
+    undated: list[LogRecord] = field(default_factory=list)
+    is_dated: bool = True
+    is_cut: bool = False
+
+    def move_near(self, moment: float) -> None:
+        """Give the undated records the years that put the last one nearest to this moment."""
+        if years := round((moment - self.undated[-1].at) / (365.25 * DAY)):
+            for record in self.undated:
+                day = date.fromordinal(EPOCH + int(record.at // DAY))
+                record.at = _midnight(day.year + years, day) + record.at % DAY
+        self.is_dated = True
+
+
+def parse_log(lines: Iterable[tuple[int, bytes]], file: str, host: str, modified: float) -> ParsedLog:
+    """host: for lines that name none.  modified: no line is much later than this."""
+    kept: deque[tuple[LogRecord, bool]] = deque(maxlen=MAX_RECORDS)
+    count, shift, last = 0, 0, None
+    for number, raw in lines:
+        line = parse_line(raw.decode(errors="replace").lstrip("\ufeff"))
+        statement = line and statement_of(line.program, line.message)
+        if line is None or statement is None or statement.kind in UNUSED:
+            continue
+        at = line.clock - (line.zone or 0)
+        if not line.has_year:
+            if last is not None and abs(at - last) > 10 * 30 * DAY:  # across New Year, in either direction
+                shift += LEAP_YEAR if at < last else -LEAP_YEAR
+            elif last is not None and last - at > HALF_YEAR / 2:  # after a long silence
+                shift += LEAP_YEAR
+            last, at = at, at + shift
+        source = sys.intern(line.host or host), file, number, raw[:MAX_TEXT_BYTES].rstrip()
+        kept.append((LogRecord(at, line.zone, *source, *map(sys.intern, statement)), line.has_year))
+        count += 1
+    log = ParsedLog([record for record, _ in kept], [record for record, dated in kept if not dated])
+    log.is_cut = count > len(kept)
+    if log.undated:
+        _date(log.undated, modified + TOLERANCE)
+        log.is_dated = abs(log.undated[-1].at - modified) <= TOLERANCE
+    return log
+
+
+def _date(records: list[LogRecord], latest: float) -> None:
+    """Replace the years of 366 days from NO_YEAR on by real ones, the last of which ends before `latest`."""
+
+    def split(at: float) -> tuple[int, date]:
+        years, days = divmod(EPOCH + int(at // DAY) - NO_YEAR_START, 366)
+        return years, date.fromordinal(NO_YEAR_START + days)
+
+    last_years, last_day = split(records[-1].at)
+    year = date.fromordinal(EPOCH + int(latest // DAY)).year
+    year -= _midnight(year, last_day) > latest
+    for record in records:
+        years, day = split(record.at)
+        record.at = _midnight(year + years - last_years, day) + record.at % DAY
+
+
+def _midnight(year: int, day: date) -> int:
+    """29 February becomes 1 March in a year without it."""
+    return (date(min(max(year, 1900), 9000), day.month, 1).toordinal() + day.day - 1 - EPOCH) * DAY

@@ -9,8 +9,9 @@
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py report [--rounds N] [--json FILE]
 
-Needs root and, except for `image`, the node image (`labctl build`).
+Needs root and, except for `image` and `report`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
 /var/tmp/labctl-commits and keeps it for the next run.
 """
@@ -38,6 +39,7 @@ from ci.benchmarks import (
     bench_failover,
     bench_image,
     bench_plain,
+    bench_report,
     bench_scale,
     bench_snapshot,
     bench_subject,
@@ -52,7 +54,7 @@ from labctl.image.store import ImageStore
 ROOT = Path(__file__).resolve().parents[1]
 COMMAND_SECONDS = 1800
 SIZES = (2, 4, 8, 16)
-BENCHES = ("up", "compare", "scale", "start", "snapshot", "course", "failover", "image")
+BENCHES = ("up", "compare", "scale", "start", "snapshot", "course", "failover", "image", "report")
 PARTS = {"compare": bench_compare.PARTS, "scale": tuple(bench_scale.SIZES)}
 PLAIN, UP = "bench-plain", "bench-up"
 
@@ -72,6 +74,7 @@ def main() -> int:
             "course": _bench_course,
             "failover": _bench_failover,
             "image": _bench_image,
+            "report": _bench_report,
         }[arguments.what](arguments)
     except KeyboardInterrupt:
         _note("interrupted; the bench's labs are gone")
@@ -294,6 +297,14 @@ def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, partial(bench_image.measure, timed=_timed), bench_image.table)
+
+
+def _bench_report(arguments: argparse.Namespace) -> dict[str, Any]:
+    host = {**_host(), "family": "no", "nodes": "no", "loads": [bench_table.busy()]}
+    rounds = bench_report.measure(arguments.rounds, _words(), _env())
+    print(bench_table.caption(host, len(rounds)), end="\n\n")
+    print(bench_report.table(rounds))
+    return {"host": host, "rounds": rounds}
 
 
 def _bench_failover(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-from labctl.api.handle import unprivileged_operation
+from labctl.api.handle import operation
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_overview import MissingFile, Overview, node_logs
 from labctl.api.why_result import Reason, Source
@@ -30,7 +30,7 @@ from labctl.pacemaker.report import Report, open_report
 YEAR_2001 = 978307200  # an older modification time has been reset
 
 
-@unprivileged_operation
+@operation
 def why_report(
     context: Context, files: Sequence[Path | str], name: str = "", *, family: str = AUTO
 ) -> Overview:
@@ -73,7 +73,7 @@ def why_report(
     return Overview(incidents=result.incidents, logs=node_logs(result.logs), missing=missing, notes=notes)
 
 
-@unprivileged_operation
+@operation
 def why_transition(context: Context, file: Path | str, *, family: str = AUTO) -> Overview:
     """What the scheduler decides for a saved CIB or scheduler input. Raises BadFile."""
     saved, family = open_saved(context, Path(file), family)

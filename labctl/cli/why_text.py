@@ -70,6 +70,7 @@ def sections(overview: Overview, incident: Incident, *, in_full: bool) -> Iterat
         (Text("Scheduler"), [*unconfirmed, *incident.findings]),
         (Text("Not known"), incident.unknown),
         (Text("Prevention"), incident.prevention),
+        (Text("To remove the cause"), incident.hints),
         (Text("Evidence"), some("evidence", [line.expandtabs(1) for line in evidence])),
         (Text("Twin of the state before"), [incident.twin] if incident.twin else []),
     ]

@@ -40,7 +40,6 @@ STARTED = re.compile(r"Exercise \S+ started")
 TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
 # The sync keeps the line if a virtual machine loses power right afterwards.
 WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
-# $0 has the markers, one on each line; grep exits with 1 if it selects nothing.
 
 
 @dataclass(frozen=True)

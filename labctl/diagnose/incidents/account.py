@@ -12,10 +12,11 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.incidents.causes import is_loop, is_race, logged_cause, prevention
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage, node_of
-from labctl.diagnose.incidents.index import TIME, RecordIndex
+from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import Consequence, Downtime, Evidence, Incident, SavedTransition
 from labctl.diagnose.incidents.sentences import clause, names, outage_clause, short
+from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogRecord
@@ -66,12 +67,11 @@ class Narrator:
         resources = [cause.resource, *(own.resource for own in (*consequences, *draft.outages))]
         nodes = [cause.node, *(draft.loss.nodes if draft.loss else ()), *(own.node for own in consequences)]
         before = self.input_name(draft.before) if draft.before else ""
-        remedies = [Text("To undo it: {command}", command=shlex.join(argv)) for argv in verdict.remedies]
         return Incident(
             time=time(draft.loss.since if draft.loss else origin.at),
             nodes=list(dict.fromkeys(filter(None, nodes))),
             resources=list(dict.fromkeys(filter(None, resources))),
-            summary=Joined("; ", [cause.message, *_main_effects(draft), *_main_outages(draft)]),
+            summary=Joined("; ", [cause.message, *_main_effects(draft, cause.code), *_main_outages(draft)]),
             cause=cause,
             confirmed=verdict.is_confirmed,
             findings=verdict.findings,
@@ -84,13 +84,14 @@ class Narrator:
                     end=None if outage.end is None else time(outage.end),
                     seconds=None if outage.end is None else round(outage.end - outage.start, 1),
                     exact=outage.is_exact,
-                    message=outage_clause(outage, outage.resource),
+                    message=outage_clause(outage),
                 )
                 for outage in draft.outages
             ],
             unknown=unknown,
-            prevention=list(dict.fromkeys([*prevention(draft, cause.code, self.corosync), *remedies])),
-            evidence=self._evidence([origin, *sorted([*proof, *saved, *following], key=TIME)]),
+            prevention=list(dict.fromkeys(prevention(draft, cause.code, self.corosync))),
+            hints=list(dict.fromkeys(map(shlex.join, verdict.remedies))),
+            evidence=self._evidence([origin, *sorted([*proof, *saved, *following], key=ORDER)]),
             transitions=[
                 SavedTransition(number=int(plan.saved.task), node=plan.host, file=self.input_name(plan))
                 for plan in draft.plans[:MOST_TRANSITIONS]
@@ -103,9 +104,9 @@ class Narrator:
         """The first record of each occurrence, and how often a failure or decision was repeated."""
         counts: Counter[LogRecord] = Counter()
         seen: dict[tuple[str, ...], tuple[LogRecord, float]] = {}
-        for record in sorted(draft.records, key=TIME):
+        for record in sorted(draft.records, key=ORDER):
             kind, node = record.kind, node_of(record)
-            if kind in OF_RESOURCES[1:] and primitive_of(record.about) in self.devices:
+            if kind == "started" and primitive_of(record.about) in self.devices:
                 continue
             key = (kind, record.about, node, record.task, record.host if kind == "to-fence" else "")
             first, last = seen.get(key, (record, record.at))
@@ -135,7 +136,7 @@ def stamp(at: float, zone: int | None) -> str:
     return moment.isoformat(timespec="milliseconds")
 
 
-def _main_effects(draft: IncidentDraft) -> Iterator[str]:
+def _main_effects(draft: IncidentDraft, code: str) -> Iterator[str]:
     origin = draft.origin
     failures = {(own.about, own.task): own for own in reversed(draft.of("failed")) if own.task != "monitor"}
     for record in [own for own in reversed(failures.values()) if own is not origin][:2]:
@@ -151,7 +152,7 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
     fenced = [record.about for record in draft.of("fenced")]
     if unfenced := [record.about for record in draft.of("not-fenced", "gave-up")]:
         yield Text("the fencing of {nodes} failed", nodes=names(unfenced))
-    if fenced and origin.kind != "fenced":
+    if fenced and code != "unknown":
         yield Text("{nodes} was fenced", nodes=names(fenced))
 
 
@@ -163,6 +164,6 @@ def _main_outages(draft: IncidentDraft) -> Iterator[str]:
     for outage in sorted(draft.outages, key=length, reverse=True):
         longest.setdefault(outage.resource, outage)
     for outage in list(longest.values())[:MOST_OUTAGES]:
-        yield outage_clause(outage, outage.resource)
+        yield outage_clause(outage)
     if len(longest) > MOST_OUTAGES:
-        yield Text("{count} more resources were down", count=len(longest) - MOST_OUTAGES)
+        yield Text("also affected: {names}", names=listed(list(longest)[MOST_OUTAGES:], 3))

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from labctl.base.text import Text
-from labctl.diagnose.incidents.draft import IncidentDraft, node_of
+from labctl.diagnose.incidents.draft import RESTARTS, IncidentDraft, node_of
 from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.losses import Loss
 from labctl.diagnose.incidents.result import IncidentCause
@@ -50,8 +50,15 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
             text = Text("{crash}, because the node ran out of memory", crash=clause(origin))
             result.cause = result.cause.model_copy(update={"message": text})
         return result
-    if origin.kind in ("to-fence", "fenced", "not-fenced"):
+    if origin.kind in ("to-fence", "fenced", "not-fenced", "outlived-fencing"):
         return _of_fencing(origin)
+    if origin.kind in RESTARTS:
+        text = Text("{node} restarted without a clean shutdown of the cluster software", node=short(node))
+        result = _cause("node-restarted", text, node)
+        result.unknown.append(
+            Text("The logs of the other nodes would tell whether it was fenced; otherwise ask its console or BMC.")
+        )
+        return result
     codes = {
         "fence-requested": "fence-requested", "not-unfenced": "unfencing-failed", "shutdown": "shutdown",
         "quorum-lost": "quorum-lost",
@@ -84,7 +91,7 @@ def _of_change(origin: LogRecord, index: RecordIndex) -> LoggedCause:
 
 def _of_fencing(origin: LogRecord) -> LoggedCause:
     """Nothing precedes the decision, or even the result."""
-    node, reason = origin.about, origin.reason
+    node, reason = node_of(origin), origin.reason
     if origin.kind == "to-fence" and "was requested" in reason:
         text = Text("the fencing of {node} was requested through its attribute terminate", node=short(node))
         return _cause("fence-requested", text, node)
@@ -135,7 +142,8 @@ def _of_loss(draft: IncidentDraft, loss: Loss, index: RecordIndex) -> LoggedCaus
         result = _cause("node-left", Text("{about} left the cluster", about=nodes), single)
         result.unknown.append(Text("The logs of corosync on {nodes} would tell why.", nodes=nodes))
         return result
-    result = _cause("node-lost", Text("{nodes} stopped responding", nodes=nodes), single)
+    text = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=nodes)
+    result = _cause("node-lost", text, single)
     for node in loss.nodes:
         result.unknown.append(_silence(draft, loss, node, index))
     return result

@@ -72,7 +72,7 @@ def _test_cause(verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPla
     if origin.kind == "failed":
         suspects = [own for own in inquiry.suspects.of([origin.about]) if own.code == "failed"]
         suspects = [own for own in suspects if origin.node in own.nodes]
-        removed = Text("the failure of {resource}", resource=origin.about)
+        removed = Text("Without the failure of {resource}, it does not.", resource=origin.about)
     else:
         nodes = set(draft.loss.nodes) if draft.loss else {node_of(origin)}
         suspects = [
@@ -81,7 +81,11 @@ def _test_cause(verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPla
             if own.code == "quorum" or (own.code in ("offline", "shutdown") and nodes.intersection(own.nodes))
         ]
         names = listed([inquiry.cluster.short(node) for own in suspects for node in own.nodes])
-        removed = Text("the state of {nodes}", nodes=names) if names else Text("the loss of quorum")
+        removed = (
+            Text("With {nodes} online and healthy, it does not.", nodes=names)
+            if names
+            else Text("With quorum, it does not.")
+        )
     if not suspects:
         return
     remaining = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
@@ -94,11 +98,10 @@ def _test_cause(verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPla
         verdict.is_confirmed = True
         verdict.findings.append(
             Text(
-                "On the input of transition {number}, the scheduler decides: {actions}. Without {cause}, it does"
-                " not.",
+                "On the input of transition {number}, the scheduler decides: {actions}. {contrast}",
                 number=_number(plan),
                 actions=listed(list(dict.fromkeys(map(_action, caused))), 6),
-                cause=removed,
+                contrast=removed,
             )
         )
 

@@ -12,6 +12,7 @@ from labctl.pacemaker.logs.records import LogRecord
 # The kinds of a first record that are no fault: somebody, or a rule, has asked for a change.
 INTENDED = frozenset({"planned", "stopped", "demoted", "shutdown"})
 FENCING = frozenset({"to-fence", "fence-requested", "fenced", "not-fenced"})
+RESTARTS = frozenset({"booted", "corosync-started"})
 SIMULTANEOUS_SECONDS = 3.0
 
 

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import replace
 
-from labctl.diagnose.incidents.index import TIME, RecordIndex
+from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.logs.clocks import MAX_ZONE, ZONE_STEP
 from labctl.pacemaker.logs.records import LogRecord
 
 SAME_FAILURE_SECONDS = 15.0
 RECOVERY_SECONDS = 600.0  # a recovery that the scheduler still plans after this is taken for a new one
-SYNC_SECONDS = 90.0  # a node that has joined learns the old fail counts within this time
 
 
 def find_failures(index: RecordIndex) -> list[LogRecord]:
@@ -35,14 +36,24 @@ def find_failures(index: RecordIndex) -> list[LogRecord]:
     for record in index.all("failure-seen"):
         add(record, SAME_FAILURE_SECONDS)
     for record in index.all("failure-counted"):
-        if not index.between(record.at - SYNC_SECONDS, record.at + 5, "member", "crashed", host=record.host):
+        # A node that joins learns the old failures, too; the value is the time of the failure.
+        age = record.at - int(record.detail)
+        if record.zone is None and abs(age) <= MAX_ZONE:
+            age = math.remainder(age, ZONE_STEP)
+        if abs(age) <= SAME_FAILURE_SECONDS:
             add(record, SAME_FAILURE_SECONDS)
     for record in index.all("failure-recorded"):
-        plans = index.between(record.at, record.at + 2, "planned", host=record.host)
-        wanted = ("Recover", primitive_of(record.about), record.node)
-        if any((plan.task, primitive_of(plan.about), plan.node) == wanted for plan in plans):
+        decisions = index.between(record.at, record.at + 2, "planned", "to-fence", host=record.host)
+        if any(_acts_on(decision, record) for decision in decisions):
             add(record, RECOVERY_SECONDS)
-    return sorted(failures, key=TIME)
+    return sorted(failures, key=ORDER)
+
+
+def _acts_on(decision: LogRecord, failure: LogRecord) -> bool:
+    """Whether the scheduler reacts to a failure, which is therefore no old one."""
+    if decision.kind == "to-fence":
+        return decision.about == failure.node and decision.reason.startswith(f"{failure.about} failed")
+    return (decision.task, decision.about, decision.node) == ("Recover", failure.about, failure.node)
 
 
 def _reason(index: RecordIndex, failure: LogRecord) -> str:

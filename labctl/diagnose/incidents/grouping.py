@@ -11,13 +11,14 @@ import math
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
-from labctl.diagnose.incidents.draft import FENCING, IncidentDraft
+from labctl.diagnose.incidents.draft import FENCING, RESTARTS, IncidentDraft
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, find_failures
-from labctl.diagnose.incidents.index import RecordIndex
+from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS, Loss, find_losses, membership
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.diagnose.incidents.plans import LoggedPlan, destination, find_plans, is_blocked, was_promoted
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import LogRecord
 
 QUIET_SECONDS = 60.0  # ends the reactions if the DC's log is missing
@@ -51,29 +52,21 @@ def group(
         *(record for record in index.logs.records if record.kind in kinds),
         *plans,
     ]
-    # With whole seconds, only the line number tells the order within a file.
-    for item in sorted(occurrences, key=lambda item: (item.at, _line(item))):
+    for item in sorted(occurrences, key=ORDER):
         if isinstance(item, Loss):
             sweep.on_loss(item)
         elif isinstance(item, LoggedPlan):
             sweep.on_plan(item)
         else:
             sweep.handlers[item.kind](item)
-    return [draft for draft in sweep.incidents if _matters(draft, devices)]
+    return [draft for draft in sweep.incidents if _matters(draft)]
 
 
-def _line(item: Loss | LoggedPlan | LogRecord) -> int:
-    if isinstance(item, LoggedPlan):
-        return item.actions[0].line if item.actions else item.saved.line if item.saved else 0
-    return item.sightings[0].line if isinstance(item, Loss) else item.line
-
-
-def _matters(draft: IncidentDraft, devices: Collection[str]) -> bool:
+def _matters(draft: IncidentDraft) -> bool:
     """A node that leaves in order, or a change that touches no service, is no incident."""
     is_orderly = draft.is_intended or (draft.loss is not None and draft.loss.kind == "node-left")
-    has_stopped = any(primitive_of(record.about) not in devices for record in draft.of("stopped", "demoted"))
     has_fenced = any(record.task != "is unclean" for record in draft.of(*FENCING))
-    return not is_orderly or bool(draft.outages or has_stopped or has_fenced or draft.of("quorum-lost"))
+    return not is_orderly or bool(draft.outages or has_fenced or draft.of("stopped", "demoted", "quorum-lost"))
 
 
 class _Sweep:
@@ -82,19 +75,24 @@ class _Sweep:
         self.incidents: list[IncidentDraft] = []
         self._claims: dict[str, NodeClaim] = {}
         self._changing: dict[str, IncidentDraft] = {}  # resources that fail, stop or move, until the DC is idle
+        self._changed: tuple[float, dict[str, IncidentDraft]] = (0.0, {})  # the last of these, and when
         self._unobserved: dict[tuple[str, bool], str] = {}  # planned starts on nodes without a log
         self._last_plan: LoggedPlan | None = None
         self._latest: IncidentDraft | None = None
         self._fenced: dict[str, tuple[float, IncidentDraft]] = {}
+        self._requests: dict[str, tuple[float, IncidentDraft]] = {}
+        self._running: set[str] = set()  # the nodes whose corosync has not stopped in order
         self.handlers = {
             "failed": self._on_failure, "idle": self._on_idle, "shutdown": self._on_shutdown,
             "quorum-lost": self._on_quorum_lost, "not-unfenced": self._on_unfencing_failure,
             **dict.fromkeys(("started", "promoted", "active"), self._on_start),
             **dict.fromkeys(("stopped", "demoted"), self._on_stop),
-            **dict.fromkeys(("member", "corosync-started", "booted"), self._on_return),
+            "member": self._on_return, "corosync-stopped": self._on_corosync_stop,
+            "outlived-fencing": self._on_own_fencing,
+            **dict.fromkeys(RESTARTS, self._on_restart),
             **dict.fromkeys(("crashed", "corosync-gone"), self._on_crash),
             **dict.fromkeys(FENCING, self._on_fencing),
-            **dict.fromkeys(("device-failed", "gave-up", "fence-delayed", "outlived-fencing"), self._on_detail),
+            **dict.fromkeys(("device-failed", "gave-up", "fence-delayed"), self._on_detail),
         }  # fmt: skip
 
     def _add(self, incident: IncidentDraft | None, record: LogRecord, *, is_fault: bool = False) -> IncidentDraft:
@@ -137,12 +135,22 @@ class _Sweep:
         self._unobserved.pop((resource, False), None)
         self._unobserved.pop((resource, True), None)
         # A remote node has the name of its connection.
-        self._claims.setdefault(resource, NodeClaim(incident, "crashed", at, at + NOTICE_SECONDS))
+        if not self._claim(resource, at):
+            self._claims[resource] = NodeClaim(incident, "crashed", at, at + NOTICE_SECONDS)
+        if record.task == "stop" and not self._claim(node, at, "to-fence", "lost", "fenced"):
+            self._claims[node] = NodeClaim(incident, "to-fence", at, at + NOTICE_SECONDS)  # the default
         if record.task in ("start", "monitor", "stop", "promote", "demote"):
             self._tracker.down((resource, record.task in ("promote", "demote")), node, at, incident)
 
     def _on_start(self, record: LogRecord) -> None:
         resource = primitive_of(record.about)
+        if record.kind == "started":
+            self._running.add(record.host)
+        if record.kind == "active" and any(
+            (own.about, own.node) == (record.about, record.node)
+            for own in self._index.between(record.at, record.at + 1, "started", "promoted", "stopped", "failed")
+        ):
+            return  # from a log with whole seconds
         roles = (False, True) if "promoted" in (record.kind, record.detail) else (False,)
         ended = [self._tracker.up((resource, role), record.node, record.at) for role in roles]
         incidents = [outage.incident for outage in ended if outage]
@@ -155,8 +163,16 @@ class _Sweep:
 
     def _on_stop(self, record: LogRecord) -> None:
         resource, at = primitive_of(record.about), record.at
-        known = self._of_resource(resource, at) or self._of_node(record.node, at, "leaving", "cut-off")
-        incident = self._add(known or self._reacting(at), record)
+        if resource in self._devices:
+            return
+        # By another node's clock, a stop can follow the end of its transition.
+        idle, changed = self._changed
+        known = self._of_resource(resource, at) or (changed.get(resource) if at - idle <= SKEW_SECONDS else None)
+        known = known or self._of_node(record.node, at, "leaving", "cut-off")
+        reacting = self._reacting(at)
+        # Without the DC's plan, a stop is not taken for the effect of a daemon that has been respawned.
+        is_plausible = reacting and (reacting.losses or reacting.origin.kind != "crashed")
+        incident = self._add(known or (reacting if is_plausible else None), record)
         self._tracker.down((resource, record.kind == "demoted"), record.node, at, incident)
 
     def on_plan(self, plan: LoggedPlan) -> None:
@@ -170,7 +186,8 @@ class _Sweep:
         main = self._reacting(plan.at)
         if main not in owners.values():
             main = next(filter(None, owners.values()), main)
-        services = [action for action in plan.disruptions if primitive_of(action.about) not in self._devices]
+        disruptions = dict.fromkeys(plan.disruptions)
+        services = [action for action in disruptions if primitive_of(action.about) not in self._devices]
         if main is None and services:
             main = self._add(None, services[0])
         for action in plan.actions:
@@ -178,8 +195,10 @@ class _Sweep:
             if action.task != "Start":
                 for role in (False, True) if was_promoted(action) else (False,):
                     self._tracker.assume((resource, role), action.node)
-            if action in plan.disruptions and (owner := owners[action] or main):
+            if action in disruptions and (owner := owners[action] or main):
                 self._changing[resource] = owner
+                if not self._index.has_log(action.node, plan.at):
+                    self._tracker.down((resource, action.task == "Demote"), action.node, plan.at, owner)
             arrives = action.task not in ("Stop", "Demote") and not is_blocked(action)
             if arrives and not self._index.has_log(destination(action), plan.at):
                 self._unobserved[resource, action.task == "Promote"] = destination(action)
@@ -193,6 +212,8 @@ class _Sweep:
             # In a split, each side has a DC.
             if incident.has_acted and incident.plans[-1].host == record.host:
                 incident.is_settled = True
+        if self._changing:
+            self._changed = record.at, self._changing
         self._changing = {name: own for name, own in self._changing.items() if not own.is_settled}
         for role, node in self._unobserved.items():
             self._tracker.up(role, node, record.at, is_exact=False)
@@ -224,19 +245,37 @@ class _Sweep:
             self._claims.pop(node, None)
 
     def _on_return(self, record: LogRecord) -> None:
-        node = record.about or record.host
+        node = record.about
         claim = self._claim(node, record.at)
-        if record.kind != "member":
-            if claim and claim.state != "leaving":
-                self._tracker.node_died(node, record.at, claim.incident)  # nothing there outlasts a restart
-                self._add(claim.incident, record)
-            return
         if node == record.host and not (claim and claim.state == "leaving"):
             return  # a node that starts alone has not joined anyone
         self._tracker.node_returned(node)
         if claim and claim.state != "crashed" and record.at >= claim.since:
             del self._claims[node]
             claim.incident.records.append(record)
+
+    def _on_restart(self, record: LogRecord) -> None:
+        node, at = record.host, record.at
+        claim, was_running = self._claim(node, at), node in self._running
+        (self._running.add if record.kind == "corosync-started" else self._running.discard)(node)
+        if claim and claim.state != "leaving":
+            if claim.incident.origin.kind not in RESTARTS:
+                self._tracker.node_died(node, at, claim.incident)  # nothing there outlasts a restart
+            self._add(claim.incident, record)
+        elif was_running and not claim:
+            together = (own for own in self.incidents[-1:] if own.records[0].kind in RESTARTS)
+            incident = self._add(next((own for own in together if at - own.last <= NOTICE_SECONDS), None), record)
+            self._claims[node] = NodeClaim(incident, "crashed", at, at + NOTICE_SECONDS)
+            self._tracker.forget(node)
+            incident.is_settled = True  # the cluster reacts to the loss of the node, if at all
+
+    def _on_corosync_stop(self, record: LogRecord) -> None:
+        self._running.discard(record.host)
+
+    def _on_own_fencing(self, record: LogRecord) -> None:
+        at = record.at
+        incident = self._add(self._of_node(record.host, at), record)
+        self._claims[record.host] = NodeClaim(incident, "fenced", at, at + NOTICE_SECONDS)
 
     def _on_crash(self, record: LogRecord) -> None:
         at, claim = record.at, self._claim(record.host, record.at)
@@ -249,6 +288,7 @@ class _Sweep:
 
     def _on_shutdown(self, record: LogRecord) -> None:
         at = record.at
+        self._running.discard(record.about)
         if self._claim(record.about, at, "leaving", "lost", "to-fence", "fenced", "crashed"):
             return
         together = (claim for claim in self._claims.values() if claim.state == "leaving")
@@ -262,13 +302,16 @@ class _Sweep:
         recent = (
             incident
             for incident in reversed(self.incidents[-8:])
-            if incident.losses and record.at - incident.losses[-1].at <= SAME_LOSS_SECONDS
+            if any(record.at - own.at <= SAME_LOSS_SECONDS for own in incident.of("lost", "quorum-lost"))
         )
         self._add(next(recent, None), record, is_fault=True)
 
     def _on_fencing(self, record: LogRecord) -> None:
         node, at = record.about, record.at
         known = self._of_node(node, at)
+        if record.kind in ("fenced", "not-fenced"):  # the node may have rejoined while it was being fenced
+            since, asked = self._requests.get(node, (-math.inf, None))
+            known = known or (asked if at - since <= RECOVERY_SECONDS else None)
         if record.task == "is unclean":  # a side without quorum says so of the others
             if known:
                 known.records.append(record)
@@ -285,7 +328,10 @@ class _Sweep:
             known = known or (earlier if is_revenge else None)
         is_new = record.kind != "fenced" or not self._claim(node, at, "fenced")
         incident = self._add(known, record, is_fault=is_new)
+        if record.kind in ("to-fence", "fence-requested"):
+            self._requests[node] = at, incident
         if record.kind == "fenced":
+            self._requests.pop(node, None)
             self._fenced[node] = at, incident
             self._tracker.node_died(node, at, incident)
             self._claims = {
@@ -298,7 +344,7 @@ class _Sweep:
             self._claims[node] = NodeClaim(incident, "to-fence", at, at + 2 * RECOVERY_SECONDS)
 
     def _on_detail(self, record: LogRecord) -> None:
-        if incident := self._of_node(record.about or record.host, record.at):
+        if incident := self._of_node(record.about, record.at):
             self._add(incident, record)
 
     def _on_unfencing_failure(self, record: LogRecord) -> None:

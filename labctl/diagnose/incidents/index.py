@@ -9,7 +9,7 @@ from operator import attrgetter
 from labctl.pacemaker.logs.merge import MergedLogs
 from labctl.pacemaker.logs.records import LogRecord
 
-TIME = attrgetter("at")
+TIME, ORDER = attrgetter("at"), attrgetter("position")
 
 
 class RecordIndex:
@@ -23,14 +23,14 @@ class RecordIndex:
         self.nodes = sorted({*logs.spans, *(nodes or (record.about for record in self.all("member")))})
 
     def all(self, *kinds: str) -> list[LogRecord]:
-        return sorted((record for kind in kinds for record in self._kinds.get(kind, ())), key=TIME)
+        return sorted((record for kind in kinds for record in self._kinds.get(kind, ())), key=ORDER)
 
     def between(self, start: float, end: float, *kinds: str, host: str = "") -> list[LogRecord]:
         matches: list[LogRecord] = []
         for kind in kinds:
             own = self._kinds.get(kind, [])
             matches += own[bisect_left(own, start, key=TIME) : bisect_right(own, end, key=TIME)]
-        return sorted((record for record in matches if host in ("", record.host)), key=TIME)
+        return sorted((record for record in matches if host in ("", record.host)), key=ORDER)
 
     def following(self, at: float, kind: str, host: str) -> LogRecord | None:
         own = self._kinds.get(kind, [])

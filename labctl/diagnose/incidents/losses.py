@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from labctl.diagnose.incidents.index import TIME, RecordIndex
+from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.pacemaker.logs.records import LogRecord
 
 SAME_LOSS_SECONDS = 20.0  # between the reports of different nodes
@@ -33,6 +33,10 @@ class Loss:
     @property
     def at(self) -> float:
         return self.sightings[0].at
+
+    @property
+    def position(self) -> int:
+        return self.sightings[0].position
 
     @property
     def nodes(self) -> list[str]:
@@ -72,7 +76,7 @@ def membership(index: RecordIndex, ids: Mapping[str, str]) -> list[LogRecord]:
         for number in numbers
         if number in names or not named(ring, kind)
     ]
-    return sorted([*records, *index.all("lost", "member")], key=TIME)
+    return sorted([*records, *index.all("lost", "member")], key=ORDER)
 
 
 def find_losses(index: RecordIndex, records: list[LogRecord]) -> list[Loss]:
@@ -130,7 +134,7 @@ def _token_lost(index: RecordIndex, host: str, at: float) -> list[LogRecord]:
 
 def _classify(index: RecordIndex, loss: Loss) -> None:
     at, nodes, observers = loss.at, loss.nodes, loss.observers
-    tokens = sorted((token for host in observers for token in _token_lost(index, host, at)), key=TIME)
+    tokens = sorted((token for host in observers for token in _token_lost(index, host, at)), key=ORDER)
     silence = index.between(at - 1, at + SAME_RING_SECONDS, "no-goodbye")
     loss.since, loss.proof = tokens[0].at if tokens else at, [*tokens[:1], *silence[:1]]
     pauses = [

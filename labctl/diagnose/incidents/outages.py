@@ -40,7 +40,7 @@ class OutageTracker:
             return
         others_unknown = not nodes.keys() | self._dead.keys() >= set(self._index.nodes)
         if promoted or resource not in self._clones or not others_unknown:
-            missing = set(self._index.without_log(at)) - {node, *self._dead}
+            missing = self._index.without_log(at)
             outage = self.open[role] = Outage(resource, promoted, at, incident, is_exact=not missing)
             incident.outages.append(outage)
 
@@ -57,6 +57,11 @@ class OutageTracker:
         for role, nodes in list(self._active.items()):
             if nodes.get(node):
                 self.down(role, node, at, incident)
+
+    def forget(self, node: str) -> None:
+        """The node has restarted, and nothing shows when its resources ended."""
+        for nodes in self._active.values():
+            nodes.pop(node, None)
 
     def node_returned(self, node: str) -> None:
         self._dead.pop(node, None)

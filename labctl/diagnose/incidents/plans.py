@@ -19,6 +19,7 @@ class LoggedPlan:
     """
 
     at: float
+    position: int
     host: str
     actions: list[LogRecord] = field(default_factory=list)
     saved: LogRecord | None = None
@@ -50,7 +51,7 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
             continue
         plan = latest.get(record.host)
         if plan is None or plan.saved or record.at - plan.at > SAME_RUN_SECONDS:
-            plan = latest[record.host] = LoggedPlan(record.at, record.host)
+            plan = latest[record.host] = LoggedPlan(record.at, record.position, record.host)
             plans.append(plan)
         if record.kind == "planned":
             plan.actions.append(record)

@@ -63,6 +63,7 @@ class Incident(Result):
     downtime: list[Downtime]
     unknown: list[Message] = Field(description="What the files cannot tell.")
     prevention: list[Message]
+    hints: list[str] = Field(description="Commands for the cluster that remove a confirmed cause.")
     evidence: list[Evidence]
     transitions: list[SavedTransition]
     twin: str = Field(description="The command that imports the state before it; empty without that input.")

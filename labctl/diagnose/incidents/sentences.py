@@ -104,16 +104,16 @@ def _of_fencing(record: LogRecord, node: str, host: str) -> str:
     return ""
 
 
-def outage_clause(outage: Outage, resources: str) -> str:
+def outage_clause(outage: Outage) -> str:
     if outage.end is None:
         if not outage.is_exact:
-            return Text("the logs do not show when {resources} recovered", resources=resources)
+            return Text("the logs do not show when {resource} recovered", resource=outage.resource)
         if outage.promoted:
-            return Text("{resources} had no promoted instance until the logs end", resources=resources)
-        return Text("{resources} stayed down until the logs end", resources=resources)
+            return Text("the logs show no later promotion of {resource}", resource=outage.resource)
+        return Text("the logs show no later start of {resource}", resource=outage.resource)
     time = duration(outage.end - outage.start)
     if not outage.is_exact and outage.end - outage.start >= 1:
         time = Text("at most {time}", time=time)
     if outage.promoted:
-        return Text("{resources} had no promoted instance for {time}", resources=resources, time=time)
-    return Text("{resources} was down for {time}", resources=resources, time=time)
+        return Text("{resource} had no promoted instance for {time}", resource=outage.resource, time=time)
+    return Text("{resource} was down for {time}", resource=outage.resource, time=time)

@@ -13,6 +13,8 @@ _WORDS = (
     r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
     r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
 )
+# Every pattern needs one of these; looking for them is much faster.
+_STEMS = ("pass", "pw", "secret", "token", "credential", "community", "key", "://", "-u")
 SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
 CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
 # Each pattern's first group precedes a password: in a URL, as NAME=VALUE, after an option, after curl's -u.
@@ -62,6 +64,7 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
 
 
 def without_passwords(text: str) -> str:
-    for pattern in (*EMBEDDED, MYSQL_OPTION) if len(text) > 4 else ():
+    lower = text.casefold()
+    for pattern in (*EMBEDDED, MYSQL_OPTION) if any(stem in lower for stem in _STEMS) else ():
         text = pattern.sub(rf"\g<1>{REMOVED}", text)
     return text

@@ -26,6 +26,7 @@ MONTHS = {
     )
 }
 
+EMPTY_PROBE = r"Result of probe operation for \S+ on \S+ (?:7 \()?[Nn]ot running"  # frequent, and no news
 _CLOCK = r"(?P<clock>\d\d:\d\d:\d\d)(?P<fraction>[.,]\d+)?"
 STAMPS = tuple(
     re.compile(pattern, re.ASCII)
@@ -42,6 +43,7 @@ ORIGINS = tuple(
     for pattern in (
         r"(?:\[\d+\] )?(?:(?P<host>[\w.-]+) )??(?P<program>corosync)(?= ?[a-z]* +\[[A-Z])",
         r"(?:\[\d+\] )?(?P<host>[\w.-]+) +(?P<program>[\w-]+)(?: *\[\d+\]:?|:| \S+ \S+ -(?= ))",
+        r"(?P<program>[\w-]+)\[\d+\]:",  # journalctl --no-hostname
         r"(?:\[\d+\] )?(?=[a-z]+ +\[[A-Z])",  # corosync without its name
     )
 )
@@ -134,18 +136,19 @@ def marked_lines(log: BinaryIO) -> Iterator[tuple[int, bytes]]:
 
 
 def _hits(block: bytes, end: int) -> list[int]:
-    return sorted(match.start() for pattern in _searches() for match in pattern.finditer(block, 0, end))
+    hits = [match.start() for pattern in _searches() for match in pattern.finditer(block, 0, end)]
+    for marker in (marker.encode() for marker in markers(inner=True) if not marker.startswith("]")):
+        position = -1
+        while (position := block.find(marker, position + 1, end)) >= 0:
+            hits.append(position)
+    return sorted(hits)
 
 
 @cache
 def _searches() -> list[re.Pattern[bytes]]:
-    """Each begins with a fixed byte, which lets the re module skip ahead."""
-    starts = "|".join(map(re.escape, markers(inner=False)))
-    after_bracket = [marker[1:] for marker in markers(inner=True) if marker.startswith("]")]
-    others = [marker for marker in markers(inner=True) if not marker.startswith("]")]
-    patterns = [
-        rf":[ \t]++(?:{starts})",
-        rf"\](?: (?:{starts})|{'|'.join(map(re.escape, after_bracket))})",
-        *map(re.escape, others),
-    ]
-    return [re.compile(pattern.encode()) for pattern in patterns]
+    """A message follows a colon or a bracket. A fixed first byte lets the re module skip ahead."""
+    starts = markers(inner=False)
+    first = re.escape("".join({marker[0] for marker in starts}))
+    start = f"(?=[{first}])(?!{EMPTY_PROBE})(?:{'|'.join(map(re.escape, starts))})"
+    inner = "|".join(re.escape(marker[2:]) for marker in markers(inner=True) if marker.startswith("] "))
+    return [re.compile(pattern.encode()) for pattern in (rf":(?!\d)[ \t]*+{start}", rf"\] (?:{start}|{inner})")]

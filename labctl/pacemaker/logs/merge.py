@@ -55,8 +55,11 @@ def merge_logs(
     has_zone = settle_zones(hosts, zones, input_time)
     hosts = {host: _without_copies(records) for host, records in hosts.items()}
     reference, skews = correct_skews(hosts)
+    merged = sorted((record for records in hosts.values() for record in records), key=_TIME)
+    for position, record in enumerate(merged):
+        record.position = position
     return MergedLogs(
-        sorted((record for records in hosts.values() for record in records), key=_TIME),
+        merged,
         reference,
         skews,
         {host: (records[0].at, records[-1].at) for host, records in hosts.items()},

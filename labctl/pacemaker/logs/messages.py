@@ -120,7 +120,7 @@ def _of_ring(match: re.Match[str]) -> Statement:
 def _of_subdaemon(match: re.Match[str]) -> Statement | None:
     name, ending = match["about"], match["reason"]
     is_normal = ending.startswith(("exited with status 0", "exited: OK"))
-    return None if is_normal else Statement("crashed", name, reason=ending)
+    return None if is_normal else Statement("crashed", name, reason=ending.removeprefix("is "))
 
 
 def _plain(start: str, kind: str) -> MessageForm:
@@ -168,12 +168,12 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         MessageForm(
             ("Actions: ", *(f"* {verb} " for verb in VERBS), *(f"{verb:<7} " for verb in VERBS)),
-            rf"(?:Actions: |\* )?({'|'.join(VERBS)}) +(\S+)\s+\(([^)]*)\)\s*(.*)",
+            rf"(?:Actions: |\* )?({'|'.join(VERBS)}) +([^\s(]+)\s*\(([^)]*)\)\s*(.*)",
             _of_plan,
         ),
         MessageForm(
             ("Calculated transition ", "Calculated Transition "),
-            r"Calculated \w+ (?P<task>\d+)(?:.*?(?: in|:) (?P<about>/\S+))?",
+            r"Calculated \w+ (?P<task>\d{1,10})(?:.*?(?: in|:) (?P<about>/\S+))?",
             "transition",
         ),
         # The scheduler repeats these two for as long as the failure is in the CIB.
@@ -221,13 +221,18 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
             ("Setting standby[",), r"Setting standby\[(?P<about>\S+)\].* -> (?:on|true|yes|1)\b", "standby"
         ),
         MessageForm(
-            ("Setting fail-count-",),
-            r"Setting fail-count-(?P<about>[^\s#]+)#(?P<task>\w+)_\d+\[(?P<node>\S+)\].* -> [1-9I]",
+            ("Setting last-failure-",),
+            r"Setting last-failure-(?P<about>[^\s#]+)#(?P<task>\w+)_\d+\[(?P<node>\S+)\].* -> (?P<detail>\d{9,10})",
             "failure-counted",
         ),
     ),
     "pacemakerd": (
         _plain("Shutting down Pacemaker", "shutdown"),
+        MessageForm(
+            ("Shutting cluster down ",),
+            r"Shutting cluster down because (?P<about>[\w-]+)\[\d+\] had (?P<reason>fatal failure)",
+            "crashed",
+        ),
         _plain("Shuting down Pacemaker", "shutdown"),  # sic, in 1.1.12
         MessageForm(
             ("] terminated with ", "] exited with ", "] is unresponsive to "),
@@ -252,7 +257,7 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         _plain("A processor failed", "token-lost"),
         _plain("Failed to receive the leave message", "no-goodbye"),
-        MessageForm(("Corosync main process ",), r".* not scheduled.* for (?P<reason>\d+)[.\d]* ms", "paused"),
+        MessageForm(("Corosync main process ",), r".* not scheduled.* for (?P<reason>\d{1,12})[.\d]* ms", "paused"),
         MessageForm(("Corosync Cluster Engine ",), r".*(?:starting up|started and ready)", "corosync-started"),
         _plain("Corosync Cluster Engine exiting normally", "corosync-stopped"),
         _plain("Node was shut down by a signal", "corosync-stopped"),
@@ -280,7 +285,7 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
 # What precedes a message: corosync's subsystem, the kernel's uptime, or Pacemaker's function and severity.
 PREFIX = (
     r"\s*(?:(?:\w+ +)?\[[\w .]+\] +|(?:\([^)]*\)\s*)?(?:notice|info|warning|error|crit|emerg|alert):\s*"
-    r"(?:(?:[a-z][a-z\d]*_\w+|Log\w+|stage\d|main):\s+)*)?"
+    r"(?:(?:[a-z][a-z\d]*_\w+|Log\w+|stage\d|main):(?:\s+|(?=[A-Z])))*)?"
 )
 
 

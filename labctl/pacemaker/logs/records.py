@@ -38,6 +38,7 @@ class LogRecord:
     task: str = ""
     reason: str = ""
     detail: str = ""
+    position: int = 0  # among the merged records; it orders those of the same second
     skew: float = 0.0  # what has been subtracted from the time
 
     @property

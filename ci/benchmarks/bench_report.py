@@ -65,7 +65,9 @@ def write_archive(directory: Path, megabytes: int, routine_megabytes: int) -> Pa
         hour = datetime(2025, 1, 1, tzinfo=UTC)
         while file.tell() < megabytes * 10**6:
             first, hour = f"{hour:%b %d %H}:".encode(), hour + timedelta(hours=1)
-            file.write(block.replace(b"Dec 26 17:", first).replace(b"Dec 26 18:", f"{hour:%b %d %H}:".encode()))
+            file.write(
+                block.replace(b"Dec 26 17:", first).replace(b"Dec 26 18:", f"{hour:%b %d %H}:".encode())
+            )
     with tarfile.open(archive, "w:gz", compresslevel=1) as tar:
         tar.add(log, "report/node1/messages")
     log.unlink()
@@ -74,16 +76,28 @@ def write_archive(directory: Path, megabytes: int, routine_megabytes: int) -> Pa
 
 def table(rounds: Sequence[Figures]) -> str:
     rows = [
-        [case, *(bench_table.spread([own[case][key] for own in rounds], digits=1) for key in ("cpu", "plain", "mib"))]
+        [
+            case,
+            *(
+                bench_table.spread([own[case][key] for own in rounds], digits=1)
+                for key in ("cpu", "plain", "mib")
+            ),
+        ]
         for case in CASES
     ]
     goals = []
     for kind in ("", ", dense"):
         small, large = f"100 MB{kind}", f"1000 MB{kind}"
         goals += [
-            bench_table.goal_row(f"{small} to tar and grep", [own[small]["cpu"] / own[small]["plain"] for own in rounds], 5),
-            bench_table.goal_row(f"{large} to 100 MB", [own[large]["cpu"] / own[small]["cpu"] for own in rounds], 11),
-            bench_table.goal_row(f"{large}, memory to 300 MiB", [own[large]["mib"] / 300 for own in rounds], 1),
+            bench_table.goal_row(
+                f"{small} to tar and grep", [own[small]["cpu"] / own[small]["plain"] for own in rounds], 5
+            ),
+            bench_table.goal_row(
+                f"{large} to 100 MB", [own[large]["cpu"] / own[small]["cpu"] for own in rounds], 11
+            ),
+            bench_table.goal_row(
+                f"{large}, memory to 300 MiB", [own[large]["mib"] / 300 for own in rounds], 1
+            ),
         ]
     head = ("logs", "`why --report`, CPU s", "tar and grep, CPU s", "MiB")
     return f"{bench_table.table(head, rows)}\n\n{bench_table.table(bench_table.GOAL_HEAD, goals)}"

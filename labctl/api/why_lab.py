@@ -50,7 +50,9 @@ def overview(lab: LabHandle) -> Overview:
 
 def _review(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingFile]) -> IncidentReview:
     machines = {member.name: member.machine for member in roster.members if member.machine}
-    nodes = {name: engine.node(own) for name, own in machines.items() if isinstance(facts.get(own), NodeFacts)}
+    nodes = {
+        name: engine.node(own) for name, own in machines.items() if isinstance(facts.get(own), NodeFacts)
+    }
 
     def journal(name: str) -> ParsedLog | None:
         try:

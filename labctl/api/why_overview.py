@@ -32,9 +32,9 @@ class Overview(Result):
 
     lab: str = Field(default="", description="Empty for a report or a saved CIB.")
     incidents: list[Incident] = Field(default=[], description="Oldest first.")
-    logs: list[NodeLog] = []
-    missing: list[MissingFile] = []
-    notes: list[Message] = []
+    logs: list[NodeLog] = Field(default=[])
+    missing: list[MissingFile] = Field(default=[], description="What the files lack.")
+    notes: list[Message] = Field(default=[])
     reasons: list[Reason] = Field(default=[], description="For a saved CIB: the scheduler's decisions.")
     stopped: list[str] = Field(default=[], description="For a lab or a saved CIB: what runs nowhere.")
     cib: Source | None = optional(description="Only for a saved CIB.")

@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-from labctl.api.handle import operation
+from labctl.api.handle import unprivileged_operation
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_overview import MissingFile, Overview, node_logs
 from labctl.api.why_result import Reason, Source
@@ -30,7 +30,7 @@ from labctl.pacemaker.report import Report, open_report
 YEAR_2001 = 978307200  # an older modification time has been reset
 
 
-@operation
+@unprivileged_operation
 def why_report(
     context: Context, files: Sequence[Path | str], name: str = "", *, family: str = AUTO
 ) -> Overview:
@@ -66,14 +66,17 @@ def why_report(
         )
         if name and name not in result.names:
             raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
-        missing = [MissingFile(code=gap.code, message=gap.message, node=gap.node, file=gap.file) for gap in report.gaps]
+        missing = [
+            MissingFile(code=gap.code, message=gap.message, node=gap.node, file=gap.file)
+            for gap in report.gaps
+        ]
     notes = list(result.notes)
     if not result.logs.records:
         notes.append(Text("The files have no message of Pacemaker or corosync in a known format."))
     return Overview(incidents=result.incidents, logs=node_logs(result.logs), missing=missing, notes=notes)
 
 
-@operation
+@unprivileged_operation
 def why_transition(context: Context, file: Path | str, *, family: str = AUTO) -> Overview:
     """What the scheduler decides for a saved CIB or scheduler input. Raises BadFile."""
     saved, family = open_saved(context, Path(file), family)
@@ -104,7 +107,8 @@ def _scheduler_input(report: Report, host: str, path: str) -> NamedInput | None:
 
 def _cib(report: Report) -> ET.Element | None:
     inputs = sorted(
-        (file for node in report.nodes for file in node.scheduler_inputs.values()), key=lambda file: file.modified
+        (file for node in report.nodes for file in node.scheduler_inputs.values()),
+        key=lambda file: file.modified,
     )
     for file in [*(node.cib for node in report.nodes if node.cib), *inputs[-1:]]:
         with contextlib.suppress(BadFile):

@@ -73,7 +73,9 @@ def why(
     files = [Path(word) for word in words if report and _is_file_name(word)]
     name, *others = [word for word in words if Path(word) not in files] or [""]
     if others:
-        raise _misuse(Text("Expected one resource or node, but got {names}.", names=", ".join([name, *others])))
+        raise _misuse(
+            Text("Expected one resource or node, but got {names}.", names=", ".join([name, *others]))
+        )
     if cib and report:
         raise _misuse(Text("--cib and --report exclude each other."))
     if family and not (cib or report):
@@ -101,7 +103,11 @@ def why(
 
 def _is_file_name(word: str) -> bool:
     """A misspelt archive counts, too, so that the error is about a file."""
-    return "/" in word or os.path.lexists(word) or bool(re.search(r"\.(tar|t?gz|t?bz2?|t?xz|zip|log|txt)$", word))
+    return (
+        "/" in word
+        or os.path.lexists(word)
+        or bool(re.search(r"\.(tar|t?gz|t?bz2?|t?xz|zip|log|txt)$", word))
+    )
 
 
 def _misuse(message: str) -> UsageError:
@@ -114,7 +120,11 @@ def _overview(files: list[Path], cib: Path | None, name: str, family: str, lab: 
     from labctl.api.why_report import why_report, why_transition
 
     with showing_progress("labctl why") as context:
-        return why_transition(context, cib, family=family) if cib else why_report(context, files, name, family=family)
+        return (
+            why_transition(context, cib, family=family)
+            if cib
+            else why_report(context, files, name, family=family)
+        )
 
 
 def _explain(name: str, cib: Path | None, family: str, lab: str, *, as_json: bool) -> None:

@@ -17,8 +17,10 @@ KINDS = {
     **dict.fromkeys(("stopped", "demoted", "shutdown", "fence-delayed"), "plain"),
     **dict.fromkeys(("to-fence", "fenced", "fence-requested"), "fence"),
 }
+POLICY = "default-src 'none'; style-src 'unsafe-inline'"
 STYLE = """
-:root { color-scheme: light dark; --line: #8885; --bad: #d5372c; --good: #21863c; --fence: #a256d6; --plain: #888 }
+:root { color-scheme: light dark; --line: #8885; --bad: #d5372c;
+  --good: #21863c; --fence: #a256d6; --plain: #888 }
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
 section { border-top: 1px solid var(--line); margin-top: 2rem }
 h2 { font-size: 1.1rem } h3 { font-size: 1rem; margin: .8rem 0 0 } ul { margin: 0 }
@@ -28,7 +30,8 @@ li, h2, .lane > span { overflow-wrap: anywhere } time { font-variant-numeric: ta
 .axis { display: flex; justify-content: space-between; font-size: .85rem }
 .mark, .bar { position: absolute; top: .4rem; height: .8rem; background: var(--bad) }
 .mark { width: .8rem; margin-left: -.4rem; border-radius: 50%; outline: 1px solid Canvas }
-.bar { min-width: 2px; opacity: .55 } .legend .mark { position: static; display: inline-block; margin: 0 .3rem 0 1rem }
+.bar { min-width: 2px; opacity: .55 }
+.legend .mark { position: static; display: inline-block; margin: 0 .3rem 0 1rem }
 .good { background: var(--good) } .plain { background: var(--plain) }
 .fence { background: var(--fence); border-radius: 0 } .cause { box-shadow: 0 0 0 3px var(--bad) }
 .code li { font: 12.5px/1.5 ui-monospace, monospace } .legend { font-size: .85rem; text-align: right }
@@ -46,7 +49,7 @@ def _text(text: str) -> str:
 def _page(overview: Overview) -> Iterator[str]:
     title = _text(Text("What happened in the cluster"))
     yield f'<!doctype html>\n<html lang="{console.language().code}">\n<meta charset="utf-8">'
-    yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
+    yield f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">'
     yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
     yield f"<title>{title}</title>\n<style>{STYLE}</style>\n<h1>{title}</h1>"
     yield from (f"<p>{_text(line)}</p>" for line in (*remarks(overview), *closing(overview)))
@@ -72,7 +75,9 @@ def _page(overview: Overview) -> Iterator[str]:
 def _timeline(overview: Overview, number: int) -> Iterator[str]:
     """A lane for each node with its events, and one for each downtime."""
     incident = overview.incidents[number]
-    lanes: dict[str, list[Mark]] = {node: [] for node in sorted({*incident.nodes, *(log.node for log in overview.logs)})}
+    lanes: dict[str, list[Mark]] = {
+        node: [] for node in sorted({*incident.nodes, *(log.node for log in overview.logs)})
+    }
     for node in [incident.cause.node] if incident.cause.node else incident.nodes:
         lanes[node].append((incident.time, "cause", incident.cause.message))
     for event in incident.consequences:
@@ -88,7 +93,8 @@ def _timeline(overview: Overview, number: int) -> Iterator[str]:
 
     def lane(kind: str, name: str, content: str) -> str:
         label = _text(name)
-        return f'<div class="lane" data-{kind}="{label}"><span>{label}</span><div class="track">{content}</div></div>'
+        track = f'<div class="track">{content}</div>'
+        return f'<div class="lane" data-{kind}="{label}"><span>{label}</span>{track}</div>'
 
     for node, marks in lanes.items():
         yield lane("node", node, "".join(
@@ -99,7 +105,11 @@ def _timeline(overview: Overview, number: int) -> Iterator[str]:
     for outage in incident.downtime:
         left, right = percent(outage.start), percent(outage.end) if outage.end else 100
         style = f"left:{left:.2f}%;width:{right - left:.2f}%"
-        yield lane("resource", outage.resource, f'<span class="bar" style="{style}" title="{_text(outage.message)}"></span>')
+        yield lane(
+            "resource",
+            outage.resource,
+            f'<span class="bar" style="{style}" title="{_text(outage.message)}"></span>',
+        )
     ends = "".join(f"<time>{moment(overview, time):%H:%M:%S}</time>" for time in (first, last))
     yield f'<div class="lane"><span></span><div class="axis">{ends}</div></div>'
     legend = {"cause": Text("first cause"), "bad": Text("fault"), "fence": Text("fencing"),

@@ -62,7 +62,9 @@ def sections(overview: Overview, incident: Incident, *, in_full: bool) -> Iterat
     consequences: list[str] = [
         Joined(" ", [f"{moment(overview, own.time):%H:%M:%S}", own.message]) for own in incident.consequences
     ]
-    evidence = [own.text if overview.lab else f"{own.file}:{own.line}: {own.text}" for own in incident.evidence]
+    evidence = [
+        own.text if overview.lab else f"{own.file}:{own.line}: {own.text}" for own in incident.evidence
+    ]
     unconfirmed = [] if incident.confirmed else [Text("The cause is read from the logs only.")]
     parts: list[tuple[str, Sequence[str]]] = [
         (Text("Then"), some("consequences", consequences)),
@@ -95,6 +97,8 @@ def print_overview(overview: Overview) -> None:
             console.line(Joined("", ["  ", label, ":"]))
             for line in lines:
                 text = console.command(line) if line is incident.twin else line
-                console.line(Joined("", ["    ", shown(text)]) if isinstance(line, Text) else f"    {shown(text)}")
+                console.line(
+                    Joined("", ["    ", shown(text)]) if isinstance(line, Text) else f"    {shown(text)}"
+                )
     for line in closing(overview):
         console.line(shown(line))

@@ -5,17 +5,18 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, timezone
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.incidents.causes import is_loop, is_race, logged_cause, prevention
+from labctl.diagnose.incidents.causes import logged_cause
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage, node_of
 from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.diagnose.incidents.plans import LoggedPlan
+from labctl.diagnose.incidents.prevention import is_loop, is_race, prevention
 from labctl.diagnose.incidents.result import Consequence, Downtime, Evidence, Incident, SavedTransition
-from labctl.diagnose.incidents.sentences import clause, names, outage_clause, short
+from labctl.diagnose.incidents.sentences import clause, names, outage_clause
 from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.corosync_conf import CorosyncConf
@@ -43,9 +44,11 @@ class Narrator:
         origin, logged = draft.origin, logged_cause(draft, self.index)
         cause = verdict.cause or logged.cause
         unknown = [] if verdict.cause else logged.unknown
-        if any(not outage.is_exact for outage in draft.outages):
-            if missing := self.index.without_log(origin.at):
-                unknown.append(Text("The downtime is uncertain without the log of {nodes}.", nodes=names(missing)))
+        missing = self.index.without_log(origin.at)
+        if missing and draft.outages:
+            unknown.append(
+                Text("The downtime is uncertain without the log of {nodes}.", nodes=names(missing))
+            )
 
         def time(at: float) -> str:
             return stamp(at, origin.zone)
@@ -110,12 +113,12 @@ class Narrator:
                 continue
             key = (kind, record.about, node, record.task, record.host if kind == "to-fence" else "")
             first, last = seen.get(key, (record, record.at))
-            is_copy = first is not record and record.at - last <= REPEAT_SECONDS
+            is_repeated = kind in ("to-fence", "fence-delayed") or record.at - last <= REPEAT_SECONDS
+            is_copy = first is not record and is_repeated
             if first is not record and kind in ("failed", "not-fenced", "device-failed", "not-unfenced"):
                 counts[first] += record.host == first.host and first in counts
-            elif not is_copy and (first is record or kind not in ("to-fence", "fence-delayed")):
-                if len(counts) < MOST_CONSEQUENCES:
-                    counts[record] = 1
+            elif not is_copy and len(counts) < MOST_CONSEQUENCES:
+                counts[record] = 1
             if kind == "fenced":  # any later decision is a new one
                 seen = {own: value for own, value in seen.items() if own[:2] != ("to-fence", node)}
             seen[key] = first, record.at
@@ -124,7 +127,9 @@ class Narrator:
     def _evidence(self, records: list[LogRecord]) -> list[Evidence]:
         lines = {(record.file, record.line): record for record in records}
         return [
-            Evidence(file=file, line=line, node=record.host, text=self.mask(record.text.decode(errors="replace")))
+            Evidence(
+                file=file, line=line, node=record.host, text=self.mask(record.text.decode(errors="replace"))
+            )
             for (file, line), record in lines.items()
         ]
 
@@ -132,7 +137,9 @@ class Narrator:
 def stamp(at: float, zone: int | None) -> str:
     """Without an offset if the zone is unknown."""
     moment = datetime.fromtimestamp(at, UTC)
-    moment = moment.replace(tzinfo=None) if zone is None else moment.astimezone(timezone(timedelta(seconds=zone)))
+    moment = (
+        moment.replace(tzinfo=None) if zone is None else moment.astimezone(timezone(timedelta(seconds=zone)))
+    )
     return moment.isoformat(timespec="milliseconds")
 
 
@@ -140,9 +147,7 @@ def _main_effects(draft: IncidentDraft, code: str) -> Iterator[str]:
     origin = draft.origin
     failures = {(own.about, own.task): own for own in reversed(draft.of("failed")) if own.task != "monitor"}
     for record in [own for own in reversed(failures.values()) if own is not origin][:2]:
-        yield Text(
-            "the {task} of {resource} failed on {node}", task=record.task, resource=record.about, node=short(record.node)
-        )
+        yield clause(replace(record, reason=""))
     if origin.kind != "quorum-lost" and (hosts := [record.host for record in draft.of("quorum-lost")]):
         yield Text("{about} lost quorum", about=names(hosts))
     if is_race(draft):

@@ -1,8 +1,7 @@
-"""An incident's first cause as the logs show it, what they leave open, and what would have prevented it."""
+"""An incident's first cause as the logs show it, and what they leave open."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from labctl.base.text import Text
@@ -12,7 +11,6 @@ from labctl.diagnose.incidents.losses import Loss
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.incidents.sentences import clause, duration, is_timeout, names, short
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogRecord
 
 CLUSTER_CLIENTS = ("", "pacemaker-fenced", "stonith-ng")  # a fencer also passes on requests to fence its node
@@ -40,7 +38,9 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
         code = "operation-timeout" if is_timeout(origin) else "operation-failed"
         result = _cause(code, clause(origin), node, origin.about)
         if not index.has_log(node, origin.at):
-            result.unknown.append(Text("The log of {node} would have the agent's messages.", node=short(node)))
+            result.unknown.append(
+                Text("The log of {node} would have the agent's messages.", node=short(node))
+            )
         return result
     if origin.kind in ("crashed", "corosync-gone"):
         result = _cause("daemon-crashed", clause(origin), node)
@@ -56,7 +56,7 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
         text = Text("{node} restarted without a clean shutdown of the cluster software", node=short(node))
         result = _cause("node-restarted", text, node)
         result.unknown.append(
-            Text("The logs of the other nodes would tell whether it was fenced; otherwise ask its console or BMC.")
+            Text("The other nodes' logs would tell whether it was fenced; otherwise see its console or BMC.")
         )
         return result
     codes = {
@@ -76,16 +76,22 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
 
 def _of_change(origin: LogRecord, index: RecordIndex) -> LoggedCause:
     resource, node = primitive_of(origin.about), origin.node
-    if standby := [own for own in index.between(origin.at - 15, origin.at + 2, "standby") if own.about == node]:
+    if standby := [
+        own for own in index.between(origin.at - 15, origin.at + 2, "standby") if own.about == node
+    ]:
         result = _cause("standby", Text("{node} is in standby", node=short(node)), node)
         result.proof = standby[:1]
         return result
     if "definition change" in origin.reason:
         text = Text("the parameters of {resource} were changed", resource=resource)
         return _cause("reconfigured", text, resource=resource)
-    text = Text("the cluster took {resource} off {node}; the cause is unknown", resource=resource, node=short(node))
+    text = Text(
+        "the cluster took {resource} off {node}; the cause is unknown", resource=resource, node=short(node)
+    )
     result = _cause("unknown", text, node, resource)
-    result.unknown.append(Text("No failure is logged. The DC's log and the transition's input would tell why."))
+    result.unknown.append(
+        Text("No failure is logged. The DC's log and the transition's input would tell why.")
+    )
     return result
 
 
@@ -125,7 +131,9 @@ def _of_loss(draft: IncidentDraft, loss: Loss, index: RecordIndex) -> LoggedCaus
             Text("The logs of {nodes} would tell whether they failed or the network did.", nodes=nodes)
         )
         return result
-    stops = [own for own in index.between(loss.at - 30, loss.at + 2, "corosync-stopped") if own.host == single]
+    stops = [
+        own for own in index.between(loss.at - 30, loss.at + 2, "corosync-stopped") if own.host == single
+    ]
     if stops:
         result = _cause("shutdown", Text("corosync was stopped on {node}", node=nodes), single)
         result.proof = stops[:1]
@@ -150,7 +158,9 @@ def _of_loss(draft: IncidentDraft, loss: Loss, index: RecordIndex) -> LoggedCaus
 
 
 def _silence(draft: IncidentDraft, loss: Loss, node: str, index: RecordIndex) -> str:
-    restart = index.following(loss.since, "booted", node) or index.following(loss.since, "corosync-started", node)
+    restart = index.following(loss.since, "booted", node) or index.following(
+        loss.since, "corosync-started", node
+    )
     if not index.has_log(node, loss.at):
         return Text(
             "A power loss, a crash and a cut network look the same from outside. The log of {node} would tell"
@@ -160,7 +170,8 @@ def _silence(draft: IncidentDraft, loss: Loss, node: str, index: RecordIndex) ->
     decisions = [own.at for own in draft.of("to-fence", "fenced") if own.about == node]
     if restart and restart.kind == "booted" and restart.at < min(decisions, default=restart.at + 1):
         return Text(
-            "{node} rebooted without being fenced. Its console, crash dump or BMC would tell why.", node=short(node)
+            "{node} rebooted without being fenced. Its console, crash dump or BMC would tell why.",
+            node=short(node),
         )
     return Text(
         "The log of {node} shows no fault and no lost contact. That fits a power loss, a crash or a hang, but"
@@ -177,66 +188,7 @@ def _of_split(draft: IncidentDraft, loss: Loss) -> LoggedCause:
                 side=names(side), others=names(others))  # fmt: skip
     losers = {own.host for own in draft.of("quorum-lost")} or {own.about for own in draft.of("fenced")[:1]}
     result = _cause("split", text, losers.pop() if len(losers) == 1 else "")
-    result.unknown.append(Text("The logs do not say which part failed: an interface, a switch or a firewall."))
+    result.unknown.append(
+        Text("The logs do not say which part failed: an interface, a switch or a firewall.")
+    )
     return result
-
-
-def is_race(draft: IncidentDraft) -> bool:
-    """Whether two nodes have decided to fence each other before either was fenced."""
-    end = min((record.at for record in draft.of("fenced")), default=draft.last)
-    pairs = {
-        (own.host, own.about) for own in draft.of("to-fence") if own.task != "is unclean" and own.at <= end
-    }
-    return any(host != node and (node, host) in pairs for host, node in pairs)
-
-
-def is_loop(draft: IncidentDraft) -> bool:
-    """Whether a node has come back from its fencing, and fenced the node that it could not see."""
-    fenced = [(record.at, record.about) for record in draft.of("fenced")]
-    unseen = (record for record in draft.of("to-fence") if "not been seen" in record.reason)
-    return any(at < record.at and node == record.host for record in unseen for at, node in fenced)
-
-
-def prevention(draft: IncidentDraft, code: str, corosync: CorosyncConf | None) -> Iterator[str]:
-    """Only what follows from the evidence; for a fault outside the cluster, there may be nothing."""
-    for failure in {(own.about, own.task): own for own in draft.of("failed")}.values():
-        values = {"task": failure.task, "resource": failure.about}
-        if is_timeout(failure):
-            yield Text("A longer timeout for the {task} of {resource}, if it was only slow.", **values)
-        elif failure.reason.lower().startswith("not installed"):
-            yield Text("Installing what {resource} needs on every node that may run it.", **values)
-        elif failure.reason.lower().startswith(("not configured", "invalid parameter")):
-            yield Text("Testing the parameters of {resource} with `crm_resource --validate`.", **values)
-        elif failure.task == "start":
-            yield Text("Testing the start of {resource} on every node that may run it.", **values)
-        elif failure.task == "monitor":
-            yield Text("Repairing {resource} itself: its own log should say why it failed.", **values)
-        if failure.task == "stop" and draft.of("to-fence"):
-            yield Text(
-                "A stop of {resource} that always succeeds. With on-fail=block, a failed stop leaves the resource"
-                " blocked instead of fencing its node.",
-                **values,
-            )
-    links = max((len(node.addresses) for node in corosync.nodelist), default=0) if corosync else 0
-    if code in ("split", "isolated"):
-        yield (
-            Text("Corosync links that share no switch or firewall: all of them failed together.")
-            if links > 1
-            else Text("A second corosync link on an independent network, unless there is one.")
-        )
-    if code == "node-paused":
-        yield Text("A token timeout in corosync.conf that is longer than the pause, or reserved CPU and memory.")
-    if code == "node-unseen":
-        yield Text("Starting the cluster on all nodes together, or wait_for_all in corosync.conf.")
-    if code == "daemon-crashed":
-        yield Text("Finding why the daemon ended: look for a core dump, and for memory or CPU shortage.")
-    if draft.of("quorum-lost") and code != "split":
-        yield Text("More votes, e.g. from a quorum device, so that the remaining nodes keep quorum.")
-    if draft.of("not-fenced", "gave-up"):
-        yield Text("A working fence device for every node, tested with `stonith_admin`, and a second fencing level.")
-    if code == "unfencing-failed":
-        yield Text("A device with provides=unfencing that works on every node. Nothing starts there without it.")
-    if is_race(draft) and not draft.of("fence-delayed"):
-        yield Text("A quorum device, or priority-fencing-delay or pcmk_delay_base, so that one side wins the race.")
-    if is_loop(draft):
-        yield Text("wait_for_all in corosync.conf, or not starting the cluster at boot, to end the fence loop.")

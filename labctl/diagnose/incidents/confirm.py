@@ -46,7 +46,9 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
         acting = [plan for plan in plans if plan.disruptions or _fences(draft, plan)]
         # The side that has survived a split comes first.
         fencers = {record.node for record in draft.of("fenced")}
-        for plan in sorted(acting, key=lambda plan: plan.host not in fencers and bool(draft.loss))[:MOST_INPUTS]:
+        for plan in sorted(acting, key=lambda plan: plan.host not in fencers and bool(draft.loss))[
+            :MOST_INPUTS
+        ]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
                 _test_cause(verdict, draft, plan, saved)
     # What was down for longer than the cluster took to settle has been held back by something.
@@ -66,7 +68,9 @@ def _number(plan: LoggedPlan) -> str:
     return plan.saved.task if plan.saved else ""
 
 
-def _test_cause(verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster) -> None:
+def _test_cause(
+    verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster
+) -> None:
     inquiry, origin = saved.inquiry, draft.origin
     suspects: list[Suspect]
     if origin.kind == "failed":
@@ -118,18 +122,24 @@ def _causes(account: ResourceAccount | None) -> Iterator[tuple[str, Suspect]]:
             yield from ((cause.resource, cause.suspect) for cause in finding.causes)
 
 
-def _explain_change(verdict: SchedulerVerdict, plan: LoggedPlan, open_plan: OpenPlan, *, is_cause: bool) -> None:
+def _explain_change(
+    verdict: SchedulerVerdict, plan: LoggedPlan, open_plan: OpenPlan, *, is_cause: bool
+) -> None:
     if (saved := open_plan(plan)) is None:
         return
     cluster = saved.inquiry.cluster
     devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     actions = [action for action in plan.disruptions if primitive_of(action.about) not in devices]
-    cause = next(filter(None, (_cause_of(action, saved, verdict) for action in actions[:MOST_RESOURCES])), None)
+    cause = next(
+        filter(None, (_cause_of(action, saved, verdict) for action in actions[:MOST_RESOURCES])), None
+    )
     if cause is None:
         return
     if not is_cause:
         verdict.remedies.clear()
-        verdict.findings.append(Text("The operation was part of a planned change: {cause}.", cause=cause.message))
+        verdict.findings.append(
+            Text("The operation was part of a planned change: {cause}.", cause=cause.message)
+        )
         return
     verdict.cause, verdict.is_confirmed = cause, True
     verdict.findings.append(
@@ -173,5 +183,7 @@ def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAcc
     suspects = merged(dict.fromkeys(cause.suspect for finding in findings for cause in finding.causes))
     if suspects:
         reasons = Joined("; ", [suspect.text for suspect in suspects[:4]])
-        verdict.findings.append(Text("{resource} stayed down: {reasons}.", resource=resource, reasons=reasons))
+        verdict.findings.append(
+            Text("{resource} stayed down: {reasons}.", resource=resource, reasons=reasons)
+        )
         verdict.remedies += [suspect.argv for suspect in suspects[:4] if suspect.argv]

@@ -66,7 +66,9 @@ class IncidentDraft:
         """
         first = self.records[0]
         if first.kind in INTENDED:
-            first = next((record for record in self.records if record.kind in ("failed", "fence-requested")), first)
+            first = next(
+                (record for record in self.records if record.kind in ("failed", "fence-requested")), first
+            )
         near = (record for record in self.records if abs(record.at - first.at) <= SIMULTANEOUS_SECONDS)
         if first.kind in ("crashed", "corosync-gone"):
             crashes = [record for record in near if record.kind in ("crashed", "corosync-gone")]

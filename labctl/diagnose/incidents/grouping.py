@@ -42,7 +42,9 @@ def group(
 ) -> list[IncidentDraft]:
     """The incidents, oldest first. ids: the nodes' names by corosync's id."""
     members, plans = membership(index, ids), find_plans(index)
-    instances = {primitive_of(action.about) for plan in plans for action in plan.actions if ":" in action.about}
+    instances = {
+        primitive_of(action.about) for plan in plans for action in plan.actions if ":" in action.about
+    }
     sweep = _Sweep(index, devices, OutageTracker(index, devices, {*clones, *instances}))
     kinds = sweep.handlers.keys() - {"failed", "member"}
     occurrences: list[Loss | LoggedPlan | LogRecord] = [
@@ -66,7 +68,9 @@ def _matters(draft: IncidentDraft) -> bool:
     """A node that leaves in order, or a change that touches no service, is no incident."""
     is_orderly = draft.is_intended or (draft.loss is not None and draft.loss.kind == "node-left")
     has_fenced = any(record.task != "is unclean" for record in draft.of(*FENCING))
-    return not is_orderly or bool(draft.outages or has_fenced or draft.of("stopped", "demoted", "quorum-lost"))
+    return not is_orderly or bool(
+        draft.outages or has_fenced or draft.of("stopped", "demoted", "quorum-lost")
+    )
 
 
 class _Sweep:
@@ -74,7 +78,9 @@ class _Sweep:
         self._index, self._devices, self._tracker = index, devices, tracker
         self.incidents: list[IncidentDraft] = []
         self._claims: dict[str, NodeClaim] = {}
-        self._changing: dict[str, IncidentDraft] = {}  # resources that fail, stop or move, until the DC is idle
+        self._changing: dict[
+            str, IncidentDraft
+        ] = {}  # resources that fail, stop or move, until the DC is idle
         self._changed: tuple[float, dict[str, IncidentDraft]] = (0.0, {})  # the last of these, and when
         self._unobserved: dict[tuple[str, bool], str] = {}  # planned starts on nodes without a log
         self._last_plan: LoggedPlan | None = None
@@ -95,7 +101,9 @@ class _Sweep:
             **dict.fromkeys(("device-failed", "gave-up", "fence-delayed"), self._on_detail),
         }  # fmt: skip
 
-    def _add(self, incident: IncidentDraft | None, record: LogRecord, *, is_fault: bool = False) -> IncidentDraft:
+    def _add(
+        self, incident: IncidentDraft | None, record: LogRecord, *, is_fault: bool = False
+    ) -> IncidentDraft:
         if incident is None:
             incident, is_fault = IncidentDraft([], self._last_plan, record.at), True
             self.incidents.append(incident)
@@ -148,7 +156,9 @@ class _Sweep:
             self._running.add(record.host)
         if record.kind == "active" and any(
             (own.about, own.node) == (record.about, record.node)
-            for own in self._index.between(record.at, record.at + 1, "started", "promoted", "stopped", "failed")
+            for own in self._index.between(
+                record.at, record.at + 1, "started", "promoted", "stopped", "failed"
+            )
         ):
             return  # from a log with whole seconds
         roles = (False, True) if "promoted" in (record.kind, record.detail) else (False,)
@@ -158,7 +168,11 @@ class _Sweep:
             incidents += filter(None, [self._of_resource(resource, record.at)])
         for incident in incidents[:1]:
             self._add(incident, record)
-        if not self._last_plan or self._last_plan.at < record.at - RECOVERY_SECONDS or record.kind == "active":
+        if (
+            not self._last_plan
+            or self._last_plan.at < record.at - RECOVERY_SECONDS
+            or record.kind == "active"
+        ):
             self._changing.pop(resource, None)  # no DC will report that it is idle
 
     def _on_stop(self, record: LogRecord) -> None:
@@ -167,7 +181,9 @@ class _Sweep:
             return
         # By another node's clock, a stop can follow the end of its transition.
         idle, changed = self._changed
-        known = self._of_resource(resource, at) or (changed.get(resource) if at - idle <= SKEW_SECONDS else None)
+        known = self._of_resource(resource, at) or (
+            changed.get(resource) if at - idle <= SKEW_SECONDS else None
+        )
         known = known or self._of_node(record.node, at, "leaving", "cut-off")
         reacting = self._reacting(at)
         # Without the DC's plan, a stop is not taken for the effect of a daemon that has been respawned.
@@ -264,7 +280,9 @@ class _Sweep:
             self._add(claim.incident, record)
         elif was_running and not claim:
             together = (own for own in self.incidents[-1:] if own.records[0].kind in RESTARTS)
-            incident = self._add(next((own for own in together if at - own.last <= NOTICE_SECONDS), None), record)
+            incident = self._add(
+                next((own for own in together if at - own.last <= NOTICE_SECONDS), None), record
+            )
             self._claims[node] = NodeClaim(incident, "crashed", at, at + NOTICE_SECONDS)
             self._tracker.forget(node)
             incident.is_settled = True  # the cluster reacts to the loss of the node, if at all
@@ -332,6 +350,7 @@ class _Sweep:
             self._requests[node] = at, incident
         if record.kind == "fenced":
             self._requests.pop(node, None)
+            self._running.discard(node)
             self._fenced[node] = at, incident
             self._tracker.node_died(node, at, incident)
             self._claims = {

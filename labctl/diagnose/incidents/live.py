@@ -32,7 +32,10 @@ def read_journal(node: CommandRunner, name: str, since: float) -> ParsedLog:
 
 
 def live_files(
-    logs: list[ParsedLog], nodes: Mapping[str, CommandRunner], scheduler: CommandRunner | None, cib: ET.Element | None
+    logs: list[ParsedLog],
+    nodes: Mapping[str, CommandRunner],
+    scheduler: CommandRunner | None,
+    cib: ET.Element | None,
 ) -> ClusterFiles:
     """nodes: those that respond, by their names in the cluster.  scheduler: the node that runs it."""
 
@@ -40,7 +43,9 @@ def live_files(
         if host not in nodes or not INPUT_PATH.fullmatch(path):
             return None
         try:
-            content = bz2.decompress(base64.b64decode(nodes[host].run(["base64", path], timeout=SECONDS).stdout))
+            content = bz2.decompress(
+                base64.b64decode(nodes[host].run(["base64", path], timeout=SECONDS).stdout)
+            )
         except (ActionFailed, OSError, ValueError):
             return None
         root = xml_or_none(content.decode(errors="replace"))
@@ -48,4 +53,6 @@ def live_files(
 
     if scheduler is None:
         return ClusterFiles(logs, read_input, None, cib)
-    return ClusterFiles(logs, read_input, lambda root, name: SavedCluster(root, name, scheduler, (sys.maxsize,)), cib)
+    return ClusterFiles(
+        logs, read_input, lambda root, name: SavedCluster(root, name, scheduler, (sys.maxsize,)), cib
+    )

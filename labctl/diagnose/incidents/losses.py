@@ -64,12 +64,12 @@ def membership(index: RecordIndex, ids: Mapping[str, str]) -> list[LogRecord]:
         for kind, numbers in (("lost", ring.reason), ("member", ring.task))
     ]
     for ring, kind, numbers in changes:
-        is_own_start = kind == "member" and ring.task and index.between(
-            ring.at - 30, ring.at, "corosync-started", host=ring.host
-        )  # fmt: skip
-        if len(numbers) == 1 and numbers[0] not in names and not is_own_start:
-            if len(candidates := named(ring, kind)) == 1:
-                names[numbers[0]] = candidates.pop()
+        if len(numbers) != 1 or numbers[0] in names:
+            continue
+        # A node that starts sees itself join, and Pacemaker then lists all members.
+        starts = index.between(ring.at - 30, ring.at, "corosync-started", host=ring.host)
+        if not (kind == "member" and starts) and len(candidates := named(ring, kind)) == 1:
+            names[numbers[0]] = candidates.pop()
     records = [
         replace(ring, kind=kind, about=names.get(number, f"node {number}"), task="", reason="")
         for ring, kind, numbers in changes
@@ -116,7 +116,8 @@ def _belongs(index: RecordIndex, loss: Loss, batch: list[LogRecord]) -> bool:
         return False
     if at - loss.at <= SAME_LOSS_SECONDS and any(record.about in loss.nodes for record in batch):
         return not any(
-            record.about == batch[0].about for record in index.between(loss.at, at - 1, "member", host=observer)
+            record.about == batch[0].about
+            for record in index.between(loss.at, at - 1, "member", host=observer)
         )
     has_met_again = any(
         record.about in loss.observers for record in index.between(loss.at, at - 1, "member", host=observer)

@@ -72,7 +72,9 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     inputs.has_zone = logs.has_zone
     index = RecordIndex(logs, list(ids.values()))
     primitives = {primitive.get("id", ""): primitive for primitive in configuration.primitives()}
-    devices = {own for own, element in primitives.items() if configuration.agent(element).standard == "stonith"}
+    devices = {
+        own for own, element in primitives.items() if configuration.agent(element).standard == "stonith"
+    }
     devices |= {record.about for record in index.all("device")}
     clones = {
         own
@@ -123,9 +125,15 @@ def _notes(logs: MergedLogs, count: int) -> Iterator[str]:
     for node, seconds in logs.skews.items():
         values = {"node": short(node), "other": short(logs.reference), "time": duration(abs(seconds))}
         yield (
-            Text("The clock of {node} was up to {time} ahead of that of {other}, whose times are shown.", **values)
+            Text(
+                "The clock of {node} was up to {time} ahead of that of {other}, whose times are shown.",
+                **values,
+            )
             if seconds > 0
-            else Text("The clock of {node} was up to {time} behind that of {other}, whose times are shown.", **values)
+            else Text(
+                "The clock of {node} was up to {time} behind that of {other}, whose times are shown.",
+                **values,
+            )
         )
     if logs.records and not logs.has_year:
         yield Text("The logs have no year, so it is taken from the files' dates.")
@@ -134,11 +142,13 @@ def _notes(logs: MergedLogs, count: int) -> Iterator[str]:
     if logs.is_cut:
         yield Text("Only the newest {count} cluster messages were read.", count=MAX_RECORDS)
     if count > MOST_INCIDENTS:
-        yield Text("Only the newest {count} of {total} incidents are listed.", count=MOST_INCIDENTS, total=count)
+        yield Text(
+            "Only the newest {count} of {total} incidents are listed.", count=MOST_INCIDENTS, total=count
+        )
     if count > MOST_CONFIRMED:
         yield Text(
-            "The scheduler is asked only about the newest {count} incidents. Name a resource or node to select"
-            " others.",
+            "The scheduler is asked only about the newest {count} incidents. Name a resource or node to"
+            " select others.",
             count=MOST_CONFIRMED,
         )
 
@@ -188,5 +198,7 @@ class _Inputs:
             return SchedulerVerdict(findings=[error.message])
         except LabError as error:
             self._load = None  # it would fail again
-            self.notes.append(Text("The scheduler could not confirm the causes: {error}", error=error.message))
+            self.notes.append(
+                Text("The scheduler could not confirm the causes: {error}", error=error.message)
+            )
             return SchedulerVerdict()

@@ -5,11 +5,28 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from labctl.base.text import Text
-from labctl.diagnose.checks.timeline import why_fenced
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.timeline import sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage, node_of
 from labctl.diagnose.why.suspects_constraints import listed
+from labctl.pacemaker.log_events import LogEvent
+from labctl.pacemaker.logs.messages import DONE
 from labctl.pacemaker.logs.records import LogRecord
+
+CLAUSES = {
+    "booted": Text("{node} booted"),
+    "corosync-started": Text("corosync started on {node}"),
+    "shutdown": Text("the cluster software on {node} was told to shut down"),
+    "crashed": Text("{about} failed on {node}: {reason}"),
+    "corosync-gone": Text("Pacemaker lost its connection to corosync on {node}"),
+    "to-fence": Text("{host} decided to fence {node}: {reason}"),
+    "fence-requested": Text("{reason} on {host} asked to fence {node}"),
+    "fence-delayed": Text("{host} delayed the fencing of {node} by {reason} s"),
+    "device-failed": Text("fence device {device} failed for {node}: {reason}"),
+    "gave-up": Text("{host} gave up fencing {node}"),
+    "not-unfenced": Text("the unfencing of {node} failed: {reason}"),
+    "outlived-fencing": Text("{node} was still running when it learned of its own fencing"),
+}
 
 
 def short(node: str) -> str:
@@ -38,70 +55,21 @@ def duration(seconds: float) -> str:
 
 def clause(record: LogRecord) -> str:
     """Empty for a kind that only serves as evidence."""
-    kind, about, reason = record.kind, record.about, record.reason
-    node, host = short(node_of(record)), short(record.host)
-    match kind:
-        case "failed" if reason:
-            return Text(
-                "the {task} of {resource} failed on {node}: {reason}",
-                task=record.task, resource=about, node=node, reason=reason,
-            )  # fmt: skip
-        case "failed":
-            return Text("the {task} of {resource} failed on {node}", task=record.task, resource=about, node=node)
-        case "started":
-            return Text("{about} started on {node}", about=about, node=node)
-        case "stopped":
-            return Text("{about} stopped on {node}", about=about, node=node)
-        case "promoted":
-            return Text("{about} was promoted on {node}", about=about, node=node)
-        case "demoted":
-            return Text("{about} was demoted on {node}", about=about, node=node)
-        case "lost":
-            return Text("{about} left the cluster", about=node)
-        case "member":
-            return Text("{about} joined the cluster", about=node)
-        case "quorum-lost":
-            return Text("{about} lost quorum", about=node)
-        case "booted":
-            return Text("{node} booted", node=node)
-        case "corosync-started":
-            return Text("corosync started on {node}", node=node)
-        case "shutdown":
-            return Text("the cluster software on {node} was told to shut down", node=node)
-        case "crashed":
-            return Text("{daemon} failed on {node}: {reason}", daemon=about, node=node, reason=reason)
-        case "corosync-gone":
-            return Text("Pacemaker lost its connection to corosync on {node}", node=node)
-    return _of_fencing(record, node, host)
-
-
-def _of_fencing(record: LogRecord, node: str, host: str) -> str:
-    reason = record.reason
-    match record.kind:
-        case "to-fence" if record.task == "is unclean":
-            return Text("{host} could not decide to fence {node}: it had no quorum, or no fencing", host=host, node=node)
-        case "to-fence":
-            return Text("{host} decided to fence {node}: {reason}", host=host, node=node, reason=why_fenced(reason))
-        case "fence-requested":
-            return Text("{client} on {host} asked to fence {node}", client=reason, host=host, node=node)
-        case "fence-delayed":
-            return Text("{host} delayed the fencing of {node} by {seconds} s", host=host, node=node, seconds=reason)
-        case "fenced":
-            by = short(record.node)
-            return Text("node {about} was fenced by {node} (action: {task})", about=node, node=by, task=record.task)
-        case "not-fenced":
-            return Text(
-                "node {about} could not be fenced (action: {task}): {reason}", about=node, task=record.task, reason=reason
-            )
-        case "device-failed":
-            return Text("fence device {device} failed for {node}: {reason}", device=record.detail, node=node, reason=reason)
-        case "gave-up":
-            return Text("{host} gave up fencing {node}", host=host, node=node)
-        case "not-unfenced":
-            return Text("the unfencing of {node} failed: {reason}", node=node, reason=reason)
-        case "outlived-fencing":
-            return Text("{node} was still running when it learned of its own fencing", node=node)
-    return ""
+    kind, node, reason = record.kind, short(node_of(record)), record.reason
+    if kind in (*DONE.values(), "not-fenced"):
+        return sentence(LogEvent(record.at, *record.key[:5]))
+    values = {"node": node, "host": short(record.host), "about": record.about, "task": record.task}
+    if kind == "failed":
+        text = Text("the {task} of {about} failed on {node}", **values)
+        return Joined(": ", [text, reason]) if reason else text
+    if kind == "fenced":
+        return sentence(LogEvent(record.at, kind, record.about, record.node, record.task))
+    if kind in ("lost", "member", "quorum-lost"):
+        return sentence(LogEvent(record.at, {"lost": "left", "member": "joined"}.get(kind, kind), node))
+    if record.task == "is unclean":
+        return Text("{host} could not decide to fence {node}: it had no quorum, or no fencing", **values)
+    reason = why_fenced(reason) if kind == "to-fence" else reason
+    return CLAUSES[kind].with_values(**values, reason=reason, device=record.detail) if kind in CLAUSES else ""
 
 
 def outage_clause(outage: Outage) -> str:

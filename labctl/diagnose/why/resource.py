@@ -170,15 +170,15 @@ class Story:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
 
         own = {primitive_of(part) for part in self._parts}
+        recoveries = (step for step in self._inquiry.changes if step.subject in own)
         restarts = (step for step in self._inquiry.changes if step.action in ("restart", "recover"))
         if restart := next((step for step in restarts if step.subject in own and stays(step.subject)), None):
             why = self._failures(restart) or restart.reason or Text("it has failed, or its node has")
             yield AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
             )
-        elif recovery := next((step for step in self._inquiry.changes if step.subject in own), None):
-            if why := self._failures(recovery):
-                yield AnswerLine(Text("It has to be recovered: {reason}.", reason=why))
+        elif why := next(filter(None, (self._failures(step) for step in recoveries)), ""):
+            yield AnswerLine(Text("It has to be recovered: {reason}.", reason=why))
 
     def _failures(self, change: Change) -> str:
         """The failures that a recovery is for: those on the nodes where the status has it as failed."""
@@ -248,7 +248,7 @@ class Story:
                     yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
     def _unfencing(self) -> AnswerLine | None:
-        """The scheduler assumes that unfencing succeeds, so only the fencing history shows that it does not."""
+        """The scheduler assumes that unfencing succeeds, so only the fencing history tells."""
         cluster = self._cluster
         history = sorted(cluster.view.fencings, key=lambda event: (event.status == "pending", event.at))
         last = {event.target: event for event in history if event.action == "on"}
@@ -256,9 +256,14 @@ class Story:
         if not waiting:
             return None
         devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
-        values = {"nodes": self._names([event.target for event in waiting]), "devices": listed(devices) or "?"}
+        values = {
+            "nodes": self._names([event.target for event in waiting]),
+            "devices": listed(devices) or "?",
+        }
         if waiting[0].status == "pending":
-            return reason(Text("the unfencing of {nodes} with {devices} has not finished", **values), BUSY.argv)
+            return reason(
+                Text("the unfencing of {nodes} with {devices} has not finished", **values), BUSY.argv
+            )
         text = Text("the unfencing of {nodes} with {devices} has failed", **values)
         return reason(Joined(": ", filter(None, (text, waiting[0].reason))), ("pcs", "stonith", "history"))
 

@@ -62,7 +62,9 @@ class SavedCluster:
     def overview(self) -> list[AnswerLine]:
         """What the transition does, with the causes of its first stops and moves."""
         cluster, changes = self.inquiry.cluster, self.inquiry.changes
-        lines = [fence_line(cluster.short(own.subject), own.reason) for own in changes if own.action == "fence"]
+        lines = [
+            fence_line(cluster.short(own.subject), own.reason) for own in changes if own.action == "fence"
+        ]
         actions = [change for change in changes if change.action != "fence"]
         disrupted = dict.fromkeys(own.subject for own in actions if own.action not in ("start", "promote"))
         # One member stands for its group: the others follow it.
@@ -76,7 +78,9 @@ class SavedCluster:
                 others.setdefault(change.action, []).append(change.subject)
         for action, subjects in others.items():
             names = listed(list(dict.fromkeys(subjects)), 20)
-            lines.append(AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=action)))
+            lines.append(
+                AnswerLine(Text("The scheduler's action for {names}: {action}.", names=names, action=action))
+            )
         if not changes:
             lines.append(AnswerLine(Text("The scheduler starts, stops and fences nothing.")))
         return lines

@@ -55,11 +55,15 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
 
 def masker(configuration: CibConfiguration) -> Callable[[str], str]:
     """As without_passwords(), but it also removes the configuration's own wherever they appear."""
-    pairs = (pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", "")))
+    pairs = (
+        pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", ""))
+    )
     values = {pair.get("value", "") for pair in pairs} - {"true", "false"}
     secrets = sorted((value for value in values if len(value) > 3), key=len, reverse=True)
     # As whole words only, because a weak password may be part of a name.
-    known = re.compile("|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(own)}(?![\w-])" for own in secrets) or "$^")
+    known = re.compile(
+        "|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(own)}(?![\w-])" for own in secrets) or "$^"
+    )
     return lambda text: text and without_passwords(known.sub(REMOVED, text))
 
 

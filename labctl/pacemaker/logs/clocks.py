@@ -39,7 +39,9 @@ def settle_zones(
         for record in records:
             if record.zone is None:
                 at = record.at
-                record.zone = _offset(zone, at) if zone else int(_nearest(own or stated[host] or anywhere, at))
+                record.zone = (
+                    _offset(zone, at) if zone else int(_nearest(own or stated[host] or anywhere, at))
+                )
                 record.at -= record.zone
     return True
 
@@ -57,12 +59,14 @@ def _zone_samples(host: str, records: Sequence[LogRecord], input_time: InputTime
     absolute = _unique(record for record in records if record.zone is not None)
     pairs = [(at, absolute[key]) for key, at in _unique(local).items() if key in absolute]
     transitions = [record for record in local if record.kind == "transition"]
-    for record in () if pairs else transitions[:: -(len(transitions) // INPUT_SAMPLES + 1)]:
-        if (executed := input_time(host, record.about)) is not None:
-            pairs.append((record.at, executed))
+    if not pairs:
+        sampled = transitions[:: -(len(transitions) // INPUT_SAMPLES + 1)]
+        pairs = [(own.at, utc) for own in sampled if (utc := input_time(host, own.about)) is not None]
     differences = ((at, at - utc, round((at - utc) / ZONE_STEP) * ZONE_STEP) for at, utc in pairs)
     return _confirmed(
-        sorted((at, zone) for at, exact, zone in differences if abs(exact - zone) < 5 and abs(zone) <= MAX_ZONE)
+        sorted(
+            (at, zone) for at, exact, zone in differences if abs(exact - zone) < 5 and abs(zone) <= MAX_ZONE
+        )
     )
 
 

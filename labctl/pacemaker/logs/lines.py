@@ -151,4 +151,6 @@ def _searches() -> list[re.Pattern[bytes]]:
     first = re.escape("".join({marker[0] for marker in starts}))
     start = f"(?=[{first}])(?!{EMPTY_PROBE})(?:{'|'.join(map(re.escape, starts))})"
     inner = "|".join(re.escape(marker[2:]) for marker in markers(inner=True) if marker.startswith("] "))
-    return [re.compile(pattern.encode()) for pattern in (rf":(?!\d)[ \t]*+{start}", rf"\] (?:{start}|{inner})")]
+    return [
+        re.compile(pattern.encode()) for pattern in (rf":(?!\d)[ \t]*+{start}", rf"\] (?:{start}|{inner})")
+    ]

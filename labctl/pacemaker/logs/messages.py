@@ -135,7 +135,9 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         MessageForm(
             ("Operation ",), rf"Operation {OPERATION}: (?P<reason>.*?) \(node=(?P<node>[^,]+)", _of_old_result
         ),
-        MessageForm(("Peer ",), rf"{_PEER}on behalf of (?P<client>[^@:]+)(?:@\S+)?: (?P<result>.*)", _of_peer),
+        MessageForm(
+            ("Peer ",), rf"{_PEER}on behalf of (?P<client>[^@:]+)(?:@\S+)?: (?P<result>.*)", _of_peer
+        ),
         MessageForm(("Peer ",), rf"{_PEER}for \S+: (?P<result>.*) \(ref=.* client (?P<client>\S+)", _of_peer),
         MessageForm(
             ("Transition ",),
@@ -147,7 +149,8 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         MessageForm(("Node ",), r"Node (?P<about>[^\s\[]+)(?:\[\d+\] -)? state is now member", "member"),
         MessageForm(
             ("Unfencing of ",),
-            r"Unfencing of (?P<about>\S+) by .*? failed(?::| \() ?(?P<reason>.*?)(?:\) with exit.*| \(-?\d+\))$",
+            r"Unfencing of (?P<about>\S+) by .*? failed(?::| \() ?"
+            r"(?P<reason>.*?)(?:\) with exit.*| \(-?\d+\))$",
             "not-unfenced",
         ),
         MessageForm(("Too many failures ",), r"Too many .*to fence (?P<about>[^\s,]+)", "gave-up"),
@@ -198,8 +201,9 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         MessageForm(
             ("Operation ",),
-            r"Operation '(?P<task>\w+)' .*?(?:targeting |for host ')(?P<about>[^\s']+)'? (?:using |with device ')"
-            r"(?P<detail>[^\s']+)'? (?P<reason>returned:? -?[1-9].*|could not be executed.*)",
+            r"Operation '(?P<task>\w+)' .*?(?:targeting |for host ')(?P<about>[^\s']+)'? "
+            r"(?:using |with device ')(?P<detail>[^\s']+)'? "
+            r"(?P<reason>returned:? -?[1-9].*|could not be executed.*)",
             "device-failed",
         ),
         MessageForm(
@@ -222,7 +226,8 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         MessageForm(
             ("Setting last-failure-",),
-            r"Setting last-failure-(?P<about>[^\s#]+)#(?P<task>\w+)_\d+\[(?P<node>\S+)\].* -> (?P<detail>\d{9,10})",
+            r"Setting last-failure-(?P<about>[^\s#]+)#(?P<task>\w+)_\d+\[(?P<node>\S+)\]"
+            r".* -> (?P<detail>\d{9,10})",
             "failure-counted",
         ),
     ),
@@ -257,8 +262,12 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         _plain("A processor failed", "token-lost"),
         _plain("Failed to receive the leave message", "no-goodbye"),
-        MessageForm(("Corosync main process ",), r".* not scheduled.* for (?P<reason>\d{1,12})[.\d]* ms", "paused"),
-        MessageForm(("Corosync Cluster Engine ",), r".*(?:starting up|started and ready)", "corosync-started"),
+        MessageForm(
+            ("Corosync main process ",), r".* not scheduled.* for (?P<reason>\d{1,12})[.\d]* ms", "paused"
+        ),
+        MessageForm(
+            ("Corosync Cluster Engine ",), r".*(?:starting up|started and ready)", "corosync-started"
+        ),
         _plain("Corosync Cluster Engine exiting normally", "corosync-stopped"),
         _plain("Node was shut down by a signal", "corosync-stopped"),
         MessageForm(("Members[",), r"Members\[\d+\]:(?P<reason>[ \d]*)", "members"),

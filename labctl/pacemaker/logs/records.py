@@ -14,7 +14,8 @@ from labctl.pacemaker.logs.messages import statement_of
 MAX_RECORDS = 200_000  # the newest are kept
 MAX_TEXT_BYTES = 500  # of a line that is kept as evidence
 UNUSED = frozenset({"inactive", "members"})  # frequent, and of no use for incidents
-HALF_YEAR, LEAP_YEAR = 183 * DAY, 366 * DAY
+LEAP_YEAR = 366 * DAY
+NEXT_YEAR = 90 * DAY  # a smaller step back is a corrected clock, or the start of another log in the file
 NO_YEAR_START = date(NO_YEAR, 1, 1).toordinal()
 TOLERANCE = 2 * DAY  # between a file's last line and its modification time, whatever the zone
 
@@ -76,10 +77,10 @@ def parse_log(lines: Iterable[tuple[int, bytes]], file: str, host: str, modified
             continue
         at = line.clock - (line.zone or 0)
         if not line.has_year:
-            if last is not None and abs(at - last) > 10 * 30 * DAY:  # across New Year, in either direction
-                shift += LEAP_YEAR if at < last else -LEAP_YEAR
-            elif last is not None and last - at > HALF_YEAR / 2:  # after a long silence
+            if last is not None and last - at > NEXT_YEAR:
                 shift += LEAP_YEAR
+            elif last is not None and at - last > LEAP_YEAR - 7 * DAY:  # a late line from before New Year
+                shift -= LEAP_YEAR
             last, at = at, at + shift
         source = sys.intern(line.host or host), file, number, raw[:MAX_TEXT_BYTES].rstrip()
         kept.append((LogRecord(at, line.zone, *source, *map(sys.intern, statement)), line.has_year))

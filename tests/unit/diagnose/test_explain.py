@@ -159,6 +159,25 @@ def test_nobody_knows_what_runs_on_a_lost_node():
 
 
 @pytest.mark.parametrize(
+    ("status", "command"), [("failed", "pcs"), ("pending", "crm_resource"), ("success", "")]
+)
+def test_a_start_that_waits_for_unfencing_names_the_device(status, command):
+    root = cib(primitive("app"), primitive("gate", provides="unfencing"))
+    history = (FenceEvent("n1", "on", "failed", at=1), FenceEvent("n1", "on", status, at=2))
+    view = replace(view_of(root), fencings=history)
+    cluster = ExplainedCluster(root, view, Placement.of(view_of(root, app="n1")))
+    lines = Story(Inquiry(cluster, {}), "app", is_live=True).account().lines
+    assert "".join(line.argv[0] for line in lines if "gate" in line.text) == command
+
+
+@pytest.mark.parametrize(("other", "is_named"), [(5, False), (20, True)])
+def test_a_weaker_preference_for_another_node_is_no_objection(other, is_named):
+    root = cib(primitive("a"), location("a", "n1", "10"), location("a", "n2", str(other)))
+    account = of_live(root, view_of(root, a="n1"), {"a": {"n1": 30, "n2": other}}, "a", Unreachable())
+    assert any("n2" in line.text for line in account.lines) == is_named
+
+
+@pytest.mark.parametrize(
     ("constraint", "expected"),
     [
         (element("rsc_order", resource_set("a", "b", "c")), "b<a c<b"),

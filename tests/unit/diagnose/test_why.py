@@ -86,6 +86,14 @@ def test_who_was_fenced_and_why(events) -> None:
     assert {event.about for event in concerning(events, "lostvip")} == {"lostvip"}
 
 
+def test_a_request_that_a_fencer_has_passed_on_keeps_the_reason_of_the_scheduler() -> None:
+    decided = LogEvent(1, "to-fence", "b", reason="shop failed there")
+    assert (
+        "shop"
+        in last_fencing([decided, LogEvent(9, "fenced", "b", "a", "reboot", "pacemaker-fenced")], "b")[1]
+    )
+
+
 def test_scores_are_those_of_the_last_step() -> None:
     scores = parse_scores((FOLDER / "scores.crm_simulate.xml").read_text())
     assert scores["fence-node1"] == {N1: -1_000_000, N2: 0, N3: 0}

@@ -49,7 +49,8 @@ def fenced(node, by, outcome="OK"):
 
 
 def transition(number):
-    return f"s: Calculated transition {number}, saving inputs in /var/lib/pacemaker/pengine/pe-input-{number}.bz2"
+    path = f"/var/lib/pacemaker/pengine/pe-input-{number}.bz2"
+    return f"s: Calculated transition {number}, saving inputs in {path}"
 
 
 def log_text(*entries):

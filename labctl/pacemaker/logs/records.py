@@ -83,7 +83,10 @@ def parse_log(lines: Iterable[tuple[int, bytes]], file: str, host: str, modified
                 shift -= LEAP_YEAR
             last, at = at, at + shift
         source = sys.intern(line.host or host), file, number, raw[:MAX_TEXT_BYTES].rstrip()
-        kept.append((LogRecord(at, line.zone, *source, *map(sys.intern, statement)), line.has_year))
+        kind, about, node, task, reason, detail = map(sys.intern, statement)
+        kept.append(
+            (LogRecord(at, line.zone, *source, kind, about, node, task, reason, detail), line.has_year)
+        )
         count += 1
     log = ParsedLog([record for record, _ in kept], [record for record, dated in kept if not dated])
     log.is_cut = count > len(kept)

@@ -73,7 +73,8 @@ DECIDED = f"Cluster node {N3} will be fenced: peer is no longer part of the clus
 def test_reports_of_one_event_are_merged_and_a_repeated_event_is_kept(reports, times) -> None:
     journals: dict[str, list[str]] = {}
     for at, node, words in reports:
-        journals.setdefault(node, []).append(f"{at:.1f} {node} pacemaker-controld[7]:  notice: {words}")
+        daemon = "schedulerd" if words == DECIDED else "controld"
+        journals.setdefault(node, []).append(f"{at:.1f} {node} pacemaker-{daemon}[7]:  notice: {words}")
     assert [event.at for event in history(journals, NAMES)] == times
 
 

@@ -19,6 +19,8 @@ from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.logs.records import ParsedLog
 
+NO_LOGS = "report.no_logs"  # as for a node of a report
+
 
 @operation
 def overview(lab: LabHandle) -> Overview:
@@ -64,7 +66,7 @@ def _review(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingF
         journals = dict(zip(machines, pool.map(journal, machines), strict=True))
     for name in (name for name, log in journals.items() if log is None):
         message = Text("The journal of {node} cannot be read now.", node=machines[name])
-        missing.append(MissingFile(code="report.no_logs", message=message, node=name, file=""))
+        missing.append(MissingFile(code=NO_LOGS, message=message, node=name, file=""))
     reference = facts.get(roster.reference or "")
     cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None
     scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+
 from labctl.api.cluster_events import HISTORY_SECONDS
 from labctl.api.handle import LabHandle, operation
 from labctl.api.why_overview import MissingFile, NodeLog, Overview, node_logs
@@ -18,6 +20,7 @@ from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.logs.records import ParsedLog
+from labctl.pacemaker.scheduler.simulation import live_cib
 
 NO_LOGS = "report.no_logs"  # as for a node of a report
 
@@ -70,4 +73,7 @@ def _review(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingF
     reference = facts.get(roster.reference or "")
     cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None
     scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
+    if cib is None and scheduler:
+        with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too
+            cib = live_cib(scheduler)
     return review(live_files([log for log in journals.values() if log], nodes, scheduler, cib))

@@ -6,26 +6,26 @@ import contextlib
 import shlex
 import time
 from collections.abc import Iterator, Sequence
-from functools import cache
 from pathlib import Path
+from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
 from labctl.api.handle import unprivileged_operation
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox
 from labctl.api.why_overview import MissingFile, Overview, node_logs
 from labctl.api.why_result import Reason, Source
-from labctl.api.why_saved import open_saved
 from labctl.base.context import Context, cancellation
 from labctl.base.errors import BadFile, unknown
 from labctl.base.text import Text, printable
 from labctl.diagnose.incidents.review import ClusterFiles, NamedInput, review
 from labctl.diagnose.why.saved import SavedCluster
-from labctl.image.sandbox import Sandbox
 from labctl.labfile.family import AUTO, load_family
 from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
 from labctl.pacemaker.logs.lines import marked_lines
 from labctl.pacemaker.logs.records import ParsedLog, parse_log
 from labctl.pacemaker.report import Report, open_report
+
+if TYPE_CHECKING:
+    from labctl.image.sandbox import Sandbox
 
 YEAR_2001 = 978307200  # an older modification time has been reset
 
@@ -40,14 +40,16 @@ def why_report(
     """
     if family != AUTO:
         load_family(family)
-
-    @cache
-    def sandbox(feature_set: str) -> Sandbox:
-        return pacemaker_sandbox(context, family, feature_set)
+    sandboxes: dict[str, Sandbox] = {}
 
     def load(cib: ET.Element, path: str) -> SavedCluster:
+        from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox  # slow, and logs alone need none
+
         context.say(Text("running the scheduler on {file}", file=printable(Path(path).name)))
-        runner = sandbox(cib.get("crm_feature_set", ""))
+        feature_set = cib.get("crm_feature_set", "")
+        if feature_set not in sandboxes:
+            sandboxes[feature_set] = pacemaker_sandbox(context, family, feature_set)
+        runner = sandboxes[feature_set]
         with blaming_the_image(runner):
             return SavedCluster(cib, path, runner, runner.feature_set)
 
@@ -79,6 +81,8 @@ def why_report(
 @unprivileged_operation
 def why_transition(context: Context, file: Path | str, *, family: str = AUTO) -> Overview:
     """What the scheduler decides for a saved CIB or scheduler input. Raises BadFile."""
+    from labctl.api.why_saved import open_saved
+
     saved, family = open_saved(context, Path(file), family)
     return Overview(
         reasons=[Reason(message=line.text, hint=shlex.join(line.argv)) for line in saved.overview()],

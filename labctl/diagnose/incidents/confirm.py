@@ -43,7 +43,7 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
         if origin.kind != "failed" or all(action.task != "Recover" for action in first.actions):
             _explain_change(verdict, first, open_plan, is_cause=draft.is_intended)
     if origin.kind not in ("planned", "stopped", "demoted"):
-        acting = [plan for plan in plans if plan.disruptions or _fences(draft, plan)]
+        acting = [plan for plan in plans[:20] if plan.disruptions or _fences(draft, plan)]
         # The side that has survived a split comes first.
         fencers = {record.node for record in draft.of("fenced")}
         for plan in sorted(acting, key=lambda plan: plan.host not in fencers and bool(draft.loss))[

@@ -69,12 +69,12 @@ class IncidentDraft:
             first = next(
                 (record for record in self.records if record.kind in ("failed", "fence-requested")), first
             )
-        near = (record for record in self.records if abs(record.at - first.at) <= SIMULTANEOUS_SECONDS)
+        near = (record for record in self.records[:200] if abs(record.at - first.at) <= SIMULTANEOUS_SECONDS)
         if first.kind in ("crashed", "corosync-gone"):
             crashes = [record for record in near if record.kind in ("crashed", "corosync-gone")]
             return min(crashes, key=lambda crash: (crash.about != "corosync", crash.kind == "crashed"))
         if first.kind in ("to-fence", "quorum-lost", "planned", "stopped", "demoted"):
-            faults = ("failed", "fence-requested", "lost", "shutdown")
+            faults = ("failed", "fence-requested", "lost", "crashed", "shutdown")
             return next((record for record in near if record.kind in faults), first)
         return first
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect, insort
 from dataclasses import replace
 
 from labctl.diagnose.incidents.index import ORDER, RecordIndex
@@ -16,23 +17,21 @@ RECOVERY_SECONDS = 600.0  # a recovery that the scheduler still plans after this
 
 def find_failures(index: RecordIndex) -> list[LogRecord]:
     """Records of the kind "failed". The node's own log is best; Pacemaker 1.1 leaves monitors out of it."""
-    times: dict[tuple[str, str], list[tuple[float, str]]] = {}
+    times: dict[tuple[str, str, str], list[float]] = {}
     failures: list[LogRecord] = []
 
-    def add(record: LogRecord, before: float) -> None:
+    def add(record: LogRecord, before: float | None) -> None:
+        """before: a known failure up to so many seconds earlier is the same one; None if none is."""
         resource = primitive_of(record.about)
-        known = times.setdefault((resource, record.node), [])
-        if not any(
-            -SAME_FAILURE_SECONDS <= record.at - at <= before and task == record.task for at, task in known
+        known = times.setdefault((resource, record.node, record.task), [])
+        if before is None or bisect(known, record.at - before) == bisect(
+            known, record.at + SAME_FAILURE_SECONDS
         ):
             failures.append(replace(record, kind="failed", about=resource, reason=_reason(index, record)))
-        known.append((record.at, record.task))
+        insort(known, record.at)
 
     for record in index.all("failed", "probe-failed"):
-        times.setdefault((primitive_of(record.about), record.node), []).append((record.at, record.task))
-        failures.append(
-            replace(record, kind="failed", about=primitive_of(record.about), reason=_reason(index, record))
-        )
+        add(record, None)
     for record in index.all("failure-seen"):
         add(record, SAME_FAILURE_SECONDS)
     for record in index.all("failure-counted"):

@@ -338,7 +338,7 @@ class _Sweep:
             failed = (
                 incident
                 for incident in reversed(self._changing.values())
-                if any(failure.node == node for failure in incident.of("failed"))
+                if any((own.kind, own.node) == ("failed", node) for own in reversed(incident.records))
             )
             since, earlier = self._fenced.get(record.host, (-math.inf, None))
             is_revenge = at - since <= LOOP_SECONDS and "not been seen" in record.reason

@@ -26,7 +26,11 @@ MONTHS = {
     )
 }
 
-EMPTY_PROBE = r"Result of probe operation for \S+ on \S+ (?:7 \()?[Nn]ot running"  # frequent, and no news
+# Frequent messages that begin with a marker, and are of no use in a log file.
+ROUTINE = (
+    r"Result of probe operation for \S+ on \S+ (?:7 \()?[Nn]ot running|Members\["
+    r"|Transition (?:\d+ )?(?:\(|aborted)"
+)
 _CLOCK = r"(?P<clock>\d\d:\d\d:\d\d)(?P<fraction>[.,]\d+)?"
 STAMPS = tuple(
     re.compile(pattern, re.ASCII)
@@ -128,8 +132,10 @@ def marked_lines(log: BinaryIO) -> Iterator[tuple[int, bytes]]:
             line_end = block.find(b"\n", hit) % (len(block) + 1)
             number += block.count(b"\n", position, start)
             position = start
-            # A log has zeros where a crash has cut it off.
-            yield number, block[start:line_end].rpartition(b"\0")[2][:MAX_LINE_BYTES]
+            line = block[start:line_end]
+            # Every daemon logs a node's state, and the controller's word is enough.
+            if b" state is now " not in line or b"controld" in line or b"crmd" in line:
+                yield number, line.rpartition(b"\0")[2][:MAX_LINE_BYTES]  # a crash leaves zeros in a log
         if not more:
             return
         number += block.count(b"\n", position, end)
@@ -149,7 +155,7 @@ def _searches() -> list[re.Pattern[bytes]]:
     """A message follows a colon or a bracket. A fixed first byte lets the re module skip ahead."""
     starts = markers(inner=False)
     first = re.escape("".join({marker[0] for marker in starts}))
-    start = f"(?=[{first}])(?!{EMPTY_PROBE})(?:{'|'.join(map(re.escape, starts))})"
+    start = f"(?=[{first}])(?!{ROUTINE})(?:{'|'.join(map(re.escape, starts))})"
     inner = "|".join(re.escape(marker[2:]) for marker in markers(inner=True) if marker.startswith("] "))
     return [
         re.compile(pattern.encode()) for pattern in (rf":(?!\d)[ \t]*+{start}", rf"\] (?:{start}|{inner})")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from labctl.base.text import Text
 from labctl.diagnose.incidents.draft import RESTARTS, IncidentDraft, node_of
 from labctl.diagnose.incidents.index import RecordIndex
-from labctl.diagnose.incidents.losses import Loss
+from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.incidents.sentences import clause, duration, is_timeout, names, short
 from labctl.pacemaker.cib.clones import primitive_of
@@ -111,7 +111,7 @@ def _of_fencing(origin: LogRecord) -> LoggedCause:
     return result
 
 
-def _of_loss(draft: IncidentDraft, loss: Loss, index: RecordIndex) -> LoggedCause:
+def _of_loss(draft: IncidentDraft, loss: NodeLoss, index: RecordIndex) -> LoggedCause:
     nodes, single = names(loss.nodes), loss.nodes[0] if len(loss.nodes) == 1 else ""
     if loss.kind == "node-paused":
         pause = loss.proof[0]
@@ -157,7 +157,7 @@ def _of_loss(draft: IncidentDraft, loss: Loss, index: RecordIndex) -> LoggedCaus
     return result
 
 
-def _silence(draft: IncidentDraft, loss: Loss, node: str, index: RecordIndex) -> str:
+def _silence(draft: IncidentDraft, loss: NodeLoss, node: str, index: RecordIndex) -> str:
     restart = index.following(loss.since, "booted", node) or index.following(
         loss.since, "corosync-started", node
     )
@@ -180,7 +180,7 @@ def _silence(draft: IncidentDraft, loss: Loss, node: str, index: RecordIndex) ->
     )
 
 
-def _of_split(draft: IncidentDraft, loss: Loss) -> LoggedCause:
+def _of_split(draft: IncidentDraft, loss: NodeLoss) -> LoggedCause:
     first = loss.sightings[0].host
     others = [node for node in loss.nodes if loss.saw(first, node)]
     side = sorted({*loss.nodes, *loss.observers} - set(others))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from labctl.diagnose.incidents.losses import Loss
+from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs.merge import ABOUT_NODES
 from labctl.pacemaker.logs.records import LogRecord
@@ -44,7 +44,7 @@ class IncidentDraft:
     records: list[LogRecord]
     before: LoggedPlan | None
     last: float
-    losses: list[Loss] = field(default_factory=list)
+    losses: list[NodeLoss] = field(default_factory=list)
     plans: list[LoggedPlan] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
     is_settled: bool = False
@@ -79,7 +79,7 @@ class IncidentDraft:
         return first
 
     @property
-    def loss(self) -> Loss | None:
+    def loss(self) -> NodeLoss | None:
         """The loss that is the first cause."""
         origin = self.origin
         return next((loss for loss in self.losses if origin in loss.sightings), None)

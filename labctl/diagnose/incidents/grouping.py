@@ -14,7 +14,7 @@ from typing import NamedTuple
 from labctl.diagnose.incidents.draft import FENCING, RESTARTS, IncidentDraft
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, find_failures
 from labctl.diagnose.incidents.index import ORDER, RecordIndex
-from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS, Loss, find_losses, membership
+from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS, NodeLoss, find_losses, membership
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.diagnose.incidents.plans import LoggedPlan, destination, find_plans, is_blocked, was_promoted
 from labctl.pacemaker.cib.clones import primitive_of
@@ -47,7 +47,7 @@ def group(
     }
     sweep = _Sweep(index, devices, OutageTracker(index, devices, {*clones, *instances}))
     kinds = sweep.handlers.keys() - {"failed", "member"}
-    occurrences: list[Loss | LoggedPlan | LogRecord] = [
+    occurrences: list[NodeLoss | LoggedPlan | LogRecord] = [
         *find_failures(index),
         *find_losses(index, members),
         *(record for record in members if record.kind == "member"),
@@ -55,7 +55,7 @@ def group(
         *plans,
     ]
     for item in sorted(occurrences, key=ORDER):
-        if isinstance(item, Loss):
+        if isinstance(item, NodeLoss):
             sweep.on_loss(item)
         elif isinstance(item, LoggedPlan):
             sweep.on_plan(item)
@@ -237,7 +237,7 @@ class _Sweep:
 
     # -- nodes --------------------------------------------------------------------------------------
 
-    def on_loss(self, loss: Loss) -> None:
+    def on_loss(self, loss: NodeLoss) -> None:
         at, is_orderly = loss.at, loss.kind == "node-left"
         claims = [claim for node in loss.nodes if (claim := self._claim(node, at))]
         explained = (

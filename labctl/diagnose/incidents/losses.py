@@ -18,7 +18,7 @@ LossKind = Literal["node-paused", "split", "isolated", "node-lost", "node-left"]
 
 
 @dataclass(eq=False)
-class Loss:
+class NodeLoss:
     """sightings: records of the kind "lost".  since: when the first node missed the token.
 
     proof: the records that decide the kind. "isolated": only the side without quorum has logs.
@@ -79,13 +79,13 @@ def membership(index: RecordIndex, ids: Mapping[str, str]) -> list[LogRecord]:
     return sorted([*records, *index.all("lost", "member")], key=ORDER)
 
 
-def find_losses(index: RecordIndex, records: list[LogRecord]) -> list[Loss]:
+def find_losses(index: RecordIndex, records: list[LogRecord]) -> list[NodeLoss]:
     """records: those of membership()."""
-    losses: list[Loss] = []
+    losses: list[NodeLoss] = []
     for batch in _batches([record for record in records if record.kind == "lost"]):
         loss = next((loss for loss in reversed(losses[-8:]) if _belongs(index, loss, batch)), None)
         if loss is None:
-            losses.append(Loss(batch))
+            losses.append(NodeLoss(batch))
         else:
             loss.sightings += batch
     for loss in losses:
@@ -109,7 +109,7 @@ def _batches(sightings: list[LogRecord]) -> Iterator[list[LogRecord]]:
     return iter(batches)
 
 
-def _belongs(index: RecordIndex, loss: Loss, batch: list[LogRecord]) -> bool:
+def _belongs(index: RecordIndex, loss: NodeLoss, batch: list[LogRecord]) -> bool:
     """Another node's report of the same nodes, or the view of the other side, which can come much later."""
     observer, at = batch[0].host, batch[0].at
     if at - loss.at > LONGEST_PAUSE_SECONDS or index.between(loss.at, at, "corosync-started", host=observer):
@@ -133,7 +133,7 @@ def _token_lost(index: RecordIndex, host: str, at: float) -> list[LogRecord]:
     return index.between(earlier[-1].at if earlier else start, at, "token-lost", host=host)[:1]
 
 
-def _classify(index: RecordIndex, loss: Loss) -> None:
+def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     at, nodes, observers = loss.at, loss.nodes, loss.observers
     tokens = sorted((token for host in observers for token in _token_lost(index, host, at)), key=ORDER)
     silence = index.between(at - 1, at + SAME_RING_SECONDS, "no-goodbye")

@@ -10,6 +10,8 @@ from labctl.diagnose.incidents.account import stamp
 from labctl.diagnose.incidents.result import Incident
 from labctl.pacemaker.logs.merge import MergedLogs
 
+__all__ = ["Incident", "MissingFile", "NodeLog", "Overview", "node_logs"]
+
 
 class NodeLog(Result):
     """The time that a node's cluster messages cover."""

@@ -10,8 +10,7 @@ from labctl.base.text import Joined, MappedText, Text, printable
 from labctl.cli import console
 
 if TYPE_CHECKING:
-    from labctl.api.why_overview import Overview
-    from labctl.diagnose.incidents.result import Incident
+    from labctl.api.why_overview import Incident, Overview
 
 MOST_IN_FULL = 20  # the newest incidents; the others get one line each
 MOST_LINES = {"consequences": 12, "evidence": 6, "downtime": 10}

@@ -67,7 +67,8 @@ class Narrator:
         ]
         proof = [*logged.proof, *(record for loss in draft.losses[:4] for record in loss.proof)]
         saved = [plan.saved for plan in draft.plans[:1] if plan.saved]
-        resources = [cause.resource, *(own.resource for own in (*consequences, *draft.outages))]
+        resources = [cause.resource, *(own.resource for own in consequences)]
+        resources += [outage.resource for outage in draft.outages]
         nodes = [cause.node, *(draft.loss.nodes if draft.loss else ()), *(own.node for own in consequences)]
         before = self.input_name(draft.before) if draft.before else ""
         return Incident(

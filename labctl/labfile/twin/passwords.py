@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -12,6 +13,8 @@ _WORDS = (
     r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
     r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
 )
+# Every pattern needs one of these; looking for them is much faster.
+_STEMS = ("pass", "pw", "secret", "token", "credential", "community", "key", "://", "-u")
 SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
 CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
 # Each pattern's first group precedes a password: in a URL, as NAME=VALUE, after an option, after curl's -u.
@@ -50,7 +53,22 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
     configuration.remove(unwanted)
 
 
+def masker(configuration: CibConfiguration) -> Callable[[str], str]:
+    """As without_passwords(), but it also removes the configuration's own wherever they appear."""
+    pairs = (
+        pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", ""))
+    )
+    values = {pair.get("value", "") for pair in pairs} - {"true", "false"}
+    secrets = sorted((value for value in values if len(value) > 3), key=len, reverse=True)
+    # As whole words only, because a weak password may be part of a name.
+    known = re.compile(
+        "|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(own)}(?![\w-])" for own in secrets) or "$^"
+    )
+    return lambda text: text and without_passwords(known.sub(REMOVED, text))
+
+
 def without_passwords(text: str) -> str:
-    for pattern in (*EMBEDDED, MYSQL_OPTION) if len(text) > 4 else ():
+    lower = text.casefold()
+    for pattern in (*EMBEDDED, MYSQL_OPTION) if any(stem in lower for stem in _STEMS) else ():
         text = pattern.sub(rf"\g<1>{REMOVED}", text)
     return text

@@ -73,7 +73,8 @@ DECIDED = f"Cluster node {N3} will be fenced: peer is no longer part of the clus
 def test_reports_of_one_event_are_merged_and_a_repeated_event_is_kept(reports, times) -> None:
     journals: dict[str, list[str]] = {}
     for at, node, words in reports:
-        journals.setdefault(node, []).append(f"{at:.1f} {node} pacemaker-controld[7]:  notice: {words}")
+        daemon = "schedulerd" if words == DECIDED else "controld"
+        journals.setdefault(node, []).append(f"{at:.1f} {node} pacemaker-{daemon}[7]:  notice: {words}")
     assert [event.at for event in history(journals, NAMES)] == times
 
 
@@ -84,6 +85,14 @@ def test_who_was_fenced_and_why(events) -> None:
         assert (found[0].node, found[0].reason) == (N1, asked)
     assert last_fencing(events, N1) is None
     assert {event.about for event in concerning(events, "lostvip")} == {"lostvip"}
+
+
+def test_a_request_that_a_fencer_has_passed_on_keeps_the_reason_of_the_scheduler() -> None:
+    decided = LogEvent(1, "to-fence", "b", reason="shop failed there")
+    assert (
+        "shop"
+        in last_fencing([decided, LogEvent(9, "fenced", "b", "a", "reboot", "pacemaker-fenced")], "b")[1]
+    )
 
 
 def test_scores_are_those_of_the_last_step() -> None:

@@ -4,6 +4,6 @@ extends: centos
 release: "10"
 proven: false
 cpu_model: Haswell-noTSX # x86-64-v3, which EL10 requires
-capabilities: [] # no Resilient Storage
+capabilities: [pacemaker3] # no Resilient Storage
 values:
   pcs_web_ui: "no" # a Cockpit application instead

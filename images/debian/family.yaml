@@ -9,7 +9,7 @@ os_ids: [debian]
 auto: 20
 proven: true
 cpu_model: Nehalem # x86-64-v2 and no more: wide vectors are slow to emulate
-capabilities: [dlm, drbd]
+capabilities: [crmsh, dlm, drbd]
 # logical name: systemd unit
 units:
   ssh: ssh.service

@@ -5,6 +5,7 @@ release: "13"
 base_from_packages:
   suite: trixie
 proven: true
+capabilities: [crmsh, dlm, drbd, pacemaker3]
 paths:
   iscsi_records: /var/lib/iscsi
   postgresql_data: /var/lib/postgresql/17/main

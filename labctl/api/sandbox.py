@@ -22,11 +22,10 @@ from labctl.image.sandbox import (
     version,
 )
 from labctl.image.store import ImageStore
-from labctl.labfile.family import AUTO, families, load_family
+from labctl.labfile.family import AUTO, families, families_with, load_family
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import crm_text
 
-CRMSH_FAMILIES = ("debian", "debian13")  # CentOS has no such package
 _OLDEST = ".".join(map(str, OLDEST_ON_HOST))
 
 
@@ -108,8 +107,9 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
         return host
     _require_root_without(Text("crmsh, and Pacemaker's tools in version {version} or later", version=_OLDEST))
     store = ImageStore(image_store())
-    stored = filter(None, (stored_sandbox(name, store) for name in reversed(CRMSH_FAMILIES)))
-    plain = next(stored, None) or _obtained(context, CRMSH_FAMILIES[0], store)
+    names = families_with("crmsh")
+    stored = filter(None, (stored_sandbox(name, store) for name in reversed(names)))
+    plain = next(stored, None) or _obtained(context, names[0], store)
     if crm_text.is_available(plain):
         return plain
     require_podman()

@@ -15,7 +15,7 @@ from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
 from labctl.base.context import Context
 from labctl.host.callers import caller_account
 from labctl.image.sandbox import HOST
-from labctl.labfile.family import AUTO
+from labctl.labfile.family import AUTO, families_with
 from labctl.labfile.twin import output as twin_output
 from labctl.labfile.twin.convert import checked, convert
 from labctl.labfile.twin.lab_file import CIB_NAME
@@ -26,7 +26,6 @@ from labctl.pacemaker.cib import schema
 LAB_FILE = "compose.yaml"
 LIST_FILE = "substitutions.txt"
 COMMON_SCHEMA = schema.version(cibfile.ASSUMED_SCHEMA)
-PACEMAKER_3_FAMILY = "debian13"
 
 
 class ImportResult(Result):
@@ -65,7 +64,7 @@ def import_cluster(
     with blaming_the_image(sandbox):
         cib = checked(source.root, sandbox, str(file), report)
     if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
-        family = PACEMAKER_3_FAMILY if sandbox.family == HOST else sandbox.family
+        family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
     twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)
     account = caller_account() if os.geteuid() == 0 else None
     twin_output.write(

@@ -37,7 +37,7 @@ ALLOWED = {
     "down": "keep",
     "status": "watch events",
     "validate": "verbose",
-    "why": "name",
+    "why": "names",
     "logs": "node follow lines unit",
     "wait resource": "name state on not_on timeout",
     "wait node": "name state timeout",

@@ -97,6 +97,12 @@ def auto_families() -> list[str]:
     return [name for _, name in sorted((rank, name) for name, rank in ranks.items() if rank is not None)]
 
 
+def families_with(capability: str) -> list[str]:
+    """The families that list this capability; the proven ones come first."""
+    capable = [family for family in map(load_family, families()) if capability in family.capabilities]
+    return [family.name for family in sorted(capable, key=lambda family: not family.proven)]
+
+
 def load_family(name: str) -> Family:
     """The family of this name. Raises UsageError for an unknown one, BadFile for broken data."""
     return _load(name, _search_path())

@@ -45,7 +45,9 @@ OWNERS = {
     "Faults and snapshots": lambda: [Lab],
     "Drills and resource agents": lambda: [Lab],
     "Images and the host": lambda: imported_modules("labctl.api.images", "labctl.api.doctor"),
-    "Saved CIBs": lambda: imported_modules("labctl.api.twin", "labctl.api.why_saved", "labctl.api.audit"),
+    "Saved CIBs": lambda: imported_modules(
+        "labctl.api.twin", "labctl.api.why_saved", "labctl.api.why_report", "labctl.api.audit"
+    ),
     "Waits": lambda: [Lab],
     "Node": lambda: [Node],
     "Errors": lambda: [LabError("")],

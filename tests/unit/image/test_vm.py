@@ -107,7 +107,7 @@ def test_each_family_demands_the_modules_of_its_capabilities(family: str) -> Non
     asked = run(["sh", "-euc", f"{script}echo $modules; echo $units"], timeout=20)
     modules, units = (set(line.split()) for line in asked.stdout.splitlines())
     assert {"softdog", "i6300esb", "iscsi_tcp", "target_core_mod", "nfsd"} <= modules
-    assert modules & {"dlm", "drbd"} == loaded.capabilities
+    assert modules & {"dlm", "drbd"} == loaded.capabilities - {"crmsh", "pacemaker3"}  # no modules
     assert ("gfs2" in modules) == ("dlm" in modules)
     assert {"NetworkManager.service", "qemu-guest-agent.service", loaded.units["iscsi_login"]} <= units
 

@@ -39,7 +39,7 @@ class ServicePrediction(Result):
     nodes: list[str] = Field(
         description="Where it runs in the end; a promotable clone, where it is promoted."
     )
-    outage: OutageRange | None = Field(description="Of a recovery, unless another instance goes on.")
+    outage: OutageRange | None = Field(description="Of a recovery, unless another instance keeps running.")
     causes: list[AuditCause]
 
 

@@ -25,7 +25,7 @@ ROLE_CHANGES = ("start", "stop", "promote", "demote")
 class ServiceVerdict:
     """nodes: where it runs in the end; a promotable clone, where it is promoted.
 
-    outage: of a recovery; None if another instance goes on, or a timer is unknown.
+    outage: of a recovery; None if another instance keeps running, or a timer is unknown.
     """
 
     service: str

@@ -26,7 +26,7 @@ NO_STATEMENT = re.compile(
     r"(configure|show|verify|commit|end|up|quit|exit|bye)\s*)"
 )
 TYPICAL = re.compile(r"(?m)^(?:primitive \S+\s|rsc_template \S+\s|property .*[=\\])")
-# crmsh goes on after some errors, e.g. without a member of a group. The exceptions come from the DRIVER.
+# crmsh continues after some errors, e.g. without a member of a group. The exceptions come from the DRIVER.
 ERROR = re.compile(r"(?m)^ERROR: (?:[0-9]+: )?+(?!\S+ exited with)(.*)")
 
 # crmsh puts the names of agents into shell commands, to read their metadata. The text is not trusted, and the

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from labctl.api.course.session import Course
     from labctl.api.drill_result import DrillResult
     from labctl.api.drills import DrillName, DrillOptions
+    from labctl.api.exam.session import LabExam
     from labctl.api.node import Node
     from labctl.api.up import UpResult
     from labctl.lab.options import UpKeywords
@@ -157,3 +158,9 @@ class Lab(LabHandle):
         from labctl.api.course.session import Course
 
         return Course(self, directories)
+
+    def exam(self, directories: Sequence[Path | str] = ()) -> LabExam:
+        """The exam in this lab. directories: a teacher's exercises, from which an exam file may borrow."""
+        from labctl.api.exam.session import LabExam
+
+        return LabExam(self, directories)

@@ -7,6 +7,7 @@ from typing import Self
 
 from pydantic import Field
 
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result, internal
 from labctl.base.errors import LabError
@@ -129,6 +130,7 @@ def list_snapshots(lab: LabHandle) -> SnapshotList:
 @operation
 def restore(lab: LabHandle, name: str, *, lock_timeout: float = 0) -> SnapshotRestored:
     """Discard the lab's state and start it from a snapshot. Raises UsageError, BadFile, Busy, HostLacks."""
+    refuse_during_exam(lab)
     progress = UpProgress(lab.context.say, lab.context.stage)
     restored = restore_lab(lab.require_exists(), name, progress, lock_timeout=lock_timeout)
     return SnapshotRestored(

@@ -7,6 +7,7 @@ from typing import Unpack
 
 from pydantic import Field
 
+from labctl.api.exam_rules import in_exam, refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, internal
 from labctl.base.context import Interrupted
@@ -75,14 +76,20 @@ class UpResult(Result):
 def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords]) -> UpResult:
     """Create or repair the lab. The arguments are the options of `labctl up`.
 
-    During an exercise it builds no more than the exercise's starting state and repairs nothing, because the
+    During an exercise or exam it builds no more than its starting state and repairs nothing, because the
     missing or broken part may be the student's task.
     """
     options = UpOptions.checked(**keywords)
     exercise = active_exercise(lab)
-    until = Until(options.until) if options.until else _default_until(lab, exercise)
+    if exam := in_exam(lab):
+        until = lab.resolved().until
+        if options.until and Until(options.until) is not until:
+            refuse_during_exam(lab)
+    else:
+        until = Until(options.until) if options.until else _default_until(lab, exercise)
+    repair = not (exercise or exam)
     request = UpRequest(
-        lab.name, options, until=until, dry_run=dry_run, check=True, repair=not exercise, select=_select
+        lab.name, options, until=until, dry_run=dry_run, check=not exam, repair=repair, select=_select
     )
     _provide_programs(lab, request)
     progress = UpProgress(lab.context.say, lab.context.stage)

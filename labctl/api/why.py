@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.faults import active_faults
 from labctl.api.handle import LabHandle, operation
 from labctl.api.why_result import Explanation, Reason, account_fields
@@ -28,6 +29,7 @@ __all__ = ["Explanation", "why"]
 @operation
 def why(lab: LabHandle, name: str) -> Explanation:
     """Explain the state of a resource, group, clone or node. Raises UsageError if there is none."""
+    refuse_during_exam(lab)
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:

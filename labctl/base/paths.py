@@ -83,6 +83,7 @@ class LabPaths:
     logs = _Child("log")
     concealed = _Child("log/concealed")  # exists while an exercise hides the state from the web page
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
+    exam = _Child("log/exam.json")  # exists while an exam is open
     drill = _Child(
         "drill.json"
     )  # what a drill has put into the lab, while it is there (labctl.trials.drills)

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from labctl.api.course import students as progress
 from labctl.api.course.results import Export, Record
 from labctl.api.course.teaching import course_timetable
+from labctl.api.exam.results import Sitting, for_teacher
 from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
@@ -69,6 +70,9 @@ def _status(
         FailingCheck(id=key, task=one.task, expected=points.get(key), since=_epoch(one.since))
         for key, one in failing.items()
     ]
+    exam = for_teacher(export.exams)
+    if exam and attempt and _epoch(attempt.started) > _epoch(exam.started):
+        exam = None
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
@@ -82,6 +86,7 @@ def _status(
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
         done=_done(export),
+        exam=exam,
     )
 
 
@@ -103,6 +108,7 @@ def _grades(student: Student, export: Export) -> Grades:
         hints=sum(one.hints for one in export.exercises.values()),
         solved=[name for name, one in export.activity.items() if one.solves or export.exercises[name].solved],
         exercises=export.exercises,
+        exam=for_teacher(export.exams),
     )
 
 
@@ -128,7 +134,27 @@ def as_csv(grades: ClassGrades, context: Context) -> bytes:
     for one in grades.students:
         cells = [cell(one.exercises.get(name)) for name in grades.exercises]
         rows.append([one.id, one.name, one.number, one.done, one.hints, len(one.solved), *cells])
-    return to_csv(rows)
+    exams = _exam_columns([student.exam for student in grades.students], context)
+    return to_csv([[*row, *more] for row, more in zip(rows, exams, strict=True)])
+
+
+def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[list[str | int]]:
+    """The headings, and a row for each student. There are no columns if nobody has taken an exam."""
+    objectives = list(dict.fromkeys(name for exam in exams if exam for name in exam.objectives))
+    titles = (Text("exam"), Text("seed"), Text("result"), Text("points"), Text("total"), Text("minutes late"))
+    headings: list[str | int] = [*map(context.translate, titles), *objectives] if any(exams) else []
+
+    def row(exam: Sitting | None) -> list[str | int]:
+        cells: list[str | int] = []
+        if exam and exam.points is None:
+            cells = [exam.exam, exam.seed, context.translate(Text("not submitted"))]
+        elif exam:
+            verdict = context.translate(Text("pass") if exam.passed else Text("fail"))
+            cells = [exam.exam, exam.seed, verdict, exam.points or 0, exam.total, exam.late_minutes]
+            cells += [exam.objectives[name].points if name in exam.objectives else "" for name in objectives]
+        return cells + [""] * (len(headings) - len(cells))
+
+    return [headings, *map(row, exams)]
 
 
 def _done(export: Export) -> int:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 
 from labctl.api.course.teaching import require_known
+from labctl.api.exam.results import MAX_SEED
+from labctl.api.exam.session import random_seed, read_exam, require_valid
 from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import UsageError
@@ -12,11 +15,11 @@ from labctl.base.text import Text
 from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend, outcome
-from labctl.classroom.record import ClassRecord, Store
+from labctl.classroom.record import ClassRecord, Store, Student
 from labctl.classroom.results import Outcomes, StudentOutcome
-from labctl.classroom.tasks import Heal, Inject, Reset, StartExerciseTask
+from labctl.classroom.tasks import Heal, Inject, Reset, StartExamTask, StartExerciseTask, SubmitExamTask
 
-Action = StartExerciseTask | Inject | Heal | Reset
+Action = StartExerciseTask | SubmitExamTask | Inject | Heal | Reset
 
 
 def place_of(store: Store, record: ClassRecord) -> ClassBackend:
@@ -45,6 +48,39 @@ def act(
         done = place.for_each(
             record, chosen, action.task, lambda one: place.run(record, one, action), on_outcome
         )
+    return Outcomes(name=name, dry_run=dry_run, students=done)
+
+
+@operation
+def start_exam(
+    _context: Context,
+    name: str,
+    students: Sequence[str] = (),
+    file: Path | None = None,
+    *,
+    seed: int | None = None,
+    minutes: int | None = None,
+    again: bool = False,
+    dry_run: bool = False,
+) -> Outcomes:
+    """Start an exam in these students' labs. Raises BadFile, UsageError.
+
+    seed: each student's is this plus their id; by default each gets a random one.
+    """
+    store = Store(name)
+    record = store.load()
+    chosen, place = record.select(students), place_of(store, record)
+    require_valid(seed, minutes)
+    exam = read_exam(file, record.courses).without_solution()
+
+    def start(student: Student) -> None:
+        own = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
+        place.run(record, student, StartExamTask(exam=exam, seed=own, minutes=minutes, again=again))
+
+    if dry_run:
+        done = [outcome(record, student, "exam") for student in chosen]
+    else:
+        done = place.for_each(record, chosen, "exam", start)
     return Outcomes(name=name, dry_run=dry_run, students=done)
 
 

@@ -8,11 +8,25 @@ from pydantic import Field
 
 from labctl.api.course.results import Record
 from labctl.api.course.teaching import ExerciseFit
+from labctl.api.exam.results import Sitting
 from labctl.api.result import Message, Result
 from labctl.web.protocol import ErrorMessage
 
 LabState = Literal["running", "starting", "stopped", "absent", "lost", "unknown"]
-Step = Literal["none", "start", "recover", "copy", "exercise", "fault", "heal", "reset", "remove", "stop"]
+Step = Literal[
+    "none",
+    "start",
+    "recover",
+    "copy",
+    "exercise",
+    "fault",
+    "heal",
+    "reset",
+    "remove",
+    "stop",
+    "exam",
+    "submit",
+]
 
 
 class Person(Result):
@@ -90,6 +104,9 @@ class StudentStatus(Person):
     hints: int = Field(description="Shown in this attempt.")
     solved: bool = Field(description="Whether this attempt used the reference solution.")
     done: int = Field(description="Number of exercises passed.")
+    exam: Sitting | None = Field(
+        default=None, description="As in the grades, unless the student has started an exercise after it."
+    )
 
 
 class ClassStatus(Result):
@@ -105,6 +122,9 @@ class Grades(Person):
     hints: int
     solved: list[str] = Field(description="The exercises in which the reference solution was ever used.")
     exercises: dict[str, Record] = Field(description="Those that the student has started.")
+    exam: Sitting | None = Field(
+        default=None, description="The last one that the teacher assigned; without one, the student's own."
+    )
 
 
 class ClassGrades(Result):

@@ -9,6 +9,8 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, JsonValue
 
 from labctl.api.course.following import attempt_state
+from labctl.api.exam.session import Exam
+from labctl.api.exam_rules import in_exam
 from labctl.api.lab import Lab
 from labctl.api.ls import states
 from labctl.api.up import remove_defaults, set_defaults, up
@@ -17,6 +19,7 @@ from labctl.classroom.record import ClassRecord, LabSettings, Model
 from labctl.web.protocol import encoded
 
 LOCK_SECONDS = 120.0  # the student may be resetting the lab at that moment
+GRADING_SECONDS = 1800.0  # the student's own submission may be waiting for its turn
 INITIAL_SNAPSHOT = "fresh"
 DETAILED = frozenset({"daemon", "disk", "amount"})  # options of faults for which the page has no field
 
@@ -63,8 +66,33 @@ class StartExerciseTask(Model):
         lab.course(spec.courses).start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
 
 
+class StartExamTask(Model):
+    """It carries the exam, so an instance needs no file. A student who has had it is left alone."""
+
+    task: Literal["exam"] = "exam"
+    exam: Exam
+    seed: int
+    minutes: int | None = None
+    again: bool = False
+
+    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
+        lab.exam(spec.courses).assign(
+            self.exam, seed=self.seed, minutes=self.minutes, again=self.again, lock_timeout=LOCK_SECONDS
+        )
+
+
+class SubmitExamTask(Model):
+    """Grade the open exam, if there is one."""
+
+    task: Literal["submit"] = "submit"
+
+    def run(self, lab: Lab, _: ClassLabSpec) -> None:
+        if in_exam(lab):
+            lab.exam().submit(lock_timeout=GRADING_SECONDS)
+
+
 class Reset(Model):
-    """Back to the start of the active exercise, or else to the state of a new lab."""
+    """Back to the start of the open exam or the active exercise, or else to the state of a new lab."""
 
     task: Literal["reset"] = "reset"
     recreate: bool = False
@@ -74,6 +102,8 @@ class Reset(Model):
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
             Start().run(lab, spec)
+        elif in_exam(lab):
+            lab.exam().start(reset=True, lock_timeout=LOCK_SECONDS)
         elif not exercise:
             lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
         if exercise:
@@ -129,7 +159,8 @@ class Remove(Model):
 
 
 Task = Annotated[
-    Start | StartExerciseTask | Reset | Inject | Heal | ListFaults | Remove, Field(discriminator="task")
+    Start | StartExerciseTask | StartExamTask | SubmitExamTask | Reset | Inject | Heal | ListFaults | Remove,
+    Field(discriminator="task"),
 ]
 
 

@@ -26,7 +26,7 @@ MODULES = {
     "doctor": "doctor", "guide": "course", "hint": "course", "solve": "course", "debrief": "course",
     "finish": "course", "work": "work", "check": "check", "web": "web", "schema": "schema", "wait": "wait",
     "fault": "fault", "drill": "drill", "agent": "agent", "image": "image", "snapshot": "snapshot",
-    "exercise": "exercise", "progress": "progress", "class": "classes",
+    "exercise": "exercise", "progress": "progress", "exam": "exam", "class": "classes",
 }  # fmt: skip
 
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from labctl.base.errors import FAILED, OK, LabError
 from labctl.base.paths import class_flag
 from labctl.base.text import Joined, Text
-from labctl.cli import console
+from labctl.cli import console, exam_output
 
 if TYPE_CHECKING:
     from labctl.classroom.results import (
@@ -28,6 +28,8 @@ STEPS = {
     "recover": Text("start the lab on another host"),
     "copy": Text("copy the lab to another host"),
     "exercise": Text("start the exercise"),
+    "exam": Text("start the exam"),
+    "submit": Text("grade the exam"),
     "fault": Text("inject the fault"),
     "heal": Text("heal all faults"),
     "reset": Text("reset the lab"),
@@ -137,7 +139,7 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
             _who(one),
             STATES[one.state],
             Text("opened") if one.opened else "",
-            one.exercise or "",
+            Text("exam") if one.exam else one.exercise or "",
             _progress(one, result.time),
             str(one.hints or ""),
             Text("used") if one.solved else "",
@@ -165,7 +167,12 @@ def grades(result: ClassGrades) -> None:
     rows = [
         [one.id, _who(one), str(one.done), str(one.hints), ", ".join(one.solved)] for one in result.students
     ]
-    console.table([Text("id"), Text("student"), Text("passed"), Text("hints"), Text("solutions used")], rows)
+    headings = [Text("id"), Text("student"), Text("passed"), Text("hints"), Text("solutions used")]
+    if any(student.exam for student in result.students):
+        headings.append(Text("exam"))
+        for row, student in zip(rows, result.students, strict=True):
+            row.append(exam_output.summary(student.exam, time.time()))
+    console.table(headings, rows)
 
 
 def _who(person: Person) -> str:
@@ -173,6 +180,8 @@ def _who(person: Person) -> str:
 
 
 def _progress(student: StudentStatus, now: float) -> str:
+    if student.exam:
+        return exam_output.summary(student.exam, now)
     if not student.failing:
         return Text("passed") if student.passed else ""
     first = student.failing[0]

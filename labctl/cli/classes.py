@@ -18,6 +18,7 @@ from labctl.base.paths import DEFAULT_CLASS, require_output_path
 from labctl.base.text import Joined, Text
 from labctl.cli import class_material, class_output, console, fault
 from labctl.cli.course_options import LangOption
+from labctl.cli.exam import ExamFile, MinutesOption
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, cli_context, showing_progress
 
@@ -54,6 +55,8 @@ def register(app: typer.Typer) -> None:
     add(group, "links", links, result=f"{RESULTS}:StudentLinks", examples=["labctl class links 07 --renew"])
     examples = ["labctl class exercise day2/first-resource"]
     add(group, "exercise", exercise, result=f"{RESULTS}:Outcomes", examples=examples)
+    examples = ["labctl class exam --minutes 150", "labctl class exam --submit"]
+    add(group, "exam", exam, result=f"{RESULTS}:Outcomes", examples=examples)
     add(group, "fault", inject, result=f"{RESULTS}:Outcomes", examples=["labctl class fault power-off node2"])
     add(group, "heal", heal, result=f"{RESULTS}:Outcomes")
     add(group, "reset", reset, result=f"{RESULTS}:Outcomes", examples=["labctl class reset 07"])
@@ -174,6 +177,40 @@ def exercise(
     from labctl.classroom.tasks import StartExerciseTask
 
     return _act(name, students, StartExerciseTask(name=target), dry_run=dry_run, as_json=as_json)
+
+
+def exam(
+    file: ExamFile = None,
+    seed: Annotated[
+        int | None,
+        typer.Option("--seed", metavar="N", help="A student's seed is N plus their id. Default: random."),
+    ] = None,
+    minutes: MinutesOption = None,
+    again: Annotated[
+        bool, typer.Option("--again", help="Also start it anew for students who have already had it.")
+    ] = False,
+    submit: Annotated[bool, typer.Option("--submit", help="End and grade the open exams instead.")] = False,
+    students: StudentOption = None,
+    name: ClassOption = DEFAULT_CLASS,
+    dry_run: DryRun = False,
+    as_json: JsonOption = False,
+) -> int:
+    """Start an exam in every lab, with a paper of its own for each student.
+
+    Students who have already had this exam keep their work or their result.
+    """
+    from labctl.classroom import labs
+    from labctl.classroom.tasks import SubmitExamTask
+
+    if submit:
+        if again or _given(file=file, seed=seed, minutes=minutes):
+            raise UsageError(Text("--submit takes no other settings."), fix="labctl class exam --submit")
+        return _act(name, students, SubmitExamTask(), dry_run=dry_run, as_json=as_json)
+    with showing_progress("labctl class exam", quiet=as_json) as context:
+        result = labs.start_exam(
+            context, name, students or (), file, seed=seed, minutes=minutes, again=again, dry_run=dry_run
+        )
+    return class_output.outcomes(result, as_json=as_json)
 
 
 def inject(
@@ -327,7 +364,9 @@ def down(
 def _act(name: str, students: list[str] | None, action: Action, *, dry_run: bool, as_json: bool) -> int:
     from labctl.classroom import labs
 
-    with showing_progress(f"labctl class {action.task}", quiet=as_json) as context:
+    with showing_progress(
+        f"labctl class {'exam --submit' if action.task == 'submit' else action.task}", quiet=as_json
+    ) as context:
         result = labs.act(context, name, students or (), action, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)
 

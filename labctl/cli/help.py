@@ -32,6 +32,7 @@ def sections() -> dict[str, tuple[str, ...]]:
             "solve",
             "debrief",
             "finish",
+            "exam",
             "progress",
             "class",
         ),

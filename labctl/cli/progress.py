@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime as dt
+import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -11,7 +12,7 @@ import typer
 
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Joined, Text
-from labctl.cli import console
+from labctl.cli import console, exam_output
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
@@ -110,6 +111,7 @@ def report(
         _print_exercises(result.students[0])
     elif result.summaries:
         _print_class(result.summaries)
+        _print_exams(result.students)
     elif directory is None:
         console.line(Text("Nobody has started an exercise on this host."))
     else:
@@ -131,6 +133,21 @@ def _print_exercises(result: Export) -> None:
     for name, activity in result.activity.items():
         if activity.failing and result.exercises[name].state == "open":
             console.labelled(f"{name}: ", _failures(activity.failing))
+    for sitting in result.exams:
+        label = Text("exam {exam}, seed {seed}: ", exam=sitting.exam, seed=sitting.seed)
+        console.labelled(console.translate(label), exam_output.summary(sitting, time.time()))
+
+
+def _print_exams(exports: list[Export]) -> None:
+    from labctl.api.exam.results import for_teacher
+
+    rows = [
+        [each.student, sitting.exam, exam_output.summary(sitting, time.time()), str(len(each.exams))]
+        for each in sorted(exports, key=lambda each: each.student)
+        if (sitting := for_teacher(each.exams))
+    ]
+    if rows:
+        console.table([Text("student"), Text("exam"), Text("result"), Text("attempts")], rows)
 
 
 def _solves(result: Export, name: str) -> int:

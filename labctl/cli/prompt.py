@@ -21,6 +21,7 @@ from typing import Any
 import typer
 import typer.exceptions
 
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle
 from labctl.base import run
 from labctl.base.errors import FAILED, OK, USAGE, LabError, NotPermitted, UsageError, did_you_mean
@@ -65,6 +66,9 @@ ALLOWED = {
     "solve": "show",
     "debrief": "name",
     "finish": "",
+    "exam start": "seed minutes reset",
+    "exam status": "",
+    "exam submit": "yes",
     "progress show": "",
     "progress export": "",
 }
@@ -112,6 +116,8 @@ def require_allowed(arguments: Sequence[str], labs: Collection[str], *, in_class
         raise _refused(f"--lab {context.params['lab']}")
     if name not in ALLOWED:
         raise _refused(name)
+    if in_class and name == "down":  # a new lab would have none of the exam's restrictions
+        refuse_during_exam(LabHandle(context.params["lab"]))
     for parameter in context.command.params:
         is_given = context.get_parameter_source(parameter.name).name == "COMMANDLINE"
         if is_given and parameter.name not in f"{COMMON} {ALLOWED[name]}".split():

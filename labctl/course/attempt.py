@@ -52,9 +52,33 @@ def start(
     backup: save the lab as a snapshot if this is its first exercise. Returns that snapshot's name, else "".
     student: who does the exercise; by default the caller.  lab_state: more fields of CourseProgress to set.
     """
+    student = student or progress.student_of(progress.of_lab(paths))
+    saved = reset_for(env, paths, exercise, previous=previous, reset=reset, backup=backup, say=say)
+
+    def activate(now: CourseProgress) -> CourseProgress:
+        started = now.with_record(exercise.id, **record.started(now.of(exercise.id)))
+        resolved = tuple(str(folder.resolve()) for folder in folders)
+        fields = {"active": exercise.id, "folders": resolved, "owner": student, **(lab_state or {})}
+        active = started.model_copy(update=fields)
+        return active.with_case(exercise.id, exercise.case)
+
+    progress.change(paths, activate, student)
+    return saved
+
+
+def reset_for(
+    env: ExerciseEnv,
+    paths: LabPaths,
+    exercise: Exercise,
+    *,
+    previous: Exercise | None,
+    reset: bool,
+    backup: bool = True,
+    say: ProgressCallback,
+) -> str:
+    """The part of start() that changes the lab. It leaves no exercise active."""
     require(exercise, env.lab)
     state = progress.of_lab(paths)
-    student = student or progress.student_of(state)
     saved = ""
     if backup and not state.owner and not state.exercises and BACKUP not in env.host.snapshots():
         say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
@@ -87,15 +111,6 @@ def start(
             env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
-
-    def activate(now: CourseProgress) -> CourseProgress:
-        started = now.with_record(exercise.id, **record.started(now.of(exercise.id)))
-        resolved = tuple(str(folder.resolve()) for folder in folders)
-        fields = {"active": exercise.id, "folders": resolved, "owner": student, **(lab_state or {})}
-        active = started.model_copy(update=fields)
-        return active.with_case(exercise.id, exercise.case)
-
-    progress.change(paths, activate, student)
     return saved
 
 

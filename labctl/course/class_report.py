@@ -12,9 +12,10 @@ from typing import Any, Final
 
 from labctl.base.errors import BadFile, UsageError, unknown
 from labctl.base.text import Text
+from labctl.course import exam_record
 from labctl.course import student as students
 from labctl.course.catalog import Catalog
-from labctl.course.gradebook import ACTIVITY, FORMAT, entries, export
+from labctl.course.gradebook import ACTIVITY, FORMAT, entries, exam_entries, export
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.student import key, tidy
@@ -82,7 +83,7 @@ def on_this_host(course: Catalog) -> ClassResults:
             damaged.append(error.message)
             continue
         known = CourseProgress(lab="", exercises=record.exercises)
-        exports[record.student] = export(course.ids, known, student=record.student)
+        exports[record.student] = export(course.ids, known, student=record.student, exams=record.exams)
     return ClassResults(exports, tuple(damaged), {})
 
 
@@ -120,7 +121,13 @@ def _read(path: Path) -> Export:
         "lab": str(one.get("lab", "")),
         "exported": str(one["exported"]),
         **entries(_records(one)),
+        **exam_entries(_exams(one)),
     }
+
+
+def _exams(document: Export) -> list[exam_record.Sitting]:
+    """Keys that a later version has added are ignored."""
+    return [exam_record.Sitting.model_validate(each, extra="ignore") for each in document.get("exams", ())]
 
 
 def _records(one: Export) -> dict[str, ExerciseRecord]:
@@ -164,7 +171,7 @@ def _merged(exports: Iterable[Export]) -> Export:
         for name, record in _records(one).items():
             if name not in best or _rank(record) >= _rank(best[name]):
                 best[name] = record
-    return {**by_age[-1], **entries(best)}
+    return {**by_age[-1], **entries(best), **exam_entries(exam_record.merged(*map(_exams, by_age)))}
 
 
 def _rank(record: ExerciseRecord) -> int:

@@ -11,6 +11,7 @@ from typing import Any, Final
 from labctl.base import files
 from labctl.base.paths import require_output_path
 from labctl.base.text import Text
+from labctl.course.exam_record import Sitting
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord, now
 from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
@@ -25,7 +26,9 @@ def state_of(record: ExerciseRecord) -> str:
     return "done" if record.passed else "open" if record.started else "todo"
 
 
-def export(exercises: Iterable[str], known: CourseProgress, *, student: str) -> dict[str, Any]:
+def export(
+    exercises: Iterable[str], known: CourseProgress, *, student: str, exams: Iterable[Sitting] = ()
+) -> dict[str, Any]:
     """The document that labctl.course.class_report merges. exercises: ids to list even if not started."""
     return {
         "format": FORMAT,
@@ -34,7 +37,13 @@ def export(exercises: Iterable[str], known: CourseProgress, *, student: str) -> 
         "lab": known.lab,
         "exported": now(),
         **entries({**dict.fromkeys(exercises, ExerciseRecord()), **known.exercises}),
+        **exam_entries(exams),
     }
+
+
+def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
+    """The key `exams` of an export."""
+    return {"exams": [sitting.model_dump(mode="json") for sitting in exams]}
 
 
 def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import time
 from collections.abc import Callable, Iterable, Sequence
 
@@ -138,10 +139,15 @@ def reboot(env: ExerciseEnv, node: str) -> None:
     began = time.monotonic()
     with contextlib.suppress(LabError):  # the connection ends with the node
         env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
+    await_return(env, node, since=began)
+
+
+def await_return(env: ExerciseEnv, node: str, *, since: float = -math.inf) -> None:
+    """Wait until a node has booted. since: time.monotonic() before it went down. Raises TimedOut."""
 
     def back() -> bool:
         facts = gather_facts(env, [node])[node]
-        return isinstance(facts, NodeFacts) and facts.uptime < time.monotonic() - began
+        return isinstance(facts, NodeFacts) and facts.uptime < time.monotonic() - since
 
     wait_until(
         Text("{node} to come back", node=node),

@@ -20,7 +20,7 @@ from labctl.base.yamlfile.tree import Item, MappingEntry
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
 COMMAND_KEYS: Final = ("run", "unless", "undo")
-STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps")
+STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover")
 CHECKS_WITH_RUN: Final = ("command", "again")
 INCLUDE: Final = re.compile(r"^\{include:([^\s}]+)\}$", re.MULTILINE)
 # A command is one argument of `bash -c`, which Linux limits to 128 KiB (execve(2), MAX_ARG_STRLEN).

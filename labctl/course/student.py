@@ -6,7 +6,7 @@ import datetime as dt
 import json
 import os
 import unicodedata
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final, Literal, TypeVar
@@ -18,27 +18,39 @@ from labctl.base.context import current
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.paths import students_root
 from labctl.base.text import Text
+from labctl.course import exam_record
+from labctl.course.exam_record import ExamReview, Sitting
 from labctl.course.record import ExerciseRecord, better, continued
 from labctl.host.callers import caller_account
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 1
+FORMAT: Final = 2  # a record without exams keeps format 1, which older versions read
 ROOT: Final = "root"
 MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
 # Limits of a record from another host: its exercises, and the characters of an entry and of an id.
 MAX_EXERCISES, MAX_ENTRY, MAX_ID = 1000, 16_000, 200
+MAX_REVIEW = 2_000_000
 LOCK_SECONDS: Final = 60.0  # a lock is held only during a write
 DAMAGE: Final = (ValueError, RecursionError)  # pydantic's ValidationError is a ValueError
 Model = TypeVar("Model", bound=BaseModel)
 
 
 class StudentRecord(Frozen):
-    """cases: by exercise, the case that was started last."""
+    """cases: by exercise, the case that was started last.  review: of the last exam that was graded."""
 
-    format: Literal[1] = FORMAT
+    format: Literal[1, 2] = 1
     student: str
     exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
     cases: Mapping[str, str] = Field(default_factory=dict)
+    exams: tuple[Sitting, ...] = Field(default=(), exclude_if=lambda exams: not exams)
+    review: ExamReview | None = Field(default=None, exclude_if=lambda review: review is None)
+
+    def with_exams(self, sittings: Iterable[Sitting], review: ExamReview | None = None) -> StudentRecord:
+        """With these sittings, unless it has their results already, and with the later review."""
+        if not (exams := exam_record.merged(self.exams, sittings)):
+            return self
+        latest = max(filter(None, (self.review, review)), key=lambda each: each.started, default=None)
+        return self.model_copy(update={"format": FORMAT, "exams": exams, "review": latest})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
         """With the better record of each exercise."""
@@ -55,7 +67,8 @@ class StudentRecord(Frozen):
         for name in first.exercises.keys() & second.exercises.keys():
             exercises[name] = continued(first.exercises[name], second.exercises[name])
         cases = {name: case for name, case in {**second.cases, **first.cases}.items() if name in exercises}
-        return self.model_copy(update={"exercises": exercises, "cases": cases})
+        both = self.model_copy(update={"exercises": exercises, "cases": cases})
+        return both.with_exams(other.exams, other.review)
 
 
 def received(dumped: bytes) -> StudentRecord:
@@ -63,7 +76,8 @@ def received(dumped: bytes) -> StudentRecord:
     try:
         record = StudentRecord.model_validate_json(dumped)
         ids = [*record.exercises, *record.cases.values()]
-        if all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
+        fits = record.review is None or len(record.review.model_dump_json()) <= MAX_REVIEW
+        if fits and all(map(_is_id, ids)) and all(map(_is_plausible, record.exercises.values())):
             return record
     except DAMAGE:
         pass

@@ -34,6 +34,8 @@ DESTRUCTIVE = frozenset(
         "course.start",
         "course.continue",
         "course.finish",
+        "exam.start",
+        "exam.submit",
     }
 )
 
@@ -261,10 +263,32 @@ class OnExercise(PageAction):
         return course.hint() if self.action == "course.hint" else course.finish()
 
 
+class StartExam(PageAction):
+    """There is no `file`, which is one of the host."""
+
+    action: Literal["exam.start"]
+    seed: int | None = None
+    minutes: int | None = None
+    reset: bool = False
+
+    def words(self) -> list[str]:
+        return [*super().words(), *_options(seed=self.seed, minutes=self.minutes, reset=self.reset)]
+
+    def run(self, lab: Lab, course: Course) -> Result:
+        return lab.exam(course.directories).start(seed=self.seed, minutes=self.minutes, reset=self.reset)
+
+
+class SubmitExam(PageAction):
+    action: Literal["exam.submit"]
+
+    def run(self, lab: Lab, _: Course) -> Result:
+        return lab.exam().submit()
+
+
 ACTION: TypeAdapter[PageAction] = TypeAdapter(
     Annotated[
         Up | Validate | PowerRequest | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | DrillRequest
-        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise,
+        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise | StartExam | SubmitExam,
         Field(discriminator="action"),
     ]
 )  # fmt: skip

@@ -13,6 +13,7 @@ from labctl.base.context import Cancellation
 from labctl.base.errors import LabError
 from labctl.web.board import MessageBoard
 from labctl.web.calls import call
+from labctl.web.exam import ExamClock
 from labctl.web.grading import LiveGrading
 from labctl.web.operations import Operations
 from labctl.web.settings import WebSettings
@@ -30,6 +31,9 @@ class LabSession:
         )
         self.terminals = Terminals(lab, settings, self.board, self._grading.after_command)
         self.operations = Operations(lab, settings, self.board, self._grading.after_command)
+        self._exam = ExamClock(
+            lab, self.board, self.operations, is_idle=self._may_grade, on_start=self._renew_shells
+        )
         self._state: LiveState | None = None
         self._observed = asyncio.Event()
         self._users = 0
@@ -46,8 +50,8 @@ class LabSession:
                 self._linger.cancel()
             if self._cancel is None:
                 self._cancel = Cancellation()
-                for work in (self._observe(self._cancel), self._grading.run(self._cancel)):
-                    self._tasks.add(task := asyncio.create_task(work))
+                for work in (self._observe, self._grading.run, self._exam.run):
+                    self._tasks.add(task := asyncio.create_task(work(self._cancel)))
                     task.add_done_callback(self._tasks.discard)
             await self._observed.wait()
             yield
@@ -66,7 +70,7 @@ class LabSession:
         self._cancel = self._state = None
         self._observed.clear()
         self.terminals.follow(None)
-        for key in ("state", "timeline", "course"):
+        for key in ("state", "timeline", "course", "exam"):
             self.board.remove(key)
 
     async def _observe(self, cancel: Cancellation) -> None:

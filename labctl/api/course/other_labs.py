@@ -66,6 +66,8 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
     def described(name: str) -> LabSpec | None:
         paths = lab_paths(name)
         state = progress.of_lab(paths)
+        if paths.exam.exists():
+            return None
         if not state.belongs_to(student) or (state.active and state.home not in ("", home.name)):
             return None
         found = resolved.load(paths, paths.root)  # with a directory, it does not migrate an older format

@@ -12,6 +12,7 @@ from labctl.api.result import CheckReport, Message, Result, internal, optional
 from labctl.base.events import Event
 from labctl.base.language import Code, load
 from labctl.base.text import translate
+from labctl.course.exam_record import Sitting
 from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
 
 State = Literal["todo", "open", "done"]
@@ -313,6 +314,7 @@ class Export(Result):
     exported: str
     exercises: dict[str, Record]
     activity: dict[str, Activity] = Field(default={}, description="Only for exercises that were started.")
+    exams: list[Sitting] = Field(default=[], description="Oldest first.")
 
     def write(self, path: Path) -> None:
         """Save it for `labctl progress report`. Raises UsageError if path cannot be a file."""

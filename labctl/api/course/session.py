@@ -12,6 +12,7 @@ from labctl.api.course import convert, grading, other_labs, results, selection, 
 from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
@@ -20,6 +21,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.steps import run_step
 from labctl.course.student import ROOT, path_of
+from labctl.course.student import load as load_student
 
 
 class Course:
@@ -63,6 +65,7 @@ class Course:
 
         Raises HostLacks (exercise.no_capacity) if its virtual machines would not fit on this host.
         """
+        refuse_during_exam(self.lab)
         return starting.offer(starting.choose(self.lab, self.directories, name, reset=reset), other_lab)
 
     @operation
@@ -81,6 +84,7 @@ class Course:
         other_lab: if this lab cannot run the exercise, create or reuse the lab of this name and start it
         there. A day moves there when this lab can run nothing more of it.
         """
+        refuse_during_exam(self.lab)
         choice = starting.choose(self.lab, self.directories, name, reset=reset)
         return starting.start(choice, reset=reset, other_lab=other_lab, lock_timeout=lock_timeout)
 
@@ -238,7 +242,8 @@ class Course:
         record = selection.load_record(self.lab, selection.student_of(self.lab))
         course = selection.load_catalog(self.context, self.directories)
         name = student or (socket.gethostname() if record.student == ROOT else record.student)
-        return results.Export.model_validate(gradebook.export(course.ids, record, student=name))
+        exams = load_student(record.student).exams
+        return results.Export.model_validate(gradebook.export(course.ids, record, student=name, exams=exams))
 
     @operation
     def set_language(self, language: str) -> None:
@@ -254,6 +259,7 @@ class Course:
 
     def _active(self, name: str | None = None, *, running: bool = False) -> tuple[LabHandle, Exercise]:
         """The active exercise, or the named one, and the lab that holds the active one."""
+        refuse_during_exam(self.lab)
         lab = other_labs.working_lab(self.lab)
         lab.require_exists()
         if running:

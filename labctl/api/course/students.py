@@ -18,7 +18,8 @@ def record(_context: Context, name: str) -> results.Export:
     """The exercises that the student has started. Raises UsageError for an invalid name, and BadFile."""
     found = student.load(student.valid_name(name))
     known = CourseProgress(lab="", exercises=found.exercises)
-    return results.Export.model_validate(gradebook.export((), known, student=found.student))
+    export = gradebook.export((), known, student=found.student, exams=found.exams)
+    return results.Export.model_validate(export)
 
 
 def current_exercise(export: results.Export) -> str | None:

@@ -5,6 +5,7 @@ import { SnapshotsView } from "./actions/snapshots.js";
 import { ExerciseView } from "./course/exercise.js";
 import { GuideView } from "./course/guide.js";
 import { CourseView } from "./course/listing.js";
+import { ExamView } from "./exam/view.js";
 import { ConnectionBanner, Gate, VisitorBanner } from "./frame/gate.js";
 import { Rail } from "./frame/rail.js";
 import { StatusBar } from "./frame/status.js";
@@ -21,6 +22,7 @@ import { Splitter } from "./ui/splitter.js";
 const VIEWS = {
   course: CourseView,
   exercise: ExerciseView,
+  exam: ExamView,
   guide: GuideView,
   faults: FaultsView,
   snapshots: SnapshotsView,

@@ -35,6 +35,7 @@ export function Rail({ view }) {
   const learning = [
     link("course", "list", t("Course")),
     link("exercise", "done", t("Exercise")),
+    link("exam", "clock", t("Exam")),
     link("guide", "book", t("Guide")),
   ];
   const actions = [

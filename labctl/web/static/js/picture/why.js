@@ -1,4 +1,5 @@
 // The answer of `labctl why` for a resource or a node.
+import { examIsOpen } from "../exam/sitting.js";
 import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
@@ -13,7 +14,11 @@ import { Events } from "./timeline.js";
 
 /** revision: the answer is fetched again when it changes. */
 export function Why({ name, revision }) {
-  const why = useQuery(ofLab("why"), { query: { name }, revision });
+  const why = useQuery(!examIsOpen() && ofLab("why"), { query: { name }, revision });
+  if (examIsOpen())
+    return html`
+      <p class="small muted" data-why="exam">${t("There are no explanations during the exam.")}</p>
+    `;
   return html`
     <${Section} title=${t("Why")}>
       <${Loaded} query=${why} waiting=${t("Asking the cluster…")}>

@@ -1,4 +1,5 @@
 // The event socket: it fills the state, and reconnects when it is lost.
+import { receiveExam } from "../exam/sitting.js";
 import { language, t } from "./language.js";
 import { forgetOperations, receiveOperation, runningOperation } from "./operations.js";
 import { prefer, stored } from "./preferences.js";
@@ -69,6 +70,8 @@ function receive(message) {
       return update({ timeline: message });
     case "course":
       return progressed(message);
+    case "exam":
+      return receiveExam(message);
     case "student":
       return update({ student: message });
     case "terminals":

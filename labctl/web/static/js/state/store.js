@@ -5,6 +5,8 @@ export const labDefaults = () => ({
   live: null, // the event socket's last message of each type
   timeline: null,
   course: null,
+  exam: null,
+  examProblem: null,
   terminals: [],
   operations: new Map(),
   removed: false, // the lab has existed since the page was opened

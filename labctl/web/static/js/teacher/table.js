@@ -1,4 +1,5 @@
 // One row per student.
+import { SittingSummary } from "../exam/sitting.js";
 import { t } from "../state/language.js";
 import { tokenFragment } from "../state/server.js";
 import { update } from "../state/store.js";
@@ -13,7 +14,7 @@ const STUCK_SECONDS = 15 * 60;
 const minutesSince = (time, now) => Math.max(0, Math.floor((now - time) / 60));
 
 export const isStuck = (student, now) =>
-  student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
+  !student.exam && student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
 
 export function Failure({ problem, ...attributes }) {
   return html`
@@ -44,6 +45,10 @@ function LabState({ student, waiting }) {
 }
 
 function Progress({ student, now }) {
+  if (student.exam)
+    return html`
+      <${SittingSummary} sitting=${student.exam} now=${now} />
+    `;
   if (student.passed)
     return html`
       <${Badge} tone="good" icon="done" data-passed>${t("Passed")}<//>
@@ -109,8 +114,8 @@ function Row({ student, status: { time, job }, withHost }) {
         <td><${Host} student=${student} now=${time} /></td>
       `}
       <td>
-        ${student.title}
-        <div class="small muted">${student.exercise}</div>
+        ${student.exam ? t("Exam") : student.title}
+        <div class="small muted">${student.exam?.exam ?? student.exercise}</div>
       </td>
       <td><${Progress} student=${student} now=${time} /></td>
       <td data-hints=${student.hints}>${student.hints || ""}</td>

@@ -1,0 +1,95 @@
+"""Builds the exam's results from what the lab and the student's record store."""
+
+from __future__ import annotations
+
+import math
+import time
+
+from labctl.api.course.environment import environment_of
+from labctl.api.exam.results import ExamStatus, LostPoints, ObjectiveScore, PaperTask
+from labctl.api.handle import LabHandle
+from labctl.course.exam.open_exam import OpenExam
+from labctl.course.exam_record import Loss, Sitting
+from labctl.course.student import StudentRecord
+
+
+def of_open(lab: LabHandle, exam: OpenExam) -> ExamStatus:
+    paper, fill, now = exam.paper, environment_of(lab).fill_text, time.time()
+    return ExamStatus(
+        lab=lab.name,
+        student=exam.student,
+        state=exam.sitting.state(now),
+        sitting=exam.sitting,
+        seconds_left=math.ceil(exam.sitting.seconds_left(now)),
+        title=paper.title.text,
+        intro=fill(paper.intro.text),
+        nodes=list(paper.nodes),
+        tasks=[
+            PaperTask(
+                number=number,
+                id=task.id,
+                objective=task.objective,
+                text=fill(task.text.text),
+                total=task.total,
+            )
+            for number, task in enumerate(paper.tasks, start=1)
+        ],
+    )
+
+
+def of_record(lab: LabHandle, record: StudentRecord) -> ExamStatus:
+    """The last sitting in this lab, or else the last result from any lab."""
+    here = [sitting for sitting in record.exams if sitting.lab == lab.name]
+    sittings = here or [sitting for sitting in record.exams if sitting.submitted]
+    if not sittings:
+        return ExamStatus(lab=lab.name, student=record.student, state="none")
+    sitting = sittings[-1]
+    if sitting.submitted:
+        return _graded(lab, record, sitting)
+    left = math.ceil(sitting.seconds_left(time.time()))
+    return ExamStatus(
+        lab=lab.name,
+        student=record.student,
+        state="interrupted" if left else "abandoned",
+        sitting=sitting,
+        seconds_left=left,
+        title=sitting.exam,
+    )
+
+
+def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStatus:
+    review = record.review if record.review and record.review.started == sitting.started else None
+    titles = {name: title.text for name, title in review.objectives.items()} if review else {}
+    return ExamStatus(
+        lab=lab.name,
+        student=record.student,
+        state="graded",
+        sitting=sitting,
+        title=review.title.text if review else sitting.exam,
+        tasks=[
+            PaperTask(
+                number=number,
+                id=task.id,
+                objective=task.objective,
+                text=task.text.text,
+                **dict(score),
+                lost=[*map(lost_points, task.losses)],
+                repeat=list(task.repeat) if score.points < score.total else [],
+            )
+            for number, task in enumerate(review.tasks if review else (), start=1)
+            if (score := sitting.tasks.get(task.id))
+        ],
+        objectives=[
+            ObjectiveScore(id=name, title=titles.get(name, name), **dict(score))
+            for name, score in sitting.objectives.items()
+        ],
+    )
+
+
+def lost_points(loss: Loss) -> LostPoints:
+    return LostPoints(
+        check=loss.check,
+        points=loss.points,
+        expected=loss.expected.text,
+        found=[finding.text for finding in loss.found],
+    )

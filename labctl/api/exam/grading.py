@@ -1,0 +1,132 @@
+"""Grades the open exam of a lab: reboots the student's nodes, runs the checks, and stores the result."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import time
+from collections.abc import Iterator, Sequence
+
+from labctl.api import faults
+from labctl.api.course.environment import connected
+from labctl.api.handle import LabHandle
+from labctl.base import files
+from labctl.base.context import Cancellation
+from labctl.base.deadline import Deadline
+from labctl.base.errors import Cancelled, LabError, TimedOut
+from labctl.base.paths import state_root
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.base.wait import wait_until
+from labctl.bubble.switch import switch
+from labctl.course import journal, proofs
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exam import open_exam, scoring
+from labctl.course.exam.model import Exam
+from labctl.course.exam.open_exam import OpenExam
+from labctl.course.exam_record import Loss
+from labctl.course.grade import grade
+from labctl.course.steps import run_step
+from labctl.lab import lock
+
+SHUTDOWN_SECONDS = 60.0  # a cluster that cannot stop a resource would block the shutdown for half an hour
+CPUS_PER_GRADING = 2  # more gradings at once would lose points to timeouts
+QUEUE_SECONDS = 4 * 3600.0
+
+
+def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
+    """Raises LabError. The exam then stays open, and can be submitted again."""
+    submitted, paper, context = time.time(), exam.paper, lab.context
+    faults.heal(lab)
+    with (
+        lock.held(lab.name, f"labctl exam submit{lab.flag}", lock_timeout=lock_timeout, on_wait=context.say),
+        connected(lab) as env,
+        contextlib.ExitStack() as turn,
+    ):
+        with journal.excluded(env, paper.as_exercise()):
+            with _powered_off(lab, env, paper.nodes):
+                turn.enter_context(_turn(lab))
+            context.stage(Text("booting the nodes"))
+            in_parallel(lambda node: _await_boot(env, node), paper.nodes)
+        context.stage(Text("grading what has survived the reboot"))
+        at_boot = {loss.check: loss for loss in (*exam.lost_at_boot, *_losses(lab, env, paper, at_boot=True))}
+        open_exam.save(lab.paths, exam.model_copy(update={"lost_at_boot": tuple(at_boot.values())}))
+        context.stage(Text("grading the tasks"))
+        for step in paper.targeted(paper.recover):
+            with _tolerating_a_broken_lab():
+                run_step(env, paper.as_exercise(), step)
+        lost = [*at_boot.values(), *_losses(lab, env, paper, at_boot=False)]
+        result = scoring.graded(exam.sitting, paper, lost, submitted)
+        open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, lost, env.fill_text))
+
+
+def _losses(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, at_boot: bool) -> list[Loss]:
+    results = grade(env, paper.as_exercise(at_boot=at_boot), say=lab.context.say)
+    # Checks take an interruption or the end of the lab for a failure, which must not become a result.
+    lab.context.cancel.check()
+    lab.require_running()
+    return list(scoring.losses(paper, results))
+
+
+@contextlib.contextmanager
+def _tolerating_a_broken_lab() -> Iterator[None]:
+    """What the student has broken is for the checks to report."""
+    try:
+        yield
+    except Cancelled:
+        raise
+    except LabError:
+        pass
+
+
+@contextlib.contextmanager
+def _powered_off(lab: LabHandle, env: ExerciseEnv, nodes: Sequence[str]) -> Iterator[None]:
+    """All nodes are off at the same time, so no running cluster hands its state on to a rebooted node."""
+
+    def shut_down(node: str) -> None:
+        with _tolerating_a_broken_lab():  # the connection ends with the node
+            env.node(node).run(["systemctl", "poweroff"], timeout=20, check=False)
+        with contextlib.suppress(TimedOut):
+            wait_until(
+                Text("{node} to shut down", node=node),
+                lambda: not env.engine.is_on(node),
+                timeout=Deadline(SHUTDOWN_SECONDS, env.engine),
+                every=0.3,
+            )
+
+    lab.context.stage(Text("shutting the nodes down"))
+    try:
+        in_parallel(shut_down, nodes)
+        for node in nodes:  # after all shutdowns, during which a node may have been fenced and started again
+            switch(lab.paths, "off", node)
+        yield
+    finally:
+        with lab.with_context(cancel=Cancellation()).context.active():
+            for node in nodes:
+                switch(lab.paths, "on", node)
+
+
+def _await_boot(env: ExerciseEnv, node: str) -> None:
+    with _tolerating_a_broken_lab():
+        proofs.await_return(env, node)
+
+
+@contextlib.contextmanager
+def _turn(lab: LabHandle) -> Iterator[None]:
+    """Hold one of the host's places for a grading. A whole class submits in the same minute."""
+    count = max(1, len(os.sched_getaffinity(0)) // CPUS_PER_GRADING)
+    what = Text("other exams on this host to be graded")
+    with contextlib.ExitStack() as stack:
+
+        def take() -> bool:
+            for path in (state_root() / f".grading-{number}.lock" for number in range(count)):
+                with contextlib.suppress(TimedOut):
+                    stack.enter_context(files.locked(path, what, timeout=0))
+                    stack.callback(path.unlink, missing_ok=True)
+                    return True
+            return False
+
+        if not take():
+            lab.context.stage(Text("waiting for other exams on this host to be graded"))
+            wait_until(what, take, timeout=Deadline.fixed(QUEUE_SECONDS), every=1)
+        yield

@@ -1,0 +1,233 @@
+"""The exam in one lab."""
+
+from __future__ import annotations
+
+import contextlib
+import secrets
+import time
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from labctl.api.course import other_labs, selection
+from labctl.api.course.environment import connected, refresh_advice, variable_names
+from labctl.api.course.students import revision_of
+from labctl.api.exam import convert
+from labctl.api.exam.results import ExamStatus
+from labctl.api.handle import LabHandle, operation
+from labctl.base import files
+from labctl.base.errors import ActionFailed, Busy, TimedOut, UsageError
+from labctl.base.text import Text
+from labctl.course import attempt, needs, progress
+from labctl.course import student as students
+from labctl.course.exam import draw, open_exam, reading
+from labctl.course.exam.model import Exam
+from labctl.course.exam.open_exam import OpenExam
+from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting, epoch, timestamp
+
+__all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]
+
+
+def read_exam(file: Path | str | None = None, directories: Iterable[Path | str] = ()) -> Exam:
+    """An exam file, by default the built-in exam. directories: a teacher's exercises. Raises BadFile."""
+    if file is None:
+        return reading.read(reading.BUILT_IN)
+    return reading.read(Path(file), [*map(Path, directories)], variable_names())
+
+
+def random_seed() -> int:
+    return secrets.randbelow(1_000_000)
+
+
+class LabExam:
+    """Starts and grades an exam in a lab. It keeps no state: the clock and the result are on the host."""
+
+    def __init__(self, lab: LabHandle, directories: Iterable[Path | str] = ()) -> None:
+        self.lab = lab
+        self.context = lab.context
+        self.directories = tuple(map(Path, directories))
+
+    @operation
+    def status(self) -> ExamStatus:
+        """The open exam with its tasks and clock, or else the last result. The lab need not exist."""
+        if current := open_exam.load(self.lab.paths):
+            return convert.of_open(self.lab, current)
+        return convert.of_record(self.lab, students.load(selection.student_of(self.lab)))
+
+    @operation
+    def revision(self) -> str:
+        """A value that changes whenever status() does, except through the clock. Cheap."""
+        student = progress.student_of(progress.of_lab(self.lab.paths))
+        return revision_of(self.lab.paths.exam, students.path_of(student))
+
+    @operation
+    def start(
+        self,
+        file: Path | str | None = None,
+        *,
+        seed: int | None = None,
+        minutes: int | None = None,
+        reset: bool = False,
+        lock_timeout: float = 0,
+    ) -> ExamStatus:
+        """Reset the lab, and start the clock. An exam that is open, or whose lab was removed, continues.
+
+        file: a teacher's exam.  seed: selects the paper; random by default.  minutes: instead of the exam's.
+        reset: discard the work on the open exam; its paper and its clock stay.
+        """
+        require_valid(seed, minutes)
+        with self._exclusive(lock_timeout):
+            current = open_exam.load(self.lab.paths)
+            if current is None:
+                exam, lost = read_exam(file, self.directories), self._interrupted()
+                if lost and _is_asked_for(lost, exam.id, seed, minutes):
+                    self._continue(exam, lost, lock_timeout)
+                elif lost and lost.assigned:
+                    raise self._in_progress(lost)
+                else:
+                    seed = random_seed() if seed is None else seed
+                    self._begin(exam, seed, minutes, assigned=False, lock_timeout=lock_timeout)
+            else:
+                name = read_exam(file, self.directories).id if file else current.paper.id
+                if not _is_asked_for(current.sitting, name, seed, minutes):
+                    raise self._in_progress(current.sitting)
+                if reset:
+                    self._prepare(current.paper, current.student, lock_timeout)
+                    open_exam.save(self.lab.paths, current.model_copy(update={"lost_at_boot": ()}))
+        return self.status()
+
+    @operation
+    def assign(
+        self, exam: Exam, *, seed: int, minutes: int | None, again: bool, lock_timeout: float = 0
+    ) -> None:
+        """Start an exam for a teacher, in place of the student's own.
+
+        A student who has had this exam keeps their work or result, unless `again` is set.
+        """
+        require_valid(seed, minutes)
+        with self._exclusive(lock_timeout):
+            sittings = students.load(selection.student_of(self.lab)).exams
+            earlier = [sitting for sitting in sittings if sitting.assigned and sitting.exam == exam.id]
+            if again or not earlier:
+                self._begin(exam, seed, minutes, assigned=True, lock_timeout=lock_timeout)
+            elif open_exam.load(self.lab.paths) is None and self._interrupted() == earlier[-1]:
+                self._continue(exam, earlier[-1], lock_timeout)
+
+    @operation
+    def submit(self, *, lock_timeout: float = 0) -> ExamStatus:
+        """End the exam: reboot the nodes, grade them, and record the result. Later calls return that."""
+        from labctl.api.exam import grading
+
+        if self.lab.exists:
+            with self._exclusive(lock_timeout):
+                if current := open_exam.load(self.lab.paths):
+                    self.lab.require_running()
+                    grading.submit(self.lab, current, lock_timeout=lock_timeout)
+        status = self.status()
+        if status.state != "graded":
+            removed = Text("The lab in which the last exam began was removed.")
+            raise UsageError(
+                Text("No exam is open in lab {lab}.", lab=self.lab.name),
+                details=removed if status.sitting else "",
+                fix=f"labctl exam start{self.lab.flag}",
+                code="exam.none_open",
+            )
+        return status
+
+    def _interrupted(self) -> Sitting | None:
+        """The sitting whose clock still runs, if no exam is open."""
+        status = convert.of_record(self.lab, students.load(selection.student_of(self.lab)))
+        return status.sitting if status.state == "interrupted" else None
+
+    def _begin(
+        self, exam: Exam, seed: int, minutes: int | None, *, assigned: bool, lock_timeout: float
+    ) -> None:
+        student, paper = selection.student_of(self.lab), self._paper(exam, seed)
+        self._prepare(paper, student, lock_timeout)
+        now = time.time()  # the preparation does not count
+        sitting = Sitting(
+            exam=paper.id,
+            seed=seed,
+            lab=self.lab.name,
+            assigned=assigned,
+            started=timestamp(now),
+            ends=timestamp(now + 60 * (minutes or paper.minutes)),
+            total=paper.total,
+            pass_mark=paper.pass_mark,
+        )
+        open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper))
+
+    def _continue(self, exam: Exam, sitting: Sitting, lock_timeout: float) -> None:
+        student, paper = selection.student_of(self.lab), self._paper(exam, sitting.seed)
+        self._prepare(paper, student, lock_timeout)
+        open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper))
+
+    def _paper(self, exam: Exam, seed: int) -> Exam:
+        """Raises UsageError if the lab cannot hold it."""
+        description = self.lab.description()
+        paper = draw.draw(exam, seed, description).without_solution()
+        if lacks := needs.unmet(paper.as_exercise(), description):
+            other = needs.other_lab(paper.as_exercise(), description)
+            raise UsageError(
+                Text("The exam needs {what}, which lab {lab} lacks.", what=lacks, lab=self.lab.name),
+                fix=f"labctl {' '.join(other.up)} && labctl exam start --lab {other.name}",
+                code="exam.needs_unmet",
+            )
+        return paper
+
+    def _prepare(self, paper: Exam, student: str, lock_timeout: float) -> None:
+        lab, record = self.lab, selection.load_record(self.lab)
+        previous = selection.find_previous(self.directories, record)
+        with connected(lab, lock_timeout=lock_timeout) as env:
+            try:
+                attempt.reset_for(
+                    env, lab.paths, paper.as_exercise(), previous=previous, reset=True, say=lab.context.say
+                )
+            except ActionFailed as error:
+                if error.code == "exercise.step_failed":
+                    error.fix = f"labctl exam start --reset{lab.flag}"
+                raise
+            refresh_advice(env)
+        other_labs.release(lab, keep=lab.name)
+        progress.update(lab.paths, owner=student, assigned=record.assigned or bool(students.named()), home="")
+
+    @contextlib.contextmanager
+    def _exclusive(self, lock_timeout: float) -> Iterator[None]:
+        """A start takes the lab's lock only for its restore, so the exam has a lock of its own."""
+        logs = self.lab.require_exists().logs
+        logs.mkdir(mode=0o700, exist_ok=True)
+        with contextlib.ExitStack() as stack:
+            try:
+                stack.enter_context(files.locked(logs / ".exam.lock", Text("the exam"), timeout=lock_timeout))
+            except TimedOut:
+                raise Busy(
+                    Text("The exam in lab {lab} is being started or graded.", lab=self.lab.name),
+                    fix=Text("wait for it to finish, or retry with --wait SECONDS"),
+                    code="exam.busy",
+                ) from None
+            yield
+
+    def _in_progress(self, sitting: Sitting) -> UsageError:
+        return UsageError(
+            Text(
+                "Exam {exam} with seed {seed} is in progress. Its paper and its time cannot be changed.",
+                exam=sitting.exam,
+                seed=sitting.seed,
+            ),
+            fix=f"labctl exam status{self.lab.flag}",
+            code="exam.in_progress",
+        )
+
+
+def _is_asked_for(sitting: Sitting, exam: str, seed: int | None, minutes: int | None) -> bool:
+    length = round((epoch(sitting.ends) - epoch(sitting.started)) / 60)
+    return sitting.exam == exam and seed in (None, sitting.seed) and minutes in (None, length)
+
+
+def require_valid(seed: int | None, minutes: int | None) -> None:
+    for option, value, least, most in (("--seed", seed, 0, MAX_SEED), ("--minutes", minutes, 1, MAX_MINUTES)):
+        if value is not None and not least <= value <= most:
+            raise UsageError(
+                Text("{option} must be between {least} and {most}.", option=option, least=least, most=most),
+                fix="labctl exam start --help",
+                code="exam.invalid_option",
+            )

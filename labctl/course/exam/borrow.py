@@ -1,0 +1,153 @@
+"""The key `use` of an exam file, which stands for checks or steps of an exercise.
+
+It is expanded in the YAML tree before validation, as script files are, so errors have the line of the `use`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
+from labctl.base.yamlfile.tree import Item, MappingEntry
+from labctl.course import catalog
+
+KEY: Final = "use"
+REFERENCE: Final = re.compile(r"([^:\s]+)(?::(\S+))?")
+# They refer to the rest of the exercise, or explain its solution.
+NOT_BORROWED: Final = frozenset({"task", "requires", "why", "graded", "examples"})
+
+Entries = Mapping[str, MappingEntry]
+
+
+class ExerciseTrees:
+    """The YAML trees of exercises, read on first use. folders: a teacher's, which come first."""
+
+    def __init__(self, folders: Sequence[Path]) -> None:
+        self._files = [(path, folder) for folder in (*folders, catalog.OWN) for path in catalog.files(folder)]
+        self._trees: dict[str, Item | None] = {}
+        self.mistakes: list[Mistake] = []
+
+    def get(self, name: str) -> Item | None:
+        if name not in self._trees:
+            self._trees[name] = self._read(name)
+        return self._trees[name]
+
+    def unknown(self, name: str) -> Text:
+        known = [f"{path.parent.name}/{path.stem}" for path, _ in self._files]
+        return Text("there is no exercise {name!r}{near}", name=name, near=did_you_mean(name, known))
+
+    def _read(self, name: str) -> Item | None:
+        for path, folder in self._files:
+            if path.stem == name.rpartition("/")[2]:
+                exercise, tree, mistakes = catalog.read_file(path, folder, None, day_dirs=False)
+                self.mistakes += mistakes
+                if exercise and exercise.id == name:
+                    return tree
+        return None
+
+
+def expand(root: Item, exercises: ExerciseTrees) -> tuple[Item, list[Mistake]]:
+    """The tree with every `use` replaced, and the errors found."""
+    borrower = _Borrower(exercises)
+    root = borrower.in_lists(root, (), ("prepare",))
+    if isinstance(root.value, Mapping) and (tasks := _list(root, "tasks")):
+        expanded = [
+            borrower.in_lists(task, ("tasks", number), ("solution", "checks"))
+            for number, task in enumerate(tasks)
+        ]
+        root = replace(root, value={**root.value, "tasks": _with_items(root.value["tasks"], expanded)})
+    return root, borrower.mistakes
+
+
+class _Borrower:
+    def __init__(self, exercises: ExerciseTrees) -> None:
+        self._exercises = exercises
+        self.mistakes: list[Mistake] = []
+
+    def in_lists(self, owner: Item, path: KeyPath, keys: Sequence[str]) -> Item:
+        if not isinstance(owner.value, Mapping):
+            return owner
+        entries, words = dict(owner.value), _substitutions(owner.value)
+        for key in keys:
+            if items := _list(owner, key):
+                expanded = [
+                    part
+                    for number, item in enumerate(items)
+                    for part in self._expanded(item, (*path, key, number, KEY), key, words)
+                ]
+                entries[key] = _with_items(entries[key], expanded)
+        return replace(owner, value=entries)
+
+    def _expanded(self, item: Item, path: KeyPath, key: str, words: Mapping[str, str]) -> list[Item]:
+        """The borrowed items, with the keys beside `use` in place of their own."""
+        if not isinstance(item.value, Mapping) or KEY not in item.value:
+            return [item]
+        own = dict(item.value)
+        use = own.pop(KEY)
+        try:
+            sources = self._sources(str(use.item.value), key)
+        except LookupError as error:
+            self.mistakes.append(Mistake(use.where, path, "reference", error.args[0]))
+            return []
+        copies = [_copied(source, use.where, words).value for source in sources]
+        return [
+            replace(item, value={name: copy[name] for name in copy if name not in NOT_BORROWED} | own)
+            for copy in copies
+            if isinstance(copy, Mapping)
+        ]
+
+    def _sources(self, reference: str, key: str) -> Sequence[Item]:
+        """Raises LookupError with the message."""
+        match = REFERENCE.fullmatch(reference)
+        name, part = match.groups() if match else (reference, None)
+        tree = self._exercises.get(name)
+        if tree is None:
+            raise LookupError(self._exercises.unknown(name))
+        items = _list(tree, key)
+        if key == "checks":
+            parts = {str(_entries(check)["id"].item.value): check for check in items}
+        else:
+            parts = {str(number): step for number, step in enumerate(items, start=1)}
+        if part is None and key != "checks":
+            return items
+        if part not in parts:
+            valid = ", ".join(f"{name}:{known}" for known in parts) or name
+            raise LookupError(Text("must be one of: {names}", names=valid))
+        return [parts[part]]
+
+
+def _entries(item: Item) -> Entries:
+    return item.value if isinstance(item.value, Mapping) else {}
+
+
+def _list(owner: Item, key: str) -> tuple[Item, ...]:
+    entry = _entries(owner).get(key)
+    return entry.item.value if entry and isinstance(entry.item.value, tuple) else ()
+
+
+def _with_items(entry: MappingEntry, items: Sequence[Item]) -> MappingEntry:
+    return MappingEntry(entry.where, replace(entry.item, value=tuple(items)))
+
+
+def _substitutions(task: Entries) -> dict[str, str]:
+    given = _entries(task["replace"].item) if "replace" in task else {}
+    return {old: new.item.value for old, new in given.items() if old and isinstance(new.item.value, str)}
+
+
+def _copied(item: Item, where: Where, words: Mapping[str, str]) -> Item:
+    """The item at another place, with the words replaced in its strings. A longer word comes first."""
+    value = item.value
+    if isinstance(value, tuple):
+        value = tuple(_copied(child, where, words) for child in value)
+    elif isinstance(value, Mapping):
+        value = {key: MappingEntry(where, _copied(entry.item, where, words)) for key, entry in value.items()}
+    elif isinstance(value, str) and words:
+        pattern = "|".join(map(re.escape, sorted(words, key=len, reverse=True)))
+        value = re.sub(pattern, lambda match: words[match[0]], value)
+    return replace(item, where=where, value=value)

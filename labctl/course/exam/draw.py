@@ -1,0 +1,82 @@
+"""Draws a paper from an exam: one of each task's alternatives, and one option of each value."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Iterator, Mapping, Sequence
+
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+from labctl.course.exam.model import Exam, ExamTask, ExamValue
+from labctl.course.variables import fill, of_lab
+from labctl.labfile.model import LabSpec
+
+MAX_SAMPLES = 20
+
+
+def draw(exam: Exam, seed: int, lab: LabSpec) -> Exam:
+    """The paper of a seed. Raises UsageError if the lab has no free address for a value.
+
+    A hash ranks the options, because the `random` module may choose differently in another Python.
+    """
+
+    def pick(name: str, options: Sequence[str]) -> str:
+        return min(options, key=lambda option: hashlib.sha256(f"{seed}:{name}:{option}".encode()).digest())
+
+    def options_of(name: str, value: ExamValue) -> Sequence[str]:
+        if not value.network:
+            return value.options
+        addresses = _free_addresses(value, lab)
+        if len(addresses) < list(exam.values.values()).count(value):
+            raise UsageError(
+                Text(
+                    "Lab {lab} has no free address for the exam's value {name} in network {network}.",
+                    lab=lab.name,
+                    name=name,
+                    network=value.network,
+                ),
+                fix="labctl up --lab exam && labctl exam start --lab exam",
+                code="exam.needs_unmet",
+            )
+        return addresses
+
+    return _paper(exam, pick, {name: options_of(name, value) for name, value in exam.values.items()})
+
+
+def samples(exam: Exam) -> Iterator[Exam]:
+    """Papers that together have every task, and the first words of each list. Addresses remain numbers."""
+    options = {name: value.options for name, value in exam.values.items()}
+    words = [min(len(value.one_of), MAX_SAMPLES) for value in exam.values.values()]
+    for index in range(max([*words, *map(len, exam.choices)])):
+        yield _paper(exam, _in_turn(index), options)
+
+
+def _in_turn(index: int) -> Callable[[str, Sequence[str]], str]:
+    return lambda _, options: options[index % len(options)]
+
+
+def _paper(
+    exam: Exam, pick: Callable[[str, Sequence[str]], str], options: Mapping[str, Sequence[str]]
+) -> Exam:
+    values: dict[str, str] = {}
+    for name, value in exam.values.items():
+        taken = {word for other, word in values.items() if exam.values[other] == value}
+        values[name] = pick(name, [option for option in options[name] if option not in taken])
+    tasks: list[ExamTask] = []
+    for choice in exam.choices:
+        by_id = {task.id: task for task in choice}
+        chosen = by_id[pick(choice[0].id, list(by_id))]
+        tasks.append(chosen.model_copy(update={"instead_of": None, "replace": {}}))
+    text = exam.model_copy(update={"values": {}, "tasks": tuple(tasks)}).model_dump_json()
+    # Twice, because a value may contain another one.
+    return Exam.model_validate_json(fill(fill(text, values, shell=False), values, shell=False))
+
+
+def _free_addresses(value: ExamValue, lab: LabSpec) -> list[str]:
+    subnet = next((network.subnet for network in lab.networks if network.name == value.network), None)
+    if subnet is None:
+        return []
+    used = set(of_lab(lab, {}).values())
+    # The first address is the gateway's.
+    hosts = [str(subnet[n]) for n in map(int, value.options) if 1 < n < subnet.num_addresses - 1]
+    return [address for address in hosts if address not in used]

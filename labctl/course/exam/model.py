@@ -1,0 +1,164 @@
+"""The model of an exam file. A paper is an exam without values and alternatives left to draw."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping
+from typing import Annotated, Final, Self, TypeVar
+
+from pydantic import BeforeValidator, Field, model_validator
+
+from labctl.base.text import Text
+from labctl.course.bilingual import Bilingual, NonEmpty
+from labctl.course.check_types import Check, CheckId, Nodes
+from labctl.course.exam_record import MAX_MINUTES, MAX_TASKS
+from labctl.course.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, Start
+from labctl.labfile.sections import Frozen
+
+MAX_OPTIONS: Final = 1000
+
+Number = Annotated[int, Field(strict=True, ge=0, le=10**9)]
+ValueName = Annotated[str, Field(pattern=r"^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)+$", examples=["exam.user"])]
+# It needs no quoting in a command, an XPath or JSON. The braces are those of other variables.
+Option = Annotated[
+    str,
+    Field(pattern=r"^[A-Za-z0-9_@%+=:,./{}-]+$", max_length=200, examples=["web-01"]),
+    BeforeValidator(lambda value: str(value) if type(value) is int else value),
+]
+ExerciseId = Annotated[str, Field(pattern=EXERCISE_ID, max_length=80, examples=["day1/cluster"])]
+Targeted = TypeVar("Targeted", ExerciseStep, Check)
+
+
+class ExamValue(Frozen):
+    """One of a list of words, or a number from `first` to `last`; with `network`, that address in it."""
+
+    one_of: Annotated[tuple[Option, ...], Field(max_length=MAX_OPTIONS)] = ()
+    first: Number | None = None
+    last: Number | None = None
+    step: Annotated[int, Field(strict=True, ge=1)] = 1
+    network: NonEmpty | None = None
+
+    @model_validator(mode="after")
+    def _has_options(self) -> Self:
+        has_range = self.first is not None and self.last is not None
+        if bool(self.one_of) == has_range or (self.one_of and self.network):
+            raise ValueError(Text("requires either `one_of`, or `first` and `last`"))
+        if has_range and not 1 <= len(self._numbers) <= MAX_OPTIONS:
+            raise ValueError(Text("the range must have 1 to {most} numbers", most=MAX_OPTIONS))
+        return self
+
+    @property
+    def _numbers(self) -> range:
+        return range(self.first or 0, (self.last or 0) + 1, self.step)
+
+    @property
+    def options(self) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(self.one_of or map(str, self._numbers)))
+
+
+class ExamTask(Frozen):
+    """instead_of: an earlier task; a paper has either that one or one of its alternatives.
+
+    points: by check. A check without points only guards those that require it.
+    at_boot: the checks that are judged right after the reboot, before the exam's `recover` steps.
+    repeat: the exercises that teach it.  replace: substitutions in the steps and checks that it borrows.
+    """
+
+    id: CheckId
+    instead_of: CheckId | None = None
+    objective: CheckId
+    text: Bilingual
+    repeat: Annotated[tuple[ExerciseId, ...], Field(max_length=10)] = ()
+    replace: Mapping[str, str] = Field(default_factory=dict)
+    solution: tuple[ExerciseStep, ...] = ()
+    checks: Annotated[tuple[Check, ...], Field(min_length=1)]
+    points: Annotated[
+        Mapping[CheckId, Annotated[int, Field(strict=True, ge=1, le=1000)]], Field(min_length=1)
+    ]
+    at_boot: tuple[CheckId, ...] = ()
+
+    @property
+    def total(self) -> int:
+        return sum(self.points.values())
+
+
+class Exam(Frozen):
+    """nodes: the student's, which grading reboots.  servers: prepared by the exam, and not rebooted.
+
+    recover: steps that start what has not survived the reboot, so that it costs only the `at_boot` points.
+    """
+
+    id: CheckId
+    title: Bilingual
+    intro: Bilingual
+    minutes: Annotated[int, Field(strict=True, ge=1, le=MAX_MINUTES)] = 180
+    pass_percent: Annotated[int, Field(strict=True, ge=1, le=100)] = 70
+    needs: tuple[Need, ...] = ()
+    nodes: Nodes
+    servers: tuple[str, ...] = ()
+    start: Start = "nodes"
+    values: Annotated[Mapping[ValueName, ExamValue], Field(max_length=100)] = Field(default_factory=dict)
+    objectives: Annotated[Mapping[CheckId, Bilingual], Field(min_length=1)]
+    prepare: tuple[ExerciseStep, ...] = ()
+    recover: tuple[ExerciseStep, ...] = ()
+    tasks: Annotated[tuple[ExamTask, ...], Field(min_length=1, max_length=MAX_TASKS)]
+
+    @property
+    def choices(self) -> list[list[ExamTask]]:
+        """For each task of a paper, the tasks that it may be."""
+        return [
+            [task, *(other for other in self.tasks if other.instead_of == task.id)]
+            for task in self.tasks
+            if task.instead_of is None
+        ]
+
+    @property
+    def total(self) -> int:
+        return sum(task.total for task, *_ in self.choices)
+
+    @property
+    def pass_mark(self) -> int:
+        return math.ceil(self.total * self.pass_percent / 100)
+
+    @property
+    def solution(self) -> tuple[ExerciseStep, ...]:
+        return self.targeted(step for task in self.tasks for step in task.solution)
+
+    def without_solution(self) -> Exam:
+        """For a place where the student may be root."""
+        tasks = tuple(task.model_copy(update={"solution": ()}) for task in self.tasks)
+        return self.model_copy(update={"tasks": tasks})
+
+    def targeted(self, parts: Iterable[Targeted]) -> tuple[Targeted, ...]:
+        """Steps or checks with "all nodes" spelled out, which does not include the servers."""
+        on = {"on": self.nodes}
+        return tuple(part.model_copy(update=on) if part.on in (None, (ALL,)) else part for part in parts)
+
+    def as_exercise(self, *, at_boot: bool | None = None) -> Exercise:
+        """A paper as the course's functions take it. It has no hints and near misses, so it is not validated.
+
+        at_boot: only the checks that are judged before the `recover` steps, or only the others.
+        """
+        checks = [
+            check
+            for task in self.tasks
+            for check in task.checks
+            if at_boot in (None, check.id in task.at_boot)
+        ]
+        return Exercise.model_construct(
+            id=f"exam/{self.id}",
+            title=self.title,
+            aim=self.intro,
+            tasks=tuple(task.text for task in self.tasks),
+            needs=self.needs,
+            nodes=(*self.nodes, *self.servers),
+            start=self.start,
+            prepare=self.targeted(self.prepare),
+            checks=self.targeted(checks),
+            hints=(),
+            solution=(),
+            at_start=(),
+            near_miss=(),
+            slide="",
+            links=(),
+        )

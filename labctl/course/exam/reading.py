@@ -1,0 +1,143 @@
+"""Reads an exam file, and reports every error in it with its line."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+from pydantic import ValidationError
+
+from labctl.base.errors import did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem, bad_file
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.validate import validated
+from labctl.course import catalog, script_files
+from labctl.course.check_types import Proof
+from labctl.course.crosscheck import crosscheck
+from labctl.course.exam import borrow, draw
+from labctl.course.exam.model import Exam, ExamTask
+
+BUILT_IN: Final = Path(__file__).resolve().parent / "final.yaml"
+OWN_VALUES: Final = "exam."
+
+
+def read(path: Path, folders: Sequence[Path] = (), variables: Collection[str] | None = None) -> Exam:
+    """Raises BadFile.
+
+    folders: a teacher's exercises.  variables: the names that a lab provides; None skips the checks of
+    references, which the tests run for the built-in exam.
+    """
+    exam, mistakes = _read(path, folders, variables)
+    if exam is None or mistakes:
+        error = bad_file(mistakes, Text("correct the lines above"))
+        error.code = "exam.invalid_file"
+        raise error
+    return exam
+
+
+def _read(
+    path: Path, folders: Sequence[Path], variables: Collection[str] | None
+) -> tuple[Exam | None, list[Mistake]]:
+    root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
+    if root is None:
+        return None, mistakes
+    exercises = borrow.ExerciseTrees(folders)
+    root, in_scripts = script_files.expand(root, path.parent)
+    root, in_borrowed = borrow.expand(root, exercises)
+    if mistakes := [*mistakes, *in_scripts, *in_borrowed, *exercises.mistakes]:
+        return None, mistakes
+    exam, mistakes = validated(Exam, root)
+    if exam is None or variables is None:
+        return exam, mistakes
+    problems = [*_values(exam, variables), *_tasks(exam, exercises)] or list(_papers(exam, variables))
+    return exam, root.mistakes(problems)
+
+
+def _values(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+    for name, value in exam.values.items():
+        where = ("values", name)
+        if not name.startswith(OWN_VALUES) and name not in variables:
+            yield where, "variable", Text("must begin with `exam.`, or be a variable of the lab")
+        if value.network and f"subnet.{value.network}" not in variables:
+            text = Text("the lab has no network {name!r}{near}", name=value.network, near="")
+            yield (*where, "network"), "network", text
+        if (count := list(exam.values.values()).count(value)) > len(value.options):
+            yield (
+                where,
+                "value",
+                Text("{count} values share these options, so they need as many", count=count),
+            )
+
+
+def _tasks(exam: Exam, exercises: borrow.ExerciseTrees) -> Iterator[Problem]:
+    for number, task in enumerate(exam.tasks):
+        earlier = exam.tasks[:number]
+        for key, code, text in _task(exam, task, earlier):
+            yield ("tasks", number, *key), code, text
+        for name in task.repeat:
+            if exercises.get(name) is None:
+                yield ("tasks", number, "repeat"), "reference", exercises.unknown(name)
+
+
+def _task(exam: Exam, task: ExamTask, earlier: Sequence[ExamTask]) -> Iterator[Problem]:
+    if task.id in (other.id for other in earlier):
+        yield ("id",), "duplicate", Text("the id {id} is used twice", id=task.id)
+    if task.objective not in exam.objectives:
+        yield ("objective",), "reference", Text("must be one of: {names}", names=", ".join(exam.objectives))
+    if task.instead_of is not None:
+        totals = {other.id: other.total for other in earlier if other.instead_of is None}
+        if task.instead_of not in totals:
+            yield ("instead_of",), "reference", Text("must name an earlier task that has no `instead_of`")
+        elif (total := totals[task.instead_of]) != task.total:
+            text = Text("must add up to {total}, as in task {id}", total=total, id=task.instead_of)
+            yield ("points",), "value", text
+    ids = [check.id for check in task.checks]
+    for key, names in (("points", task.points), ("at_boot", task.at_boot)):
+        for name in names:
+            if name not in ids:
+                text = Text("there is no check {name!r}{near}", name=name, near=did_you_mean(name, ids))
+                yield (key,), "reference", text
+
+
+def _papers(exam: Exam, variables: Collection[str]) -> Iterator[Problem]:
+    """The errors that the papers have as exercises."""
+    numbers = {task.id: number for number, task in enumerate(exam.tasks)}
+    try:
+        papers = list(draw.samples(exam))
+    except ValidationError as error:
+        reason = error.errors()[0]["msg"]
+        yield ("values",), "value", Text("a value is not valid where it is used: {reason}", reason=reason)
+        return
+    for paper in papers:
+        tasks = [(("tasks", numbers[task.id]), task) for task in paper.tasks]
+        places: dict[str | int, list[KeyPath]] = {
+            "tasks": [(*at, "text") for at, _ in tasks],
+            "checks": [(*at, "checks", n) for at, task in tasks for n in range(len(task.checks))],
+            "cleanup": [
+                *(("recover", n) for n in range(len(paper.recover))),
+                *((*at, "solution", n) for at, task in tasks for n in range(len(task.solution))),
+            ],
+        }
+        other_steps = (*paper.targeted(paper.recover), *paper.solution)
+        exercise = paper.as_exercise().model_copy(update={"cleanup": other_steps})
+        problems = [*crosscheck(exercise, Path(f"{paper.id}.yaml"), variables), *_phases(paper)]
+        for (key, *rest), code, text in problems:
+            if key in places:
+                yield (*places[key][int(rest[0])], *rest[1:]), code, text
+            else:
+                yield ("intro" if key == "aim" else key, *rest), code, text
+
+
+def _phases(paper: Exam) -> Iterator[Problem]:
+    """The checks of `at_boot` are graded apart from the others."""
+    at_boot = {name for task in paper.tasks for name in task.at_boot}
+    for number, check in enumerate(paper.as_exercise().checks):
+        is_proof = isinstance(check, Proof)
+        needed = (*check.requires, *(check.checks if isinstance(check, Proof) else ()))
+        if is_proof and check.id in at_boot:
+            yield ("checks", number), "reference", Text("an `again` check cannot be in `at_boot`")
+        elif any((name in at_boot) != (check.id in at_boot) for name in needed):
+            text = Text("a check and those that it requires must all be in `at_boot`, or none of them")
+            yield ("checks", number), "reference", text

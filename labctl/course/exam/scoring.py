@@ -1,0 +1,102 @@
+"""Turns the results of a paper's checks into points."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from labctl.base.text import Joined, Text
+from labctl.course.exam.model import Exam
+from labctl.course.exam_record import (
+    ExamReview,
+    ExamScore,
+    Loss,
+    Sitting,
+    StoredText,
+    TaskReview,
+    epoch,
+    timestamp,
+)
+from labctl.course.fact_checks import PointResult
+from labctl.diagnose.checks.result import CheckStatus
+
+MAX_FINDINGS = 4
+
+
+def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[Loss]:
+    """A check gives its points only if it passes on all its nodes. One that was skipped gives none."""
+    for task in paper.tasks:
+        for check in task.checks:
+            missed = [
+                each for each in results if each.id == check.id and each.status is not CheckStatus.PASSED
+            ]
+            points = task.points.get(check.id, 0)
+            if not missed or not (points or missed[0].failed):
+                continue
+            expected = missed[0].expected
+            if check.id in task.at_boot:
+                expected = Text("After the reboot: {expected}", expected=expected)
+            found = _findings(missed) or [Text("not checked, because it depends on a check that failed")]
+            yield Loss(
+                check=check.id,
+                points=points,
+                expected=StoredText.of(expected),
+                found=tuple(map(StoredText.of, found[:MAX_FINDINGS])),
+            )
+
+
+def _findings(missed: Sequence[PointResult]) -> list[str]:
+    """Each finding once, after the nodes that have it."""
+    nodes: dict[str, list[str]] = {}
+    for result in missed:
+        for finding in result.found:
+            nodes.setdefault(finding, []).extend([result.node] if result.node else [])
+    return [Joined(": ", [", ".join(on), finding]) if on else finding for finding, on in nodes.items()]
+
+
+def graded(sitting: Sitting, paper: Exam, lost: Sequence[Loss], submitted: float) -> Sitting:
+    """The sitting with its result. submitted: seconds since the epoch."""
+    failed = {loss.check for loss in lost}
+    earned = {
+        task.id: sum(points for check, points in task.points.items() if check not in failed)
+        for task in paper.tasks
+    }
+    objectives = {
+        name: ExamScore(
+            points=sum(earned[task.id] for task in tasks), total=sum(task.total for task in tasks)
+        )
+        for name in paper.objectives
+        if (tasks := [task for task in paper.tasks if task.objective == name])
+    }
+    repeat = (name for task in paper.tasks if earned[task.id] < task.total for name in task.repeat)
+    points = sum(earned.values())
+    return sitting.model_copy(
+        update={
+            "submitted": timestamp(submitted),
+            "late_minutes": max(0, int((submitted - epoch(sitting.ends)) // 60)),
+            "points": points,
+            "passed": points >= sitting.pass_mark,
+            "objectives": objectives,
+            "tasks": {task.id: ExamScore(points=earned[task.id], total=task.total) for task in paper.tasks},
+            "repeat": list(dict.fromkeys(repeat)),
+        }
+    )
+
+
+def review(sitting: Sitting, paper: Exam, lost: Sequence[Loss], fill: Callable[[str], str]) -> ExamReview:
+    """fill: inserts the lab's variables into a text."""
+    by_check = {loss.check: loss for loss in lost}
+    return ExamReview(
+        started=sitting.started,
+        title=StoredText.of(paper.title.text),
+        objectives={name: StoredText.of(title.text) for name, title in paper.objectives.items()},
+        tasks=tuple(
+            TaskReview(
+                id=task.id,
+                objective=task.objective,
+                text=StoredText.of(fill(task.text.text)),
+                repeat=task.repeat,
+                losses=tuple(by_check[check.id] for check in task.checks if check.id in by_check),
+            )
+            for task in paper.tasks
+        ),
+    )

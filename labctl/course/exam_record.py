@@ -1,0 +1,139 @@
+"""What a student's record keeps of exams: each sitting with its score, and the details of the last result."""
+
+from __future__ import annotations
+
+import datetime as dt
+from collections.abc import Iterable, Sequence
+from typing import Annotated, Final, Literal, Self
+
+from pydantic import AfterValidator, ConfigDict, Field
+
+from labctl.base.language import load
+from labctl.base.result_model import Result
+from labctl.base.text import InlineTranslation, translate
+from labctl.labfile.sections import Frozen
+
+MAX_SITTINGS: Final = 100
+MAX_TASKS: Final = 50
+MAX_TEXT: Final = 4000
+MAX_SEED: Final = 999_999_999
+MAX_MINUTES: Final = 24 * 60
+
+
+def _with_offset(value: str) -> str:
+    if dt.datetime.fromisoformat(value).utcoffset() is None:
+        raise ValueError("the time has no UTC offset")
+    return value
+
+
+Time = Annotated[str, Field(max_length=40), AfterValidator(_with_offset)]
+Name = Annotated[str, Field(pattern=r"^[a-z][a-z0-9/-]*$", max_length=80)]
+Points = Annotated[int, Field(ge=0, le=10**9)]
+
+
+def epoch(time: str) -> float:
+    return dt.datetime.fromisoformat(time).timestamp()
+
+
+def timestamp(seconds: float) -> str:
+    return dt.datetime.fromtimestamp(seconds, dt.UTC).isoformat(timespec="milliseconds")
+
+
+class ExamScore(Result):
+    points: Points
+    total: Points
+
+
+class Sitting(Result):
+    """One attempt at an exam. Times are UTC in ISO 8601."""
+
+    model_config = ConfigDict(json_schema_serialization_defaults_required=True)
+
+    exam: Name
+    seed: Annotated[int, Field(ge=0, le=MAX_SEED)]
+    lab: Name
+    assigned: bool = Field(description="Whether a teacher started it, with `labctl class exam`.")
+    started: Time
+    ends: Time
+    total: Points
+    pass_mark: Points
+    submitted: Time | None = Field(default=None, description="Null until it is graded.")
+    late_minutes: Points = Field(default=0, description="Whole minutes between `ends` and `submitted`.")
+    points: Points | None = None
+    passed: bool | None = None
+    objectives: dict[Name, ExamScore] = Field(default={}, max_length=MAX_TASKS)
+    tasks: dict[Name, ExamScore] = Field(default={}, max_length=MAX_TASKS)
+    repeat: list[Name] = Field(
+        default=[], max_length=10 * MAX_TASKS, description="The exercises for the tasks that lost points."
+    )
+
+    def seconds_left(self, now: float) -> float:
+        return 0.0 if self.submitted else max(0.0, epoch(self.ends) - now)
+
+    def state(self, now: float) -> Literal["running", "expired", "graded"]:
+        return "graded" if self.submitted else "running" if self.seconds_left(now) else "expired"
+
+
+class StoredText(Frozen):
+    """A message in both languages, because the result is read after its lab and exam file are gone."""
+
+    en: Annotated[str, Field(max_length=MAX_TEXT)]
+    ko: Annotated[str, Field(max_length=MAX_TEXT)]
+
+    @classmethod
+    def of(cls, text: str) -> Self:
+        return cls(en=str(text)[:MAX_TEXT], ko=str(translate(text, load("ko")))[:MAX_TEXT])
+
+    @property
+    def text(self) -> InlineTranslation:
+        return InlineTranslation(self.en, ko=self.ko)
+
+
+class Loss(Frozen):
+    """A check that did not pass, and the points that it would have given."""
+
+    check: Name
+    points: Points
+    expected: StoredText
+    found: tuple[StoredText, ...]
+
+
+class TaskReview(Frozen):
+    id: Name
+    objective: Name
+    text: StoredText
+    repeat: tuple[Name, ...]
+    losses: tuple[Loss, ...]
+
+
+class ExamReview(Frozen):
+    """The paper and the failed checks of the sitting that began at `started`."""
+
+    started: Time
+    title: StoredText
+    objectives: dict[Name, StoredText]
+    tasks: Annotated[tuple[TaskReview, ...], Field(max_length=MAX_TASKS)]
+
+
+def merged(*groups: Iterable[Sitting]) -> tuple[Sitting, ...]:
+    """Each sitting once, oldest first. A result is final: of two, that of the earlier group stays.
+
+    Beyond MAX_SITTINGS the oldest are dropped, those that a teacher has assigned last.
+    """
+    by_start: dict[str, Sitting] = {}
+    for group in groups:
+        for sitting in group:
+            known = by_start.get(sitting.started)
+            if known is None or (sitting.submitted and not known.submitted):
+                by_start[sitting.started] = sitting
+    ranked = sorted(by_start.values(), key=lambda sitting: (sitting.assigned, epoch(sitting.started)))
+    return tuple(sorted(ranked[-MAX_SITTINGS:], key=lambda sitting: epoch(sitting.started)))
+
+
+def for_teacher(sittings: Sequence[Sitting]) -> Sitting | None:
+    """The last assigned sitting, which later practice does not replace; else the last graded or begun one."""
+    return max(
+        sittings,
+        key=lambda sitting: (sitting.assigned, sitting.assigned or bool(sitting.submitted), sitting.started),
+        default=None,
+    )

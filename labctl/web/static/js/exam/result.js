@@ -1,0 +1,117 @@
+// The result of an exam: the points by objective and by task, and the exercises to repeat.
+import { startExercise } from "../course/start.js";
+import { t } from "../state/language.js";
+import { labRuns } from "../state/store.js";
+import { Badge, Facts, Notice, Section } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Prose } from "../ui/prose.js";
+
+export function ExamResult({ exam: { title, sitting, objectives, tasks }, listing }) {
+  const known = listing.data?.exercises ?? [];
+  const repeat = sitting.repeat.map((id) => known.find((entry) => entry.id === id) ?? { id });
+  return html`
+    <${Notice}
+      tone=${sitting.passed ? "good" : "bad"}
+      role="status"
+      data-exam="graded"
+      data-passed=${sitting.passed}
+    >
+      <h2>
+        ${sitting.passed
+          ? t("Passed: {points} of {total} points", sitting)
+          : t("Not passed: {points} of {total} points", sitting)}
+      </h2>
+      <p class="small">
+        ${`${title} · ${t("Paper {seed} · pass mark: {pass_mark} of {total} points", sitting)}`}
+      </p>
+      ${sitting.late_minutes > 0 &&
+      html`
+        <p class="small">${t("Submitted {late_minutes} min late", sitting)}</p>
+      `}
+    <//>
+    <${Section} title=${t("Objectives")}>
+      ${objectives.map(
+        ({ id, title, points, total }) => html`
+          <div class="row wrap" key=${id} data-objective=${id}>
+            <span class="grow">${title}</span>
+            <span class="small muted">${`${points}/${total}`}</span>
+            <progress aria-hidden="true" value=${points} max=${total} />
+          </div>
+        `,
+      )}
+    <//>
+    ${repeat.length > 0 &&
+    html`
+      <${Section} title=${t("Exercises to repeat")}>
+        <div>
+          ${repeat.map(
+            (exercise) => html`
+              <${Repeat} key=${exercise.id} exercise=${exercise} />
+            `,
+          )}
+        </div>
+      <//>
+    `}
+    <${Section} title=${t("Tasks")}>
+      <ol class="stack">
+        ${tasks.map(
+          (task) => html`
+            <${GradedTask} key=${task.id} ...${task} />
+          `,
+        )}
+      </ol>
+    <//>
+  `;
+}
+
+function Repeat({ exercise }) {
+  return html`
+    <button
+      type="button"
+      class="entry row top"
+      data-repeat=${exercise.id}
+      disabled=${!exercise.title || !labRuns()}
+      onClick=${() => startExercise(exercise)}
+    >
+      <${Icon} name="play" tone="info" />
+      <span class="grow">${exercise.title ?? exercise.id}</span>
+      <span class="small muted">${exercise.id}</span>
+    </button>
+  `;
+}
+
+function GradedTask({ id, number, text, points, total, lost }) {
+  const tone = points === total ? "good" : points ? "warn" : "bad";
+  return html`
+    <li class="task" data-task=${id} data-points=${points}>
+      <span class="number">${number}</span>
+      <div class="stack grow">
+        <div><${Badge} tone=${tone}>${t("{points} of {total} points", { points, total })}<//></div>
+        <p class="small"><${Prose} text=${text} /></p>
+        ${lost.map(
+          (loss) => html`
+            <${Loss} key=${loss.check} ...${loss} />
+          `,
+        )}
+      </div>
+    </li>
+  `;
+}
+
+function Loss({ check, points, expected, found }) {
+  const prose = (text) => html`
+    <p><${Prose} text=${text} /></p>
+  `;
+  return html`
+    <div class="finding stack" data-lost=${check}>
+      <${Facts}
+        rows=${[
+          [t("Expected"), prose(expected)],
+          [t("Found"), found.map(prose)],
+          [t("Points lost"), points],
+        ]}
+      />
+    </div>
+  `;
+}

@@ -1,0 +1,224 @@
+// The exam: how to start it, its paper and clock, or its result.
+import { confirm } from "../actions/confirm.js";
+import { Progress } from "../actions/progress.js";
+import { t } from "../state/language.js";
+import { runningOperation } from "../state/operations.js";
+import { labRuns, serverTime, state } from "../state/store.js";
+import { Badge, Button, Field, IconButton, Loading, Notice } from "../ui/controls.js";
+import { html, useEffect, useState } from "../ui/html.js";
+import { Panel } from "../ui/panel.js";
+import { Problem } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { ExamResult } from "./result.js";
+import { examIsOpen, secondsLeft } from "./sitting.js";
+
+const WARNING_SECONDS = 10 * 60;
+
+export function ExamView({ listing }) {
+  const { exam, examProblem } = state;
+  const changing = runningOperation("exam.start", "exam.submit");
+  if (examIsOpen() && !changing)
+    return html`
+      <${Paper} exam=${exam} />
+    `;
+  const title =
+    changing?.action === "exam.start" ? t("Preparing the lab for the exam") : t("Grading the exam");
+  return html`
+    <${Panel} title=${t("Exam")}>
+      ${changing
+        ? html`
+            <${Progress} operation=${changing} title=${title} />
+          `
+        : examProblem
+          ? html`
+              <${Problem} problem=${examProblem} />
+            `
+          : exam
+            ? html`
+                ${exam.state === "graded" &&
+                html`
+                  <${ExamResult} exam=${exam} listing=${listing} />
+                `}
+                <${exam.state === "interrupted" ? Interrupted : Start} exam=${exam} />
+              `
+            : html`
+                <${Loading} />
+              `}
+    <//>
+  `;
+}
+
+function Start({ exam }) {
+  const [form, setForm] = useState({ minutes: "180", seed: "" });
+  const number = (name, attributes) => html`
+    <input
+      type="number"
+      name=${name}
+      value=${form[name]}
+      onInput=${(event) => setForm({ ...form, [name]: event.target.value })}
+      ...${attributes}
+    />
+  `;
+  function onSubmit(event) {
+    event.preventDefault();
+    const given = Object.entries(form).filter(([, value]) => value !== "");
+    confirm(
+      { action: "exam.start", ...Object.fromEntries(given.map(([name, value]) => [name, Number(value)])) },
+      {
+        title: t("Start the exam?"),
+        text: t(
+          "The lab is reset to nodes without a cluster. The clock starts when they are ready, and cannot be paused.",
+        ),
+        verb: t("Start"),
+        kind: "primary",
+      },
+    );
+  }
+  return html`
+    ${exam.state === "abandoned" &&
+    html`
+      <${Notice} tone="neutral">${t("The lab of your last exam was removed before grading.")}<//>
+    `}
+    <form class="hero stack" data-exam="start" onSubmit=${onSubmit}>
+      <h2>${exam.state === "graded" ? t("Take another exam") : t("Build a cluster on your own")}</h2>
+      <p>
+        ${t(
+          "Ten tasks lead from bare nodes to a web service that survives failures. There are no hints and no marks until you submit. Grading reboots the nodes first.",
+        )}
+      </p>
+      <div class="row">
+        <${Field} label=${t("Minutes")}>${number("minutes", { min: 1, max: 1440 })}<//>
+        <${Field} label=${t("Paper number (seed)")}>
+          ${number("seed", { min: 0, max: 999999999, placeholder: t("random") })}
+        <//>
+      </div>
+      <${Button} type="submit" kind="primary large" icon="play" data-do="start-exam" disabled=${!labRuns()}>
+        ${t("Start the exam")}
+      <//>
+      ${!labRuns() &&
+      html`
+        <p class="small muted">${t("The lab must be running first.")}</p>
+      `}
+    </form>
+  `;
+}
+
+function Interrupted({ exam: { sitting } }) {
+  const resume = () =>
+    confirm(
+      { action: "exam.start", seed: sitting.seed },
+      {
+        title: t("Continue the exam?"),
+        text: t("The lab is reset to the start of the exam. The clock keeps running."),
+        verb: t("Continue"),
+        kind: "primary",
+      },
+    );
+  return html`
+    <${Notice} tone="warn" data-exam="interrupted">
+      <p>${t("The exam's lab was removed. You can continue with the same paper in this lab.")}</p>
+      <div class="row">
+        <${Button} kind="primary" data-do="start-exam" disabled=${!labRuns()} onClick=${resume}>
+          ${t("Continue")}
+        <//>
+        <${Clock} sitting=${sitting} />
+      </div>
+    <//>
+  `;
+}
+
+function Paper({ exam: { title, intro, tasks, sitting, state: examState } }) {
+  const unavailable = !labRuns() || Boolean(state.live.busy);
+  const reset = () =>
+    confirm(
+      { action: "exam.start", reset: true },
+      {
+        title: t("Discard your work?"),
+        text: t("The lab is reset to the start of the exam. The clock keeps running."),
+        verb: t("Restart"),
+      },
+    );
+  const submit = () =>
+    confirm(
+      { action: "exam.submit" },
+      {
+        title: t("Submit the exam?"),
+        text: t("This ends the exam. The nodes are rebooted and then graded, which takes a few minutes."),
+        verb: t("Submit"),
+      },
+    );
+  const tools = html`
+    <${Clock} sitting=${sitting} />
+    <${IconButton}
+      icon="restart"
+      label=${t("Discard your work?")}
+      data-do="reset-exam"
+      disabled=${unavailable}
+      onClick=${reset}
+    />
+  `;
+  const footer = html`
+    <${Button}
+      kind="primary grow"
+      icon="check"
+      data-do="submit-exam"
+      disabled=${unavailable}
+      onClick=${submit}
+    >
+      ${t("Submit the exam")}
+    <//>
+  `;
+  return html`
+    <${Panel} title=${t("Exam")} tools=${tools} footer=${footer}>
+      ${examState === "expired" &&
+      html`
+        <${Notice} tone="warn" role="status">
+          ${t("The time is up. Submit the exam; the result records the delay.")}
+        <//>
+      `}
+      <div class="stack" data-exam=${examState}>
+        <div>
+          <h2>${title}</h2>
+          <p class="small muted">${t("Paper {seed} · pass mark: {pass_mark} of {total} points", sitting)}</p>
+        </div>
+        <p class="aim"><${Prose} text=${intro} /></p>
+        <p class="aim">${t("When the time is up, this page submits the exam.")}</p>
+      </div>
+      <ol class="stack">
+        ${tasks.map(
+          (task) => html`
+            <li class="task" key=${task.id} data-task=${task.id}>
+              <span class="number">${task.number}</span>
+              <div class="stack grow">
+                <p><${Prose} text=${task.text} /></p>
+                <span class="small muted">${t("{total} points", task)}</span>
+              </div>
+            </li>
+          `,
+        )}
+      </ol>
+    <//>
+  `;
+}
+
+function Clock({ sitting }) {
+  const [, setTicks] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTicks((ticks) => ticks + 1), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  const left = Math.ceil(secondsLeft(sitting, serverTime()));
+  const twoDigits = (value) => String(Math.floor(value)).padStart(2, "0");
+  return html`
+    <${Badge}
+      tone=${left > WARNING_SECONDS ? "info" : "warn"}
+      icon="clock"
+      role="timer"
+      title=${t("Time left")}
+      style=${{ fontVariantNumeric: "tabular-nums" }}
+      data-clock=${left}
+    >
+      ${`${Math.floor(left / 3600)}:${twoDigits((left % 3600) / 60)}:${twoDigits(left % 60)}`}
+    <//>
+  `;
+}

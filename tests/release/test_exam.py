@@ -1,0 +1,84 @@
+"""One paper of the built-in exam in a real lab. LABCTL_TEST_SEED selects another."""
+
+import json
+import os
+
+import pytest
+
+from labctl import Lab
+from labctl.api.exam.session import read_exam
+from labctl.api.exam.testing import solve
+from labctl.base.errors import FAILED, OK, USAGE
+from tests.rig.driver import TIMEOUT, Driver, labctl, refused
+
+pytestmark = pytest.mark.minutes(7)
+
+SEED = int(os.environ.get("LABCTL_TEST_SEED") or 1)
+NODES = ("node1", "node2", "node3")
+# Everything keeps running, but only until the next boot.
+NOT_PERMANENT = """
+systemctl disable corosync pacemaker
+firewall-cmd --permanent --remove-service=http
+iscsiadm -m node -o update -n node.startup -v manual
+"""
+DIAGNOSIS = """
+crm_mon -1 --inactive --failcounts; stonith_admin --history '*'; systemctl --failed; iscsiadm -m session
+journalctl --no-pager --priority=warning --lines=40
+"""
+
+
+@pytest.fixture(scope="module")
+def lab(image):
+    driver = Driver("t-exam")
+    try:
+        driver.up("--until", "nodes")
+        yield driver
+    finally:
+        driver.down()
+
+
+def exam(lab, verb, *words):
+    done = labctl("exam", verb, "--lab", lab.name, "--json", *words, timeout=3 * TIMEOUT, check=False)
+    assert done.rc in (OK, FAILED), done.describe()
+    document = json.loads(done.stdout)
+    assert "state" in document, done.describe()
+    return done.rc, document
+
+
+def start_and_solve(lab):
+    _, started = exam(lab, "start", "--seed", str(SEED), "--reset")
+    solve(Lab(lab.name), read_exam(), SEED)
+    return started
+
+
+def assert_losses(lab, result, expected):
+    lost = [loss for task in result["tasks"] for loss in task["lost"]]
+    if {loss["check"]: loss["points"] for loss in lost} != expected:
+        states = [f"{node}:\n{lab.on(node, 'sh', '-c', DIAGNOSIS, check=False).stdout}" for node in NODES]
+        pytest.fail("\n".join([f"expected to lose {expected}", json.dumps(lost, indent=1), *states]))
+    assert result["sitting"]["points"] == 300 - sum(expected.values())
+
+
+def test_an_untouched_lab_gets_no_points(lab):
+    exam(lab, "start", "--seed", str(SEED))
+    refused(lab("why", "node1", check=False), USAGE, error="exam.in_progress")
+    code, result = exam(lab, "submit")
+    assert (code, {task["points"] for task in result["tasks"]}) == (FAILED, {0}), result["tasks"]
+
+
+def test_the_solution_gets_full_marks_after_a_restart_of_the_lab(lab):
+    started = start_and_solve(lab)
+    lab("down", "--keep")
+    lab.up()
+    assert exam(lab, "status")[1]["sitting"] == started["sitting"]
+    code, result = exam(lab, "submit")
+    assert_losses(lab, result, {})
+    assert code == OK
+    assert Lab(lab.name).course().progress().document()["exams"][-1] == result["sitting"]
+
+
+def test_what_does_not_survive_the_reboot_loses_only_its_points(lab):
+    start_and_solve(lab)
+    for node in NODES:
+        lab.on(node, "sh", "-ec", NOT_PERMANENT)
+    assert_losses(lab, exam(lab, "submit")[1], {"boot": 15, "http-port": 5, "session": 10})

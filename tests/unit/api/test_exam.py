@@ -1,0 +1,348 @@
+"""Taking an exam through the API, the command line and the page's server, in a lab of fake nodes."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from labctl import Lab
+from labctl.api import up as up_module
+from labctl.api.course import environment, offline, students
+from labctl.api.exam import grading
+from labctl.api.exam.session import read_exam
+from labctl.base import files
+from labctl.base.context import Cancellation, current
+from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE, Busy
+from labctl.base.run import RunResult
+from labctl.base.text import Text
+from labctl.classroom import tasks
+from labctl.classroom.record import LabSettings
+from labctl.cli import prompt
+from labctl.cli.main import run
+from labctl.course import student
+from labctl.course.exam import open_exam
+from labctl.course.exam_record import MAX_SITTINGS, timestamp
+from labctl.lab import resolved
+from labctl.lab.plan import Until
+from labctl.web.board import MessageBoard
+from labctl.web.exam import ExamClock
+from labctl.web.operations import Operations
+from labctl.web.settings import WebSettings
+from tests.fakes import recorded
+from tests.fakes.course import FakeHost
+from tests.rig.errors import raises_code, refuses
+from tests.rig.exam import small_exam, write_exam
+
+CHECKS = ("booted", "runs", "safe", "added")
+
+
+@pytest.fixture
+def nodes(running_lab, paths, monkeypatch):
+    """passing: the checks that pass; `recover` adds booted. log: power changes, steps and checks of node1."""
+    for name in ("LABCTL_LANG", "LABCTL_COURSE", "LC_ALL", "LC_MESSAGES", "LANG"):
+        monkeypatch.delenv(name, raising=False)
+    engine, stored = running_lab, resolved.known(paths)
+    description = stored.lab.model_copy(update={"family": "debian"})
+    resolved.save(paths, stored.model_copy(update={"lab": description, "until": Until.NODES}))
+    state = SimpleNamespace(passing=set(), log=[], host=FakeHost(engine), during=lambda command: None)
+
+    def script(node):
+        def shell(argv, _):
+            command = argv[-1]
+            if node == "node1" and command in (*CHECKS, "prepare", "recover"):
+                state.log.append(command)
+                state.during(command)
+            if command == "recover":
+                state.passing.add("booted")
+            return RunResult(argv, int(command in CHECKS and command not in state.passing), "", "")
+
+        def power_off(argv, _):
+            engine.power_off(node)
+            return RunResult(argv, 0, "", "")
+
+        facts = RunResult((), 0, json.dumps(recorded.document("healthy", node)), "")
+        engine.script(["python3", "-I"], facts, node=node)
+        engine.script(["bash"], shell, node=node)
+        engine.script(["systemctl", "poweroff"], power_off, node=node)
+
+    def switch(_, action, node):
+        state.log.append(f"{action} {node}")
+        (engine.power_on if action == "on" else engine.power_off)(node)
+
+    engine.strict = False
+    script("node1")
+    script("node2")
+    monkeypatch.setattr(environment, "LocalLab", lambda *_: state.host)
+    monkeypatch.setattr(grading, "switch", switch)
+    monkeypatch.setattr(grading.faults, "heal", lambda _: None)
+    return state
+
+
+@pytest.fixture
+def file(tmp_path):
+    return write_exam(tmp_path)
+
+
+@pytest.fixture
+def exam(nodes, file):
+    """Started, and without its file."""
+    Lab("x").exam().start(file, seed=5)
+    file.unlink()
+    nodes.log.clear()
+    nodes.host.calls.clear()
+    return Lab("x").exam()
+
+
+def pass_time(paths, minutes):
+    """Move the open exam into the past."""
+    stored, began = open_exam.load(paths), time.time() - 60 * minutes
+    moved = stored.sitting.model_copy(update={"started": timestamp(began), "ends": timestamp(began + 1800)})
+    student.change("root", lambda record: record.model_copy(update={"exams": ()}))
+    open_exam.save(paths, stored.model_copy(update={"sitting": moved}))
+
+
+def test_the_paper_and_the_clock_are_stored_without_the_solution(exam, paths, nodes):
+    status = exam.status()
+    assert (status.state, status.sitting.seed, status.sitting.pass_mark) == ("running", 5, 7)
+    assert 0 < status.seconds_left <= 1800
+    assert status.tasks[0].text in [f"Start {name} on node1.example.com." for name in ("ant", "bee", "cat")]
+    assert [task.points for task in status.tasks] == [None, None]
+    assert "the-answer" not in paths.exam.read_text()
+    assert exam.start().sitting == status.sitting
+    assert (nodes.log, nodes.host.calls) == ([], [])
+
+
+def test_a_reset_keeps_the_paper_and_the_clock(exam, nodes):
+    before = exam.status()
+    after = exam.start(reset=True)
+    assert (after.sitting, after.tasks) == (before.sitting, before.tasks)
+    assert (nodes.host.calls, nodes.log) == ([("go_to", "nodes")], ["prepare"])
+
+
+def test_all_nodes_are_off_before_any_check_and_recovery_follows_the_boot_checks(exam, nodes):
+    exam.submit()
+    assert nodes.log[:4] == ["off node1", "off node2", "on node1", "on node2"]
+    assert list(dict.fromkeys(nodes.log[4:]))[:2] == ["booted", "recover"]
+
+
+@pytest.mark.parametrize(
+    ("passing", "tasks", "repeat", "code"),
+    [
+        (CHECKS, [7, 3], [], OK),
+        (("safe",), [0, 0], ["day1/cluster", "day1/ssh"], FAILED),
+        (("runs", "safe", "added"), [5, 3], ["day1/cluster"], OK),
+        (("booted", "runs", "safe"), [7, 0], ["day1/ssh"], OK),
+        (("booted", "runs"), [6, 0], ["day1/cluster", "day1/ssh"], FAILED),
+    ],
+)
+def test_points_and_exit_code(exam, nodes, capsys, *, passing, tasks, repeat, code):
+    nodes.passing.update(passing)
+    assert run(["exam", "submit", "--json"]) == code
+    result = json.loads(capsys.readouterr().out)
+    assert [task["points"] for task in result["tasks"]] == tasks
+    assert [objective["points"] for objective in result["objectives"]] == tasks
+    assert (result["sitting"]["points"], result["sitting"]["repeat"]) == (sum(tasks), repeat)
+    assert sum(loss["points"] for task in result["tasks"] for loss in task["lost"]) == 10 - sum(tasks)
+    nodes.log.clear()
+    assert run(["exam", "submit"]) == code
+    assert nodes.log == [], "the result is final"
+
+
+def test_an_interrupted_grading_neither_counts_nor_gives_the_boot_points(exam, nodes):
+    cancel = Cancellation()
+    nodes.passing.update(["runs", "safe", "added"])
+    nodes.during = lambda command: command == "added" and cancel.cancel()
+    with raises_code("cancelled"):
+        Lab("x").with_context(cancel=cancel).exam().submit()
+    assert exam.status().state == "running"
+    assert "booted" in nodes.passing
+    assert exam.submit().sitting.points == 8
+
+
+def test_a_grading_waits_for_its_turn_and_a_cancelled_one_leaves_the_nodes_on(
+    exam, nodes, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(grading, "CPUS_PER_GRADING", 10**6)
+    cancel = Cancellation()
+    lab = Lab("x").with_context(
+        cancel=cancel, on_event=lambda _: "off node2" in nodes.log and cancel.cancel()
+    )
+    with files.locked(tmp_path / ".grading-0.lock", Text("x"), timeout=0), raises_code("cancelled"):
+        lab.exam().submit()
+    assert nodes.log == ["off node1", "off node2", "on node1", "on node2"]
+
+
+def test_a_second_call_during_grading_is_refused(exam, nodes):
+    def submit_again(command):
+        if command == "recover":
+            with raises_code("exam.busy", Busy):
+                exam.submit()
+            nodes.log.append("refused")
+
+    nodes.during = submit_again
+    exam.submit()
+    assert "refused" in nodes.log
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "hint", "solve --show", "check", "check --quick", "debrief day1/cluster", "exercise day1/ssh",
+        "why web", "snapshot restore fresh", "up --until all", "exam start --seed 6",
+        "exam start --minutes 600",
+    ],
+)  # fmt: skip
+def test_help_and_shortcuts_are_refused(exam, nodes, capsys, line):
+    refuses(capsys, line.split(), USAGE, "exam.in_progress", fix="exam status")
+    assert nodes.host.calls == []
+
+
+def test_the_restrictions_end_with_the_exam(exam, capsys):
+    with raises_code("exam.in_progress"):
+        prompt.require_allowed(["down"], ["x"], in_class=True)
+    exam.submit()
+    prompt.require_allowed(["down"], ["x"], in_class=True)
+    refuses(capsys, ["hint"], USAGE, "exercise.none_active")
+
+
+def test_up_builds_and_repairs_nothing(exam, monkeypatch):
+    def bring_up(request, _):
+        raise StopIteration(request)
+
+    monkeypatch.setattr(up_module, "bring_up", bring_up)
+    monkeypatch.setattr(up_module, "_provide_programs", lambda *_: None)
+    with pytest.raises(StopIteration) as stopped:
+        up_module.up(Lab("x"))
+    assert (stopped.value.value.until, stopped.value.value.repair) == (Until.NODES, False)
+
+
+def test_a_late_submission_is_recorded(exam, paths):
+    pass_time(paths, 42)
+    assert (exam.status().state, exam.status().seconds_left) == ("expired", 0)
+    assert 12 <= exam.submit().sitting.late_minutes < 20
+
+
+def test_the_clock_outlives_the_lab(exam, paths, tmp_path, capsys):
+    before = exam.status()
+    paths.exam.unlink()
+    assert exam.status().state == "interrupted"
+    refuses(capsys, ["exam", "submit"], USAGE, "exam.none_open", fix="exam start")
+    after = exam.start(write_exam(tmp_path))
+    assert (after.state, after.sitting, after.tasks) == ("running", before.sitting, before.tasks)
+    pass_time(paths, 31)
+    paths.exam.unlink()
+    assert exam.status().state == "abandoned"
+
+
+def test_a_crash_after_the_result_was_stored_ends_the_exam(exam, paths):
+    stored = paths.exam.read_text()
+    result = exam.submit()
+    paths.exam.write_text(stored)
+    assert exam.status() == result
+    assert not paths.exam.exists()
+
+
+def test_bad_input_changes_nothing(nodes, tmp_path, capsys, paths):
+    refuses(capsys, ["exam", "submit"], USAGE, "exam.none_open")
+    refuses(capsys, ["exam", "start", "--minutes", "0"], USAGE, "exam.invalid_option")
+    refuses(capsys, ["exam", "start", "--seed", "-1"], USAGE, "exam.invalid_option")
+    refuses(capsys, ["exam", "start", str(tmp_path / "none.yaml")], BAD_FILE, "exam.invalid_file")
+    refuses(capsys, ["exam", "start"], USAGE, "exam.needs_unmet", fix="exam start --lab")
+    assert (nodes.host.calls, paths.exam.exists()) == ([], False)
+
+
+def test_paper_and_result_are_shown_in_both_languages(exam, capsys):
+    for command in ("status", "submit", "status"):
+        run(["exam", command, "--lang", "ko"])
+        assert "Add more. 한글" in capsys.readouterr().out
+    run(["exam", "status", "--lang", "en"])
+    shown = capsys.readouterr().out
+    assert "Add more." in shown
+    assert "한글" not in shown
+
+
+def test_the_result_reaches_the_teacher_through_an_export(exam, nodes, tmp_path, capsys):
+    exports = tmp_path / "exports"
+    exports.mkdir()
+    assert run(["progress", "export", str(exports / "early.json"), "--student", "kim"]) == OK
+    nodes.passing.update(CHECKS)
+    result = exam.submit().sitting
+    assert run(["progress", "export", str(exports / "a-late.json"), "--student", "kim"]) == OK
+    assert offline.class_report(exports).students[0].exams == [result]
+    assert offline.class_report().students[0].exams == [result]
+    assert run(["progress", "report", str(exports)]) == OK
+    assert "10/10" in capsys.readouterr().out
+
+
+def test_only_a_record_with_exams_has_the_new_format(nodes, file):
+    student.change("root", lambda record: record.model_copy(update={"cases": {"day4/break-fix": "ban"}}))
+    stored = json.loads(student.path_of("root").read_text())
+    assert (stored["format"], set(stored)) == (1, {"format", "student", "exercises", "cases"})
+    Lab("x").exam().start(file)
+    assert json.loads(student.path_of("root").read_text())["format"] == 2
+
+
+def test_a_result_from_another_host_is_taken_once(exam):
+    begun = students.dump(current(), "root")
+    result = exam.submit().sitting
+    finished = students.dump(current(), "root")
+    changed = json.loads(finished)
+    changed["exams"][0]["points"] = 10
+    for dumped in (begun, finished, begun, json.dumps(changed).encode()):
+        students.merge(current(), "kim", dumped, is_source=True)
+    assert student.load("kim").exams == (result,)
+    assert student.load("kim").review == student.load("root").review
+
+
+def test_practice_does_not_push_an_assigned_exam_out_of_the_record(exam):
+    sitting = exam.status().sitting
+    assigned = sitting.model_copy(update={"assigned": True, "started": timestamp(0)})
+    practice = [sitting.model_copy(update={"started": timestamp(n + 1)}) for n in range(MAX_SITTINGS)]
+    kept = student.StudentRecord(student="kim").with_exams([assigned, *practice]).exams
+    assert kept == (assigned, *practice[1:])
+
+
+def test_a_teachers_exam_replaces_practice_and_is_not_repeated(exam, nodes, tmp_path, paths):
+    spec = tasks.ClassLabSpec(settings=LabSettings(), courses=(), language="en")
+    midterm = read_exam(write_exam(tmp_path, small_exam(id="midterm")))
+
+    def perform(task):
+        type(task).model_validate_json(task.model_dump_json()).run(Lab("x"), spec)  # as on Incus
+        return exam.status().sitting
+
+    first = perform(tasks.StartExamTask(exam=midterm, seed=1, minutes=5))
+    assert (first.exam, first.seed, first.assigned) == ("midterm", 1, True)
+    assert perform(tasks.Reset()) == first
+    paths.exam.unlink()
+    with raises_code("exam.in_progress"):
+        exam.start(write_exam(tmp_path))
+    assert perform(tasks.StartExamTask(exam=midterm, seed=2)) == first
+    result = perform(tasks.SubmitExamTask())
+    assert (result.started, result.points) == (first.started, 0)
+    assert perform(tasks.StartExamTask(exam=midterm, seed=2)) == perform(tasks.SubmitExamTask()) == result
+    assert perform(tasks.StartExamTask(exam=midterm, seed=2, again=True)).seed == 2
+
+
+def test_an_open_page_submits_when_the_time_is_up(exam, paths):
+    async def follow():
+        lab, board, cancel = Lab("x"), MessageBoard(), Cancellation()
+        operations = Operations(lab, WebSettings(lab, (), "labctl"), board, lambda: None)
+        clock = ExamClock(lab, board, operations, is_idle=lambda: True, on_start=lambda: None)
+        task, states = asyncio.create_task(clock.run(cancel)), []
+        with board.reader("en") as reader:
+            while states[-1:] != ["graded"]:
+                message = json.loads(await asyncio.wait_for(reader.next(), 120))
+                if message["type"] == "exam":
+                    states.append(message["exam"]["state"])
+                    if states == ["running"]:
+                        assert operations.running() == []
+                        pass_time(paths, 30)
+        cancel.cancel()
+        await asyncio.gather(task, operations.close())
+        return list(dict.fromkeys(states))
+
+    assert asyncio.run(follow()) == ["running", "expired", "graded"]

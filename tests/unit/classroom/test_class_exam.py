@@ -1,0 +1,75 @@
+"""`labctl class exam`, and exams in a class's grades. No lab is started."""
+
+from __future__ import annotations
+
+import csv
+import json
+
+import pytest
+
+from labctl.base.context import current
+from labctl.base.errors import BAD_FILE, OK, USAGE
+from labctl.classroom import grades
+from labctl.classroom.local import ThisHost
+from labctl.classroom.record import Store
+from labctl.classroom.roster import RosterEntry
+from labctl.cli.main import run
+from labctl.course import student
+from tests.rig.errors import refuses
+from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write_exam
+
+
+@pytest.fixture
+def labs(paths):
+    roster = [RosterEntry("Kim"), RosterEntry("Lee"), RosterEntry("Oh")]
+    record = Store("class").change(lambda new: new.with_roster(roster)[0])
+    return [record.lab_of(each) for each in record.students]
+
+
+@pytest.fixture
+def sent(labs, monkeypatch):
+    tasks = {}
+    monkeypatch.setattr(ThisHost, "run", lambda _, __, to, task: tasks.update({to.id: task}))
+    return tasks
+
+
+def test_each_student_gets_a_seed_and_no_solution(sent, tmp_path):
+    assert run(["class", "exam", str(write_exam(tmp_path)), "--seed", "100", "--minutes", "20"]) == OK
+    assert {key: (task.seed, task.minutes) for key, task in sent.items()} == {
+        "01": (101, 20), "02": (102, 20), "03": (103, 20),
+    }  # fmt: skip
+    assert "the-answer" not in sent["01"].model_dump_json()
+    assert run(["class", "exam", "--submit", "--student", "Lee"]) == OK
+    assert [sent[key].task for key in sorted(sent)] == ["exam", "submit", "exam"]
+
+
+def test_a_mistake_or_a_dry_run_starts_nothing(sent, tmp_path, capsys):
+    broken = write_exam(tmp_path, small_exam(objectives={}))
+    refuses(capsys, ["class", "exam", str(broken)], BAD_FILE, "exam.invalid_file")
+    refuses(capsys, ["class", "exam", "--minutes", "0"], USAGE, "exam.invalid_option")
+    assert run(["class", "exam", "--submit", "--again"]) == USAGE
+    assert run(["class", "exam", "--dry-run"]) == OK
+    assert sent == {}
+
+
+def test_the_grades_have_the_assigned_exam(labs, tmp_path, capsys):
+    before = grades.as_csv(grades.report(current(), "class"), current()).decode("utf-8-sig").splitlines()
+    paper = built_in_paper()
+    assigned, _ = graded(paper, sitting_of(paper, labs[0], minutes_ago=185, assigned=True), {"fences": "no"})
+    practice, _ = graded(paper, sitting_of(paper, labs[0]), {})
+    student.change(labs[0], lambda record: record.with_exams([assigned, practice]))
+    student.change(labs[1], lambda record: record.with_exams([sitting_of(paper, labs[1], assigned=True)]))
+
+    assert run(["class", "report", "--csv", str(tmp_path / "grades.csv"), "--lang", "en"]) == OK
+    assert "285/300" in capsys.readouterr().out
+    lines = (tmp_path / "grades.csv").read_text(encoding="utf-8-sig").splitlines()
+    assert all(line.startswith(old) for line, old in zip(lines, before, strict=True)), (
+        "columns are only added"
+    )
+    kim, lee, oh = csv.DictReader(lines)
+    assert (kim["points"], kim["fencing"], kim["storage"], kim["minutes late"]) == ("285", "25", "50", "5")
+    assert (lee["exam"], lee["points"], oh["exam"]) == ("final", "", "")
+
+    assert run(["class", "status", "--json"]) == OK
+    exams = [each["exam"] for each in json.loads(capsys.readouterr().out)["students"]]
+    assert [exam and exam["points"] for exam in exams] == [285, None, None]

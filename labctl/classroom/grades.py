@@ -57,7 +57,11 @@ def _status(
 ) -> StudentStatus:
     lab = record.lab_of(student)
     export = progress.record(context, lab)
-    name = progress.current_exercise(export) or ""
+    name, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
+    if exam and name and _epoch(export.exercises[name].started) > _epoch(exam.started):
+        exam = None
+    elif exam:
+        name = ""
     attempt = export.exercises.get(name)
     activity = export.activity.get(name)
     # A record has the time of the first pass only, so a repeated attempt is judged by its last grading.
@@ -70,9 +74,6 @@ def _status(
         FailingCheck(id=key, task=one.task, expected=points.get(key), since=_epoch(one.since))
         for key, one in failing.items()
     ]
-    exam = for_teacher(export.exams)
-    if exam and attempt and _epoch(attempt.started) > _epoch(exam.started):
-        exam = None
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
         lab=lab,
@@ -81,7 +82,7 @@ def _status(
         title=outline.title if outline else None,
         opened=store.opened(student),
         started=_epoch(attempt.started) if attempt else None,
-        passed=passed,
+        passed=bool(exam.passed) if exam else passed,
         failing=sorted(checks, key=lambda one: (one.task is None, one.task or 0)),
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),

@@ -93,7 +93,9 @@ class StudentStatus(Person):
     )
     host: str | None = Field(description="The member of the Incus cluster on which the lab runs.")
     copied: float | None = Field(description="When its latest copy was made, in seconds since the epoch.")
-    exercise: str | None = Field(description="The one started last, unless it was finished.")
+    exercise: str | None = Field(
+        description="The one started last, unless it was finished or an exam followed."
+    )
     title: Message | None = Field(description="Of that exercise.")
     opened: float | None = Field(
         description="When their current link was last opened, in seconds since the epoch."

@@ -149,7 +149,13 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
         for one in result.students
     ]
     headings = [Text("id"), Text("student"), Text("lab"), Text("link"), Text("exercise")]
-    headings += [Text("failing check"), Text("hints"), Text("solution"), Text("passed")]
+    is_exam = all(student.exam for student in result.students) and bool(result.students)
+    headings += [
+        Text("result") if is_exam else Text("failing check"),
+        Text("hints"),
+        Text("solution"),
+        Text("passed"),
+    ]
     return [*headings, *([Text("host"), Text("age of copy")] if has_hosts else [])], rows
 
 

@@ -81,8 +81,8 @@ class LabExam:
                 exam, lost = read_exam(file, self.directories), self._interrupted()
                 if lost and _is_asked_for(lost, exam.id, seed, minutes):
                     self._continue(exam, lost, lock_timeout)
-                elif lost and lost.assigned:
-                    raise self._in_progress(lost)
+                elif lost and (lost.assigned or (file is None and seed in (None, lost.seed))):
+                    raise self._in_progress(lost) if lost.exam == exam.id else self._file_needed(lost)
                 else:
                     seed = random_seed() if seed is None else seed
                     self._begin(exam, seed, minutes, assigned=False, lock_timeout=lock_timeout)
@@ -205,6 +205,15 @@ class LabExam:
                     code="exam.busy",
                 ) from None
             yield
+
+    def _file_needed(self, sitting: Sitting) -> UsageError:
+        return UsageError(
+            Text("Exam {exam} was interrupted, and continues only with its file.", exam=sitting.exam),
+            fix=Text("ask your teacher to run `labctl class exam` again")
+            if sitting.assigned
+            else Text("name the file after `labctl exam start`"),
+            code="exam.file_needed",
+        )
 
     def _in_progress(self, sitting: Sitting) -> UsageError:
         return UsageError(

@@ -81,6 +81,35 @@ recover:
     timeout: 240
 
 tasks:
+  - id: firewall
+    objective: cluster
+    text:
+      en: >-
+        Run firewalld on the three nodes. In its default zone, allow the services high-availability and http. Keep
+        TCP port 8404 closed.
+      ko: >-
+        세 노드에서 firewalld를 실행하고, 기본 zone에서 high-availability 서비스와 http 서비스를 허용하세요. TCP 포트
+        8404는 닫아 두세요.
+    repeat: [day1/firewall]
+    replace: {--add-service=high-availability: --add-service=high-availability --add-service=http}
+    solution:
+      - use: day1/firewall
+    checks:
+      - {use: "day1/firewall:daemon", id: firewalld}
+      - {use: "day1/firewall:others", id: closed, requires: [firewalld]}
+      - {use: "day1/firewall:now", id: cluster-ports, requires: [firewalld]}
+      - id: http-port
+        type: port
+        source: node4
+        port: 80
+        requires: [firewalld, closed]
+        point:
+          en: The firewall allows http
+          ko: 방화벽이 http를 허용합니다
+        look: labctl exec {node} -- firewall-cmd --list-all
+    points: {closed: 5, cluster-ports: 10, http-port: 5}
+    at_boot: [firewalld, closed, cluster-ports, http-port]
+
   - id: cluster
     objective: cluster
     text:
@@ -148,35 +177,6 @@ tasks:
           ko: Corosync의 토큰 제한 시간이 {exam.token}ms입니다
         look: labctl exec {node} -- cat /etc/corosync/corosync.conf
     points: {token: 20}
-
-  - id: firewall
-    objective: cluster
-    text:
-      en: >-
-        Run firewalld on the three nodes. In its default zone, allow the services high-availability and http. Keep
-        TCP port 8404 closed.
-      ko: >-
-        세 노드에서 firewalld를 실행하고, 기본 zone에서 high-availability 서비스와 http 서비스를 허용하세요. TCP 포트
-        8404는 닫아 두세요.
-    repeat: [day1/firewall]
-    replace: {--add-service=high-availability: --add-service=high-availability --add-service=http}
-    solution:
-      - use: day1/firewall
-    checks:
-      - {use: "day1/firewall:daemon", id: firewalld}
-      - {use: "day1/firewall:others", id: closed, requires: [firewalld]}
-      - {use: "day1/firewall:now", id: cluster-ports, requires: [firewalld]}
-      - id: http-port
-        type: port
-        source: node4
-        port: 80
-        requires: [firewalld, closed]
-        point:
-          en: The firewall allows http
-          ko: 방화벽이 http를 허용합니다
-        look: labctl exec {node} -- firewall-cmd --list-all
-    points: {closed: 5, cluster-ports: 10, http-port: 5}
-    at_boot: [firewalld, closed, cluster-ports, http-port]
 
   - id: fencing
     objective: fencing
@@ -262,12 +262,13 @@ tasks:
         system at {path.web_root}, {exam.site}-ip has the address {vip.web}, and {exam.site}-web is Apache
         (ocf:heartbeat:apache). Whichever of the three nodes runs the group, http://{vip.web}/ must show the text
         `Welcome to {exam.site}`, from a file on the shared disk. Let only the cluster start Apache, and make it
-        monitor the server.
+        monitor the server through the status page {value.web_status_url}.
       ko: >-
         {exam.site} 리소스 그룹을 만드세요. 리소스는 순서대로 앞의 파일 시스템을 {path.web_root}에 마운트하는
         {exam.site}-fs, {vip.web} 주소를 가진 {exam.site}-ip, Apache(ocf:heartbeat:apache)인 {exam.site}-web입니다.
         그룹이 세 노드 중 어디에서 실행되든 http://{vip.web}/ 페이지에 공유 디스크의 파일에 적힌
-        `Welcome to {exam.site}` 문구가 나와야 합니다. Apache는 클러스터만 시작하고, 클러스터가 감시하게 하세요.
+        `Welcome to {exam.site}` 문구가 나와야 합니다. Apache는 클러스터만 시작하고, 클러스터가 상태 페이지
+        {value.web_status_url}로 감시하게 하세요.
     repeat: [day3/apache]
     replace:
       "{disk.sdb}": "{exam.disk}"

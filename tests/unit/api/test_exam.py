@@ -231,6 +231,7 @@ def test_the_clock_outlives_the_lab(exam, paths, tmp_path, capsys):
     paths.exam.unlink()
     assert exam.status().state == "interrupted"
     refuses(capsys, ["exam", "submit"], USAGE, "exam.none_open", fix="exam start")
+    refuses(capsys, ["exam", "start"], USAGE, "exam.file_needed")
     after = exam.start(write_exam(tmp_path))
     assert (after.state, after.sitting, after.tasks) == ("running", before.sitting, before.tasks)
     pass_time(paths, 31)
@@ -318,7 +319,7 @@ def test_a_teachers_exam_replaces_practice_and_is_not_repeated(exam, nodes, tmp_
     assert (first.exam, first.seed, first.assigned) == ("midterm", 1, True)
     assert perform(tasks.Reset()) == first
     paths.exam.unlink()
-    with raises_code("exam.in_progress"):
+    with raises_code("exam.file_needed"):
         exam.start(write_exam(tmp_path))
     assert perform(tasks.StartExamTask(exam=midterm, seed=2)) == first
     result = perform(tasks.SubmitExamTask())

@@ -71,5 +71,6 @@ def test_the_grades_have_the_assigned_exam(labs, tmp_path, capsys):
     assert (lee["exam"], lee["points"], oh["exam"]) == ("final", "", "")
 
     assert run(["class", "status", "--json"]) == OK
-    exams = [each["exam"] for each in json.loads(capsys.readouterr().out)["students"]]
-    assert [exam and exam["points"] for exam in exams] == [285, None, None]
+    rows = json.loads(capsys.readouterr().out)["students"]
+    assert [row["exam"] and row["exam"]["points"] for row in rows] == [285, None, None]
+    assert [row["passed"] for row in rows] == [True, False, False]

@@ -14,7 +14,7 @@ const STUCK_SECONDS = 15 * 60;
 const minutesSince = (time, now) => Math.max(0, Math.floor((now - time) / 60));
 
 export const isStuck = (student, now) =>
-  !student.exam && student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
+  student.failing.length > 0 && now - student.failing[0].since > STUCK_SECONDS;
 
 export function Failure({ problem, ...attributes }) {
   return html`
@@ -169,7 +169,7 @@ export function StudentTable({ status }) {
     t("Link"),
     ...(withHost ? [t("Host")] : []),
     t("Exercise"),
-    t("Failing check"),
+    status.students.every((student) => student.exam) ? t("Exam") : t("Failing check"),
     t("Hints"),
     t("Solution"),
     t("Exercises passed"),

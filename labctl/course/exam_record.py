@@ -89,7 +89,7 @@ class StoredText(Frozen):
         return InlineTranslation(self.en, ko=self.ko)
 
 
-class Loss(Frozen):
+class CheckLoss(Frozen):
     """A check that did not pass, and the points that it would have given."""
 
     check: Name
@@ -103,7 +103,7 @@ class TaskReview(Frozen):
     objective: Name
     text: StoredText
     repeat: tuple[Name, ...]
-    losses: tuple[Loss, ...]
+    losses: tuple[CheckLoss, ...]
 
 
 class ExamReview(Frozen):

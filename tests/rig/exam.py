@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from pathlib import Path
 
@@ -59,6 +60,13 @@ def write_exam(directory: Path, exam=None) -> Path:
     path = directory / "exam.yaml"
     path.write_text(yaml.safe_dump(exam or small_exam(), allow_unicode=True), encoding="utf-8")
     return path
+
+
+def documented_exam() -> str:
+    """The file midterm.yaml of docs/how-to/exam.md."""
+    page = Path(__file__).parents[2] / "docs" / "how-to" / "exam.md"
+    [text] = re.findall(r"```yaml\n(.*?)```", page.read_text(encoding="utf-8"), re.DOTALL)
+    return text
 
 
 def built_in_paper(seed=7):

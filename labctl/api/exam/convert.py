@@ -9,7 +9,7 @@ from labctl.api.course.environment import environment_of
 from labctl.api.exam.results import ExamStatus, LostPoints, ObjectiveScore, PaperTask
 from labctl.api.handle import LabHandle
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import Loss, Sitting
+from labctl.course.exam_record import CheckLoss, Sitting
 from labctl.course.student import StudentRecord
 
 
@@ -86,7 +86,7 @@ def _graded(lab: LabHandle, record: StudentRecord, sitting: Sitting) -> ExamStat
     )
 
 
-def lost_points(loss: Loss) -> LostPoints:
+def lost_points(loss: CheckLoss) -> LostPoints:
     return LostPoints(
         check=loss.check,
         points=loss.points,

@@ -24,7 +24,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exam import open_exam, scoring
 from labctl.course.exam.model import Exam
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import Loss
+from labctl.course.exam_record import CheckLoss
 from labctl.course.grade import grade
 from labctl.course.steps import run_step
 from labctl.lab import lock
@@ -60,7 +60,7 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
         open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, lost, env.fill_text))
 
 
-def _losses(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, at_boot: bool) -> list[Loss]:
+def _losses(lab: LabHandle, env: ExerciseEnv, paper: Exam, *, at_boot: bool) -> list[CheckLoss]:
     results = grade(env, paper.as_exercise(at_boot=at_boot), say=lab.context.say)
     # Checks take an interruption or the end of the lab for a failure, which must not become a result.
     lab.context.cancel.check()

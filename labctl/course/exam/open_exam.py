@@ -10,7 +10,7 @@ from typing import Final, Literal
 from labctl.base.paths import LabPaths
 from labctl.course import student as students
 from labctl.course.exam.model import Exam
-from labctl.course.exam_record import ExamReview, Loss, Sitting
+from labctl.course.exam_record import CheckLoss, ExamReview, Sitting
 from labctl.labfile.sections import Frozen
 
 FORMAT: Final = 1
@@ -23,7 +23,7 @@ class OpenExam(Frozen):
     student: str
     sitting: Sitting
     paper: Exam
-    lost_at_boot: tuple[Loss, ...] = ()
+    lost_at_boot: tuple[CheckLoss, ...] = ()
 
 
 def load(paths: LabPaths) -> OpenExam | None:

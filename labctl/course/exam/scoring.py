@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator, Sequence
 from labctl.base.text import Joined, Text
 from labctl.course.exam.model import Exam
 from labctl.course.exam_record import (
+    CheckLoss,
     ExamReview,
     ExamScore,
-    Loss,
     Sitting,
     StoredText,
     TaskReview,
@@ -22,7 +22,7 @@ from labctl.diagnose.checks.result import CheckStatus
 MAX_FINDINGS = 4
 
 
-def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[Loss]:
+def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
     """A check gives its points only if it passes on all its nodes. One that was skipped gives none."""
     for task in paper.tasks:
         for check in task.checks:
@@ -36,7 +36,7 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[Loss]:
             if check.id in task.at_boot:
                 expected = Text("After the reboot: {expected}", expected=expected)
             found = _findings(missed) or [Text("not checked, because it depends on a check that failed")]
-            yield Loss(
+            yield CheckLoss(
                 check=check.id,
                 points=points,
                 expected=StoredText.of(expected),
@@ -53,7 +53,7 @@ def _findings(missed: Sequence[PointResult]) -> list[str]:
     return [Joined(": ", [", ".join(on), finding]) if on else finding for finding, on in nodes.items()]
 
 
-def graded(sitting: Sitting, paper: Exam, lost: Sequence[Loss], submitted: float) -> Sitting:
+def graded(sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], submitted: float) -> Sitting:
     """The sitting with its result. submitted: seconds since the epoch."""
     failed = {loss.check for loss in lost}
     earned = {
@@ -82,7 +82,9 @@ def graded(sitting: Sitting, paper: Exam, lost: Sequence[Loss], submitted: float
     )
 
 
-def review(sitting: Sitting, paper: Exam, lost: Sequence[Loss], fill: Callable[[str], str]) -> ExamReview:
+def review(
+    sitting: Sitting, paper: Exam, lost: Sequence[CheckLoss], fill: Callable[[str], str]
+) -> ExamReview:
     """fill: inserts the lab's variables into a text."""
     by_check = {loss.check: loss for loss in lost}
     return ExamReview(

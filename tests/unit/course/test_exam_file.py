@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
 import pytest
 
-import labctl
 from labctl.api.course.environment import printed_variables, variable_names
 from labctl.base.errors import BadFile
 from labctl.base.run import run
@@ -16,7 +14,7 @@ from labctl.course.exam import draw, reading
 from labctl.course.variables import fill, used
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
-from tests.rig.exam import command_check, small_exam, write_exam
+from tests.rig.exam import command_check, documented_exam, small_exam, write_exam
 
 VARIABLES = variable_names()
 LAB = load_lab("default")
@@ -128,7 +126,5 @@ def test_an_error_names_its_line_and_key(tmp_path, exam, key):
 
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-8-sig", "\r\n")])
 def test_the_documented_example_is_valid(tmp_path, encoding, newline):
-    page = Path(labctl.__file__).parents[1] / "docs/how-to/exam.md"
-    [example] = re.findall(r"```yaml\n(.*?)```", page.read_text(encoding="utf-8"), re.DOTALL)
-    (tmp_path / "midterm.yaml").write_text(example, encoding=encoding, newline=newline)
+    (tmp_path / "midterm.yaml").write_text(documented_exam(), encoding=encoding, newline=newline)
     assert reading.read(tmp_path / "midterm.yaml", variables=VARIABLES).total == 40

@@ -93,11 +93,8 @@ def _result(exam: ExamStatus, sitting: Sitting) -> None:
             ("✔", "green") if task.points == task.total else ("✘", "yellow" if task.points else "red")
         )
         label = f"{mark} {task.number:2}. {f'{task.points}/{task.total}':>5}  "
-        if task.lost:
-            console.labelled(label, task.text, style=style)
-            _lost(task.lost)
-        else:
-            console.labelled(label, task.id, style=style)
+        console.labelled(label, task.text, style=style)
+        _lost(task.lost)
     console.line("")
     rows = [[objective.title, f"{objective.points}/{objective.total}"] for objective in exam.objectives]
     console.table([Text("objective"), Text("points")], rows)

@@ -314,7 +314,9 @@ class Export(Result):
     exported: str
     exercises: dict[str, Record]
     activity: dict[str, Activity] = Field(default={}, description="Only for exercises that were started.")
-    exams: list[Sitting] = Field(default=[], description="Oldest first.")
+    exams: list[Sitting] = Field(
+        default=[], exclude_if=lambda exams: not exams, description="Oldest first; missing if there are none."
+    )
 
     def write(self, path: Path) -> None:
         """Save it for `labctl progress report`. Raises UsageError if path cannot be a file."""

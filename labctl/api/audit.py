@@ -16,6 +16,7 @@ from labctl.api.audit_result import (
     Audit,
 )
 from labctl.api.audit_summary import AuditSummary
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation, unprivileged_operation
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
 from labctl.base.context import Context
@@ -91,6 +92,7 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     from labctl.pacemaker.corosync_conf import COROSYNC_CONF
     from labctl.pacemaker.scheduler.simulation import live_cib
 
+    refuse_during_exam(lab)
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:

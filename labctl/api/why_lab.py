@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 
 from labctl.api.cluster_events import HISTORY_SECONDS
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.why_overview import MissingFile, NodeLog, Overview, node_logs
 from labctl.base.errors import ActionFailed
@@ -28,6 +29,7 @@ NO_LOGS = "report.no_logs"  # as for a node of a report
 @operation
 def overview(lab: LabHandle) -> Overview:
     """The incidents of the last six hours, from the journals of the nodes that run."""
+    refuse_during_exam(lab)
     lab.require_running()
     known = lab.resolved()
     incidents: list[Incident] = []

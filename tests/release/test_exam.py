@@ -61,7 +61,8 @@ def assert_losses(lab, result, expected):
 
 def test_an_untouched_lab_gets_no_points(lab):
     exam(lab, "start", "--seed", str(SEED))
-    refused(lab("why", "node1", check=False), USAGE, error="exam.in_progress")
+    for command in (("why", "node1"), ("why",), ("audit",)):
+        refused(lab(*command, check=False), USAGE, error="exam.in_progress")
     code, result = exam(lab, "submit")
     assert (code, {task["points"] for task in result["tasks"]}) == (FAILED, {0}), result["tasks"]
 

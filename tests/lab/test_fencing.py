@@ -12,7 +12,7 @@ from labctl.base.wait import wait_until
 from labctl.nodes.engine.container import mac
 from tests.rig.driver import ALL, FQDN, TIMEOUT
 
-pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(reset="cib")]
+pytestmark = pytest.mark.usefixtures("image")
 readonly = pytest.mark.lab(readonly=True)
 
 BMC = ("ipmitool", "-I", "lanplus", "-H", "192.168.122.1", "-U", "centos", "-N", "5", "-R", "1")
@@ -111,13 +111,17 @@ def test_pcs_stonith_fence_power_cycles_and_the_node_is_back(lab):
 def test_a_power_on_during_fencing_does_not_fail_the_fence_agent(lab):
     """power_wait is the time between the agent's "off" and its query of the power state."""
     before, node1 = boots(lab), lab.node("node1")
-    node1.run("crm_resource", "--resource=fence-node2", "--set-parameter=power_wait", "--parameter-value=10")
-    lab.wait_for_idle()
-    node1.run("systemd-run", "stonith_admin", "--reboot", "node2.example.com")
-    wait_until("node2 to be off", lambda: not is_on(lab, "node2"), timeout=TIMEOUT)
-    lab.node("node2").power("on")
-    assert_only_this_node_reboots(lab, "node2", before)
-    assert set(fence_results(lab, "node2")) == {"success"}
+    wait = ("crm_resource", "--resource=fence-node2")
+    node1.run(*wait, "--set-parameter=power_wait", "--parameter-value=10")
+    try:
+        lab.wait_for_idle()
+        node1.run("systemd-run", "stonith_admin", "--reboot", "node2.example.com")
+        wait_until("node2 to be off", lambda: not is_on(lab, "node2"), timeout=TIMEOUT)
+        lab.node("node2").power("on")
+        assert_only_this_node_reboots(lab, "node2", before)
+        assert set(fence_results(lab, "node2")) == {"success"}
+    finally:
+        node1.run(*wait, "--set-parameter=power_wait", "--parameter-value=0")
 
 
 def test_a_node_can_request_its_own_fencing(lab):

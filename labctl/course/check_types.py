@@ -130,6 +130,16 @@ class QuorumCheck(BaseCheck):
     members: Annotated[int, Field(strict=True, ge=1)] | None = None
 
 
+class FencingCheck(BaseCheck):
+    """In each cluster that runs on the nodes, fencing is enabled and no-quorum-policy is not `ignore`.
+
+    allow_disabled: only the policy is checked, for a cluster that need not have fence devices.
+    """
+
+    type: Literal["fencing"]
+    allow_disabled: bool = False
+
+
 class LinksCheck(BaseCheck):
     """corosync uses these networks, in this order, and no others."""
 
@@ -354,6 +364,7 @@ FactCheck = (
     | PcsHostsCheck
     | ClusterCheck
     | QuorumCheck
+    | FencingCheck
     | LinksCheck
 )
 QueryCheck = (

@@ -12,6 +12,7 @@ from labctl.course.check_types import (
     BaseCheck,
     ClusterCheck,
     FactCheck,
+    FencingCheck,
     HostnameCheck,
     LinksCheck,
     PcsHostsCheck,
@@ -135,6 +136,8 @@ def judge(observed: ExerciseFacts, check: FactCheck) -> list[PointResult]:
         return [result(observed, check, None, list(_cluster(observed, check)))]
     if isinstance(check, QuorumCheck):
         return [result(observed, check, None, list(_quorum(observed, check)))]
+    if isinstance(check, FencingCheck):
+        return [result(observed, check, None, list(_fencing(observed, check)))]
     results = []
     for name in observed.targets(check):
         facts = observed.facts.get(name)
@@ -329,6 +332,24 @@ def _quorum(observed: ExerciseFacts, check: QuorumCheck) -> Iterator[str]:
     elif check.members is not None and len(found := next(iter(groups))) != check.members:
         words = {"right": check.members, "found": len(found)}
         yield Text("the quorate partition has {found} nodes, not {right}", **words)
+
+
+def _fencing(observed: ExerciseFacts, check: FencingCheck) -> Iterator[str]:
+    """Every node's view counts, because the nodes may form several clusters."""
+    nodes = observed.targets(check)
+    seen = [view for name, view in views(observed.lab, observed.facts).items() if name in nodes]
+    if not seen:
+        yield Text("no cluster is running on {names}", names=", ".join(nodes))
+    if not check.allow_disabled and not all(view.stonith for view in seen):
+        yield Text(
+            "fencing is disabled (stonith-enabled), so a lost node may still run resources when another"
+            " node starts them"
+        )
+    if any(view.no_quorum == "ignore" for view in seen):
+        yield Text(
+            "no-quorum-policy is ignore: isolated nodes would run resources that are also active on"
+            " other nodes"
+        )
 
 
 def _is_down(observed: ExerciseFacts, hostname: str) -> bool:

@@ -6,6 +6,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
+from xml.etree import ElementTree as ET
 
 import pytest
 from pydantic import TypeAdapter
@@ -26,7 +27,7 @@ from labctl.diagnose.probe import NOT_ON
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import State
-from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit
+from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit, parse_node
 from labctl.pacemaker.status import FenceEvent
 from tests.fakes import recorded
 from tests.fakes.course import FakeHost
@@ -66,6 +67,7 @@ GOOD = [
     check("links", networks=["internal"]),
     check("quorum"),
     check("quorum", members=4),
+    check("fencing"),
 ]
 
 
@@ -101,6 +103,56 @@ def test_of_two_halves_one_has_quorum() -> None:
     assert "no node has quorum" in found
     [found] = failing(judge(observed(cut_in_two(*ALL)), check("quorum")))
     assert "node1 node2, node3 node4" in found
+
+
+def with_options(options: Mapping[str, str], *nodes: str) -> ExerciseFacts:
+    """The healthy lab with other cluster options in the output of crm_mon, on these nodes or on all."""
+    table = recorded.facts("healthy")
+    for name in nodes or ALL:
+        document = recorded.document("healthy", name)
+        crm_mon = document["commands"]["crm_mon"]
+        status = ET.fromstring(crm_mon["out"])
+        next(status.iter("cluster_options")).attrib.update(options)
+        crm_mon["out"] = ET.tostring(status, encoding="unicode")
+        table[name] = parse_node(document)
+    return observed(table)
+
+
+@pytest.mark.parametrize(
+    ("options", "allow_disabled", "properties"),
+    [
+        ({"stonith-enabled": "false"}, False, ["stonith-enabled"]),
+        ({"fencing-enabled": "false"}, False, ["stonith-enabled"]),
+        ({"stonith-enabled": "false"}, True, []),
+        ({"no-quorum-policy": "ignore"}, False, ["no-quorum-policy"]),
+        ({"no-quorum-policy": "ignore"}, True, ["no-quorum-policy"]),
+        ({"no-quorum-policy": "freeze"}, False, []),
+        (
+            {"stonith-enabled": "false", "no-quorum-policy": "ignore"},
+            False,
+            ["stonith-enabled", "no-quorum-policy"],
+        ),
+    ],
+)
+def test_the_fencing_check_names_each_unsafe_property_once(
+    options: Mapping[str, str], allow_disabled: bool, properties: list[str]
+) -> None:
+    [result] = judge(with_options(options), check("fencing", allow_disabled=allow_disabled))
+    assert result.failed is bool(properties)
+    assert all(name in problem for name, problem in zip(properties, result.found, strict=True))
+
+
+def test_the_fencing_check_covers_each_cluster_on_its_nodes() -> None:
+    facts = with_options({"no-quorum-policy": "ignore"}, "node3", "node4")
+    assert failing(judge(facts, check("fencing")))
+    assert not failing(judge(facts, check("fencing", on=["node1", "node2"])))
+
+
+@pytest.mark.parametrize(("recording", "node"), [("node4-off", "node4"), ("node3-stopped", "node3")])
+def test_the_fencing_check_needs_one_node_with_a_cluster(recording: str, node: str) -> None:
+    facts = observed(recorded.facts(recording))
+    assert not failing(judge(facts, check("fencing")))
+    assert failing(judge(facts, check("fencing", on=node, allow_disabled=True)))
 
 
 WRONG: list[tuple[Any, Edit, str]] = [
@@ -279,7 +331,7 @@ def test_two_dcs_are_seen() -> None:
 
 
 @pytest.mark.parametrize(
-    "one", [one for one in GOOD if one.type != "quorum"], ids=lambda one: one.type
+    "one", [one for one in GOOD if one.type not in ("quorum", "fencing")], ids=lambda one: one.type
 )  # the side without quorum may have been fenced
 def test_a_node_that_is_silent_gives_words(one: Any) -> None:
     table = recorded.facts("healthy") | {"node2": ProbeFailure("node2", "off", "it is switched off")}

@@ -158,17 +158,11 @@ checks:
       ko: 모든 펜스 장치가 시작되었습니다
     look: labctl exec node1 -- pcs stonith status
   - id: enabled
-    type: command
+    type: fencing
     task: 3
-    on: node1
-    run: crm_mon --output-as=xml --include=none,options
-    contains: stonith-enabled="true"
-    found:
-      en: fencing is disabled (stonith-enabled is not true)
-      ko: 펜싱이 꺼져 있습니다(stonith-enabled가 true가 아닙니다)
     point:
-      en: Fencing is enabled
-      ko: 펜싱이 켜져 있습니다
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
   - id: members
     type: cluster

@@ -126,15 +126,21 @@ checks:
     run: |
       stonith_admin --list {node4.hostname} | grep -x fence-node4
       crm_mon -1 --output-as=xml | grep 'id="fence-node4"'
-      crm_mon -1 --output-as=xml --include=none,options
-    matches: '^fence-node4$.*role="Started".*stonith-enabled="true"'
+    matches: '^fence-node4$.*role="Started"'
     found:
-      en: in the running cluster, fence-node4 is not started, or fencing is disabled
-      ko: 실행 중인 클러스터에서 fence-node4가 시작되지 않았거나 펜싱이 꺼져 있습니다
+      en: in the running cluster, fence-node4 is not started, or does not fence node4
+      ko: 실행 중인 클러스터에서 fence-node4가 시작되지 않았거나 node4를 펜싱하지 않습니다
     point:
-      en: In the running cluster, fence-node4 is started and fencing is enabled
-      ko: 실행 중인 클러스터에서 fence-node4가 시작되었고 펜싱이 켜져 있습니다
+      en: In the running cluster, fence-node4 is started
+      ko: 실행 중인 클러스터에서 fence-node4가 시작되었습니다
     look: labctl exec node1 -- pcs stonith status
+  - id: enabled
+    type: fencing
+    task: 3
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: only
     type: command
     task: 3
@@ -163,7 +169,7 @@ checks:
       en: The file and the cluster have the same configuration
       ko: 파일과 클러스터의 설정이 같습니다
     look: labctl exec node1 -- bash -c 'cibadmin -Q >/tmp/live; crm_diff -o /tmp/live -n /root/stonith_cfg'
-at_start: [copy, file, live, same]
+at_start: [copy, file, live, enabled, same]
 also_right:
   - why:
       en: >-

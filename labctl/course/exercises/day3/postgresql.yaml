@@ -258,16 +258,10 @@ checks:
       ko: 공유 디스크는 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
   - id: fencing
-    type: command
-    on: node1
-    run: crm_mon --output-as=xml --include=none,options
-    contains: stonith-enabled="true"
-    found:
-      en: fencing is disabled, so a lost node may still write to the disk when another one mounts it
-      ko: 펜싱이 꺼져 있습니다. 응답하지 않는 노드가 아직 디스크에 쓰고 있는데 다른 노드가 마운트할 수 있습니다
+    type: fencing
     point:
-      en: Fencing is enabled
-      ko: 펜싱이 켜져 있습니다
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
   - id: survives
     type: again

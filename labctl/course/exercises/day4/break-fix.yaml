@@ -200,17 +200,11 @@ checks:
       ko: pcs가 모든 노드와 통신할 수 있습니다
     look: labctl exec {node} -- pcs status pcsd
   - id: fencing
-    type: command
+    type: fencing
     task: 2
-    on: node1
-    run: crm_mon --output-as=xml --include=none,options
-    contains: stonith-enabled="true"
-    found:
-      en: fencing is off, so the next lost node may cost data
-      ko: 펜싱이 꺼져 있어서 다음에 노드를 잃으면 데이터도 잃을 수 있습니다
     point:
-      en: Fencing is on
-      ko: 펜싱이 켜져 있습니다
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
   - id: kept
     type: command

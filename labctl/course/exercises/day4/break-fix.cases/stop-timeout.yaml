@@ -43,4 +43,4 @@ near_miss:
     steps:
       - {on: node1, run: pcs property set stonith-enabled=false}
     fails: fencing
-    says: fencing is off
+    says: fencing is disabled

@@ -203,6 +203,12 @@ checks:
       en: All four nodes are online
       ko: 네 노드가 모두 online입니다
     look: labctl exec node1 -- pcs status nodes
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: everywhere
     type: again
     task: 2
@@ -250,6 +256,14 @@ near_miss:
       - {on: node1, run: "pcs constraint location vip prefers {node3.hostname}", settle: true}
     fails: elsewhere
     says: it has moved back there
+  - why:
+      en: Fencing was disabled, as many guides suggest for a test.
+      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
+    fails: fencing
+    says: fencing is disabled
   - why:
       en: vip is banned from node1 instead of moved, and the ban is not removed.
       ko: vip를 옮기지 않고 node1에서 금지(ban)했으며, 금지를 지우지 않았습니다.

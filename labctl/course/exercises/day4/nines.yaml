@@ -238,6 +238,12 @@ checks:
       en: All four nodes are members again
       ko: 네 노드가 모두 다시 구성원입니다
     look: labctl exec node1 -- pcs status
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
 at_start: [outage, token]
 also_right:
   - why:
@@ -279,6 +285,14 @@ near_miss:
           sed -i "s/^before=.*/before=$away/; s/^class=.*/class=99.9999/" /root/downtime
     fails: class
     says: result in another class
+  - why:
+      en: Fencing was disabled, so that a failover does not wait for it.
+      ko: 페일오버가 펜싱을 기다리지 않도록 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
+    fails: fencing
+    says: fencing is disabled
   - why:
       en: The new token timeout is only in the file on one node, and corosync has not read it.
       ko: 새 token 시간이 한 노드의 파일에만 있고, corosync가 다시 읽지 않았습니다.

@@ -137,6 +137,13 @@ checks:
       en: node1 and node2 are online in one cluster
       ko: node1과 node2가 한 클러스터에서 online입니다
     look: labctl exec node1 -- pcs status
+  - id: fencing
+    type: fencing
+    on: [node1, node2]
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: once
     type: command
     on: node3
@@ -212,7 +219,7 @@ checks:
       done
       on {node2.hostname} crm_resource --wait --timeout={pace.operation}
     checks: [members, once]
-    requires: [head-start, counts, seen]
+    requires: [fencing, head-start, counts, seen]
     found:
       en: the wrong node was fenced, or something else went wrong
       ko: 엉뚱한 노드가 펜싱되었거나 다른 문제가 있었습니다
@@ -248,6 +255,14 @@ near_miss:
           crm_resource --wait --timeout={pace.operation}
     fails: winner
     says: with db Stopped, node1.example.com was fenced
+  - why:
+      en: Fencing was disabled, as many guides suggest for a test.
+      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
+    fails: fencing
+    says: fencing is disabled
   - why:
       en: Fencing was turned off so that nobody is switched off by mistake. Now both nodes run db.
       ko: 실수로 꺼지는 노드가 없도록 펜싱을 껐습니다. 그래서 두 노드가 모두 db를 실행합니다.

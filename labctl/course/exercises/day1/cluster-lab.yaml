@@ -138,6 +138,14 @@ checks:
       en: cluster-lab consists of node1, node2 and node3, all online, with quorum and one DC
       ko: cluster-lab 클러스터의 node1, node2, node3이 모두 online이고, 쿼럼이 있으며 DC가 하나입니다
     look: labctl exec node1 -- pcs status
+  - id: policy
+    type: fencing
+    allow_disabled: true
+    requires: [cluster]
+    point:
+      en: The cluster does not ignore a loss of quorum
+      ko: 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: network
     type: links
     task: 2
@@ -196,6 +204,14 @@ also_right:
           pcs cluster setup cluster-lab {node1.hostname} {node2.hostname} {node3.hostname} --start --enable --wait={pace.start}
         timeout: 240
 near_miss:
+  - why:
+      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
+    fails: policy
+    says: no-quorum-policy is ignore
   - why:
       en: The cluster is set up with the addresses of the storage network.
       ko: storage 네트워크의 주소로 클러스터를 만들었습니다.

@@ -162,6 +162,14 @@ checks:
       en: node1, node2 and node3 form one cluster, all online, with quorum and one DC
       ko: node1, node2, node3이 한 클러스터에서 모두 online이고, 쿼럼이 있으며 DC가 하나입니다
     look: "labctl exec node1 -- pcs status"
+  - id: policy
+    type: fencing
+    allow_disabled: true
+    requires: [cluster]
+    point:
+      en: The cluster does not ignore a loss of quorum
+      ko: 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: boot
     type: unit
     task: 4
@@ -204,6 +212,14 @@ near_miss:
       - {on: node1, run: pcs cluster disable --all}
     fails: boot
     says: corosync is disabled at boot, not enabled
+  - why:
+      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
+    fails: policy
+    says: no-quorum-policy is ignore
 debrief:
   remember:
     en: >-

@@ -182,6 +182,14 @@ checks:
       en: Exactly one part of the cluster has quorum
       ko: 클러스터의 정확히 한쪽만 쿼럼이 있습니다
     look: labctl exec {node} -- corosync-quorumtool -s
+  - id: policy
+    type: fencing
+    allow_disabled: true
+    on: [node1, node2, node3, node4]
+    point:
+      en: The cluster does not ignore a loss of quorum
+      ko: 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: split
     type: again
     task: 2
@@ -244,6 +252,14 @@ also_right:
           pcs quorum device add model net host={qdevice.hostname} algorithm=lms tie_breaker=highest
     proofs: true
 near_miss:
+  - why:
+      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
+    fails: policy
+    says: no-quorum-policy is ignore
   - why:
       en: The device still uses ffsplit, so a single node and the device have only two of five votes.
       ko: 장치가 아직 ffsplit 알고리즘이어서 노드 하나와 장치를 합쳐도 다섯 표 중 두 표뿐입니다.

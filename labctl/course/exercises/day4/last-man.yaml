@@ -146,6 +146,13 @@ checks:
       en: The cluster has quorum
       ko: 클러스터에 쿼럼이 있습니다
     look: labctl exec node1 -- corosync-quorumtool
+  - id: policy
+    type: fencing
+    allow_disabled: true
+    point:
+      en: The cluster does not ignore a loss of quorum
+      ko: 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: last
     type: again
     task: 1
@@ -194,6 +201,14 @@ near_miss:
           pcs cluster start --all --wait={pace.start}
     fails: tie
     says: auto_tie_breaker is not in force
+  - why:
+      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
+    fails: policy
+    says: no-quorum-policy is ignore
   - why:
       en: The options are in the file, but corosync was only told to read it again.
       ko: 옵션을 파일에 썼지만 corosync를 다시 시작하지 않고 설정만 다시 읽게 했습니다.

@@ -165,6 +165,24 @@ checks:
       en: wait_for_all is enabled in both clusters
       ko: 두 클러스터 모두 wait_for_all이 켜져 있습니다
     look: labctl exec {node} -- corosync-quorumtool
+  - id: first-policy
+    type: fencing
+    allow_disabled: true
+    on: [node1, node2]
+    requires: [first]
+    point:
+      en: The first cluster does not ignore a loss of quorum
+      ko: 첫 번째 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec {node} -- pcs property
+  - id: second-policy
+    type: fencing
+    allow_disabled: true
+    on: [node3, node4]
+    requires: [second]
+    point:
+      en: The second cluster does not ignore a loss of quorum
+      ko: 두 번째 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec {node} -- pcs property
   - id: proof
     type: again
     task: 4
@@ -242,6 +260,14 @@ near_miss:
           pcs cluster start --all --wait={pace.start}
     fails: tie
     says: auto_tie_breaker is not enabled
+  - why:
+      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+    after: solution
+    steps:
+      - {on: node3, run: crm_attribute --name no-quorum-policy --update ignore}
+    fails: second-policy
+    says: no-quorum-policy is ignore
 debrief:
   remember:
     en: With two nodes, a majority cannot decide. Something else must, and a node that starts alone must wait.

@@ -148,7 +148,7 @@ checks:
       {include:scripts/inspect-answer.sh}
       ip=$(corosync-cmapctl -g runtime.members.3.ip | sed 's/.* r(0) ip(\([^)]*\)).*/\1/')
       token=$(corosync-cmapctl -g runtime.config.totem.token | sed 's/.* = //')
-      test -n "$token" && test "$(answer member3)" = "$ip" && test "$(answer token)" = "$token"
+      test -n "$token" && test "$(answer member3)" = "$ip" && test "$(answer token | sed 's/ms$//I')" = "$token"
     found:
       en: member3= or token= in /root/answers.txt differs from the runtime values of corosync-cmapctl
       ko: /root/answers.txt의 member3= 또는 token=이 corosync-cmapctl의 runtime 값과 다릅니다
@@ -214,6 +214,12 @@ also_right:
         run: |
           { echo 'quorum = 4'; tac /root/answers.txt | sed 's/^/\t/; s/=/\t= /'; } >/root/sorted
           mv /root/sorted /root/answers.txt
+  - why:
+      en: The token timeout is given with its unit.
+      ko: token 시간을 단위와 함께 적었습니다.
+    after: solution
+    steps:
+      - {on: node4, run: "sed -i '/token/s/$/ ms/' /root/answers.txt"}
 near_miss:
   - why:
       en: The total number of votes is given as the quorum.

@@ -301,6 +301,12 @@ also_right:
           crm_resource --wait
           pcs node unstandby {node2.hostname}
           crm_resource --wait
+  - why:
+      en: The predictions have punctuation and lower case, and B comes before A.
+      ko: 예측에 문장 부호와 소문자를 썼고, B를 A보다 먼저 적었습니다.
+    after: solution
+    steps:
+      - {on: node1, run: "sed -i -E 's/^(.) A=(.*) B=(.*)/\\1: b = \\3, a = \\2./' /root/scores"}
 near_miss:
   - why:
       en: The prediction considers only A and assumes that B follows it to node1.

@@ -21,8 +21,12 @@ tasks:
     ko: log 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 그것만 삭제하세요.
   - en: db is running on node4. Make it prefer node2, and use node4 only when node2 is not available.
     ko: db는 node4에서 실행 중입니다. node2를 선호하고, node2를 쓸 수 없을 때만 node4에서 실행되게 하세요.
-  - en: Make web always run on the same node as vip. An existing constraint says the opposite; delete it, too.
-    ko: web이 항상 vip와 같은 노드에서 실행되게 하세요. 반대로 지정한 제약 조건이 이미 있으니 그것도 삭제하세요.
+  - en: >-
+      Make web always run on the same node as vip, whichever of the four that is. An existing constraint says the
+      opposite; delete it, too.
+    ko: >-
+      vip가 네 노드 중 어디에 있든 web이 항상 같은 노드에서 실행되게 하세요. 반대로 지정한 제약 조건이 이미 있으니
+      그것도 삭제하세요.
   - en: Make vip start before web, and web stop before vip. Then restart vip, so that web restarts with it.
     ko: >-
       vip가 web보다 먼저 시작되고, web이 vip보다 먼저 중지되게 하세요. 그런 다음 vip를 재시작해서 web도 함께
@@ -180,6 +184,14 @@ checks:
       en: web depends on vip, and vip does not depend on web
       ko: web이 vip에 의존하고, vip는 web에 의존하지 않습니다
     look: labctl exec node1 -- pcs constraint config --full
+  - id: free
+    type: scheduler
+    task: 3
+    may: {vip: [node1, node2, node3, node4]}
+    point:
+      en: vip can run on any of the four nodes
+      ko: vip가 네 노드 어디에서나 실행될 수 있습니다
+    look: labctl exec node1 -- pcs constraint config --full
   - id: order
     type: scheduler
     task: 4
@@ -259,6 +271,16 @@ near_miss:
           crm_resource --wait
     fails: order
     says: "web stops, vip stops, vip starts, web starts"
+  - why:
+      en: vip is banned from the other nodes, so that it stays with web on node1.
+      ko: vip가 web과 함께 node1에 머물도록 다른 노드에서는 실행을 금지했습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: pcs constraint location vip avoids {node2.hostname} {node3.hostname} {node4.hostname}
+        settle: true
+    fails: free
+    says: vip cannot run on node2
 debrief:
   remember:
     en: >-

@@ -24,11 +24,11 @@ tasks:
   - en: >-
       Make every node resolve the full and the short names of all nodes to their addresses in the internal network:
       {node1.internal}, {node2.internal}, {node3.internal} and {node4.internal}. Give node4 the additional names
-      storage and cli. No name may resolve to any other address, such as 127.0.0.1.
+      storage and cli. No name may resolve to any other address, such as 127.0.0.1. Keep the entry for localhost.
     ko: >-
       모든 노드에서 모든 노드의 전체 이름과 짧은 이름이 internal 네트워크의 주소로 해석되게 하세요. 주소는 차례로
       {node1.internal}, {node2.internal}, {node3.internal}, {node4.internal}입니다. node4에는 storage와 cli라는
-      이름도 붙이세요. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다.
+      이름도 붙이세요. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다. localhost 항목은 그대로 두세요.
 hints:
   - en: "`hostnamectl` sets a host name that stays after a reboot. The table of names is in /etc/hosts."
     ko: 재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름과 주소 목록은 /etc/hosts에 있습니다.
@@ -130,6 +130,20 @@ checks:
       en: No node name resolves to an IPv6 address
       ko: IPv6 주소로 해석되는 노드 이름이 없습니다
     look: "labctl exec {node} -- cat /etc/hosts"
+  - id: localhost
+    type: command
+    task: 2
+    # Only the file: whether a name server or nss-myhostname would answer differs between labs.
+    run: getent --service=files hosts localhost
+    matches: '^(127\.|::1\s)'
+    requires: [table]
+    found:
+      en: /etc/hosts lacks the line 127.0.0.1 localhost, which many services need
+      ko: /etc/hosts에 127.0.0.1 localhost 줄이 없습니다. 많은 서비스에 이 줄이 필요합니다
+    point:
+      en: localhost still resolves to the loopback address
+      ko: localhost가 여전히 루프백 주소로 해석됩니다
+    look: labctl exec {node} -- cat /etc/hosts
 at_start: [hostname, table]
 also_right:
   - why:
@@ -155,6 +169,14 @@ near_miss:
       - {on: node1, run: "echo 'fd00::120 node2.example.com node2' >>/etc/hosts"}
     fails: other
     says: an IPv6 line of /etc/hosts names a node
+  - why:
+      en: The table has replaced the whole file, including the lines for localhost.
+      ko: localhost 줄까지 포함해 파일 전체를 새 목록으로 덮어썼습니다.
+    after: solution
+    steps:
+      - {on: node4, run: 'table=$(grep -v localhost /etc/hosts) && echo "$table" >/etc/hosts'}
+    fails: localhost
+    says: lacks the line 127.0.0.1 localhost
   - why:
       en: The table is written on node4 only and not copied to the other nodes.
       ko: 표를 node4에만 쓰고 복사하지 않았습니다.

@@ -22,8 +22,8 @@ tasks:
     ko: >-
       모든 노드의 기본 zone에서 high-availability 서비스를 허용하세요. 지금 적용되고 영구 설정에도 있어야 합니다.
       인터페이스는 그 zone에 그대로 두세요.
-  - en: Keep TCP port 8404, which the cluster does not use, closed.
-    ko: 클러스터가 쓰지 않는 TCP 8404 포트는 닫힌 채로 두세요.
+  - en: Keep TCP port 8404, which the cluster does not use, closed. Keep SSH allowed.
+    ko: 클러스터가 쓰지 않는 TCP 8404 포트는 닫힌 채로 두세요. SSH는 계속 허용하세요.
 hints:
   - en: >-
       `firewall-cmd --get-services` lists the predefined services. `firewall-cmd --info-service=high-availability`
@@ -144,13 +144,23 @@ checks:
       en: Port 8404 is closed
       ko: 8404 포트가 닫혀 있습니다
     look: "labctl exec {node} -- firewall-cmd --list-all"
+  - id: ssh
+    type: port
+    task: 3
+    source: node4
+    port: 22
+    requires: [daemon]
+    point:
+      en: SSH's port can be reached from another node
+      ko: 다른 노드에서 SSH 포트에 접속할 수 있습니다
+    look: labctl exec {node} -- firewall-cmd --list-all
   - id: reload
     type: again
     task: 2
     on: [node1, node2, node3, node4]
     run: firewall-cmd --reload
     undo: firewall-cmd --add-service=high-availability
-    checks: [now, zone, pcsd, corosync, others]
+    checks: [now, zone, pcsd, corosync, others, ssh]
     requires: [permanent]
     point:
       en: The rules still apply after a reload of the firewall
@@ -195,6 +205,14 @@ near_miss:
         run: firewall-cmd --zone=trusted --change-interface={interface.storage}
     fails: zone
     says: an interface is in another zone
+  - why:
+      en: The service ssh was removed from the zone, because the cluster does not need it.
+      ko: 클러스터에 필요하지 않다는 이유로 zone에서 ssh 서비스를 뺐습니다.
+    after: solution
+    steps:
+      - {on: node3, run: firewall-cmd --remove-service=ssh}
+    fails: ssh
+    says: TCP port 22 is not reachable from node4
 debrief:
   remember:
     en: >-

@@ -23,11 +23,11 @@ tasks:
       네 노드 모두에 예제 에이전트 alert_file.sh를 /var/lib/pacemaker/alert_file.sh로 설치하세요. hacluster가
       실행할 수 있어야 합니다.
   - en: >-
-      On all four nodes, create the file /var/log/pcmkn_alert_file.log. Make it writable for hacluster and
-      unreadable for other users.
+      On all four nodes, create the file /var/log/pcmkn_alert_file.log. Make it writable for hacluster, and
+      neither readable nor writable for other users.
     ko: >-
-      네 노드 모두에 /var/log/pcmkn_alert_file.log 파일을 만드세요. hacluster가 쓸 수 있고 다른 사용자는 읽을 수
-      없게 하세요.
+      네 노드 모두에 /var/log/pcmkn_alert_file.log 파일을 만드세요. hacluster가 쓸 수 있고 다른 사용자는 읽지도
+      쓰지도 못하게 하세요.
   - en: >-
       Create an alert in the cluster that runs this agent, with this file as its recipient. Events on a node must
       then be recorded in the file on that node.
@@ -99,9 +99,10 @@ checks:
       test -f $file || problem "$file does not exist" "$file 파일이 없습니다"
       runuser -u hacluster -- test -w $file || problem "hacluster cannot write to $file" "hacluster가 $file 파일에 쓸 수 없습니다"
       ! runuser -u nobody -- test -r $file || problem "every user can read $file" "모든 사용자가 $file 파일을 읽을 수 있습니다"
+      ! runuser -u nobody -- test -w $file || problem "every user can write to $file" "모든 사용자가 $file 파일에 쓸 수 있습니다"
     point:
-      en: hacluster can write to the file, and other users cannot read it
-      ko: hacluster가 파일에 쓸 수 있고, 다른 사용자는 읽을 수 없습니다
+      en: hacluster can write to the file, and other users can neither read nor write it
+      ko: hacluster가 파일에 쓸 수 있고, 다른 사용자는 읽을 수도 쓸 수도 없습니다
     look: labctl exec {node} -- ls -l /var/log/pcmkn_alert_file.log
   - id: alert
     type: cib
@@ -125,6 +126,19 @@ checks:
       en: The alert reports events of nodes, of fencing and of resources
       ko: 알림이 노드, 펜싱, 리소스의 이벤트를 모두 알립니다
     look: labctl exec node1 -- cibadmin --query --scope alerts
+  - id: once
+    type: cib
+    task: 3
+    xpath: "//alerts/alert[@path='/var/lib/pacemaker/alert_file.sh']/recipient[@value='/var/log/pcmkn_alert_file.log']"
+    count: 1
+    requires: [alert]
+    found:
+      en: the alert or its recipient exists more than once; remove the extra ones
+      ko: 같은 알림이나 recipient가 여러 개 있습니다. 하나만 남기고 삭제하세요
+    point:
+      en: Each event is reported only once
+      ko: 각 이벤트를 한 번만 알립니다
+    look: labctl exec node1 -- pcs alert
   - id: event
     type: again
     task: 3
@@ -182,6 +196,14 @@ also_right:
           pcs alert recipient add diary value=/var/log/pcmkn_alert_file.log
 near_miss:
   - why:
+      en: The file was made writable for hacluster by letting every user write to it.
+      ko: hacluster가 쓸 수 있도록 모든 사용자에게 쓰기 권한을 주었습니다.
+    after: solution
+    steps:
+      - {on: node4, run: chmod o+w /var/log/pcmkn_alert_file.log}
+    fails: log
+    says: every user can write
+  - why:
       en: The file is created on one node only, as on the slide.
       ko: 슬라이드처럼 파일을 한 노드에만 만들었습니다.
     after: solution
@@ -198,6 +220,17 @@ near_miss:
         run: cibadmin --modify --scope alerts --xml-text '<alert id="alert_file"><select><select_resources/></select></alert>'
     fails: unfiltered
     says: leaves out a kind of event
+  - why:
+      en: The alert was created a second time under another id, so each event is reported twice.
+      ko: 다른 id로 알림을 한 번 더 만들어서 이벤트마다 두 번씩 알립니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          cibadmin --create --scope alerts --xml-text \
+            '<alert id="again" path="/var/lib/pacemaker/alert_file.sh"><recipient id="again-to" value="/var/log/pcmkn_alert_file.log"/></alert>'
+    fails: once
+    says: exists more than once
 debrief:
   remember:
     en: Any node may have to run the alert agent. So the script and its file must exist on every node.

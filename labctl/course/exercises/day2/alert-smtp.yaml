@@ -118,6 +118,19 @@ checks:
       en: The alert reports events of nodes, of fencing and of resources
       ko: 알림이 노드, 펜싱, 리소스의 이벤트를 모두 알립니다
     look: labctl exec node1 -- cibadmin --query --scope alerts
+  - id: once
+    type: cib
+    task: 3
+    xpath: "//alerts/alert[@path='/var/lib/pacemaker/alert_smtp.sh']/recipient[@value='root@localhost']"
+    count: 1
+    requires: [alert]
+    found:
+      en: the alert or its recipient exists more than once; remove the extra ones
+      ko: 같은 알림이나 recipient가 여러 개 있습니다. 하나만 남기고 삭제하세요
+    point:
+      en: Each event is reported only once
+      ko: 각 이벤트를 한 번만 알립니다
+    look: labctl exec node1 -- pcs alert
   - id: mail
     type: again
     task: 3
@@ -190,6 +203,18 @@ near_miss:
       - {on: node3, run: chown hacluster /var/lib/pacemaker/alert_smtp.sh && chmod 555 /var/lib/pacemaker/alert_smtp.sh}
     fails: agent
     says: a user other than root owns it
+  - why:
+      en: The alert was created a second time under another id, so each event is reported twice.
+      ko: 다른 id로 알림을 한 번 더 만들어서 이벤트마다 두 번씩 알립니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          cibadmin --modify --scope alerts --xml-text '<recipient id="my-alert_mail" value="root@localhost"/>'
+          cibadmin --create --scope alerts --xml-text \
+            '<alert id="again" path="/var/lib/pacemaker/alert_smtp.sh"><recipient id="again-to" value="root@localhost"/></alert>'
+    fails: once
+    says: exists more than once
 debrief:
   remember:
     en: Do not rely on an alert that you have never tested. Cause an event and check the mailbox.

@@ -169,6 +169,18 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: starts
+    type: scheduler
+    task: 1
+    requires: [group]
+    where: {mariadb: somewhere}
+    found:
+      en: the server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
+      ko: 서버가 어느 노드에서도 시작되지 못합니다. 실패의 원인을 고친 뒤 `pcs resource cleanup` 명령을 실행하세요
+    point:
+      en: The cluster can start the server
+      ko: 클러스터가 서버를 시작할 수 있습니다
+    look: labctl exec node1 -- pcs status --full
   - id: sql
     type: command
     task: 3
@@ -374,6 +386,18 @@ near_miss:
         run: echo "UUID=$(blkid -p -o value -s UUID {disk.sdb})" {path.mariadb_data} xfs _netdev 0 0 >>/etc/fstab
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: The file system names a partition that does not exist, so the group fails on every node.
+      ko: 파일 시스템에 없는 파티션을 지정해서 그룹이 모든 노드에서 실패합니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs resource create disk ocf:heartbeat:Filesystem device=/dev/sdb1 directory={path.mariadb_data} fstype=xfs \
+            --group mariadb --before mariadb_vip
+        settle: true
+    fails: starts
+    says: operation of disk failed on
 debrief:
   remember:
     en: Committed data has been written to the disk. The disk moves with the service, so the data is still there.

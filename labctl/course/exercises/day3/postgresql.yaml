@@ -158,6 +158,18 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: starts
+    type: scheduler
+    task: 1
+    requires: [agent]
+    where: {pgsql: somewhere}
+    found:
+      en: the server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
+      ko: 서버가 어느 노드에서도 시작되지 못합니다. 실패의 원인을 고친 뒤 `pcs resource cleanup` 명령을 실행하세요
+    point:
+      en: The cluster can start the server
+      ko: 클러스터가 서버를 시작할 수 있습니다
+    look: labctl exec node1 -- pcs status --full
   - id: sql
     type: command
     task: 3
@@ -370,6 +382,20 @@ near_miss:
         run: echo {disk.sdb} {path.postgresql_data} xfs nofail 0 0 >>/etc/fstab
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: pgctl has the path of another installation, so the server fails on every node.
+      ko: pgctl에 다른 설치본의 경로를 적어서 서버가 모든 노드에서 실패합니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          crm_resource --resource pgsql_server --meta --set-parameter target-role --parameter-value Stopped
+          crm_resource --wait --timeout={pace.operation}
+          crm_resource --resource pgsql_server --set-parameter pgctl --parameter-value /usr/local/pgsql/bin/pg_ctl
+          crm_resource --resource pgsql_server --meta --delete-parameter target-role
+        settle: true
+    fails: starts
+    says: operation of pgsql_server failed on
 debrief:
   remember:
     en: A monitor operation that sends a query detects more failures than one that only looks for a process.

@@ -201,6 +201,9 @@ checks:
         problem "course cannot log in from this node" "이 노드에서 course 사용자가 로그인할 수 없습니다"
       ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||
         problem "the server also accepts a wrong password" "서버가 틀린 암호도 받아들입니다"
+      ! psql --no-password -h {vip.mariadb} -U {value.postgresql_user} -d postgres -c '' ||
+        problem "the superuser can log in from this node without a password; see the method trust in pg_hba.conf" \
+          "이 노드에서 슈퍼유저가 암호 없이 로그인할 수 있습니다. pg_hba.conf의 trust 방식을 확인하세요"
     point:
       en: course can log in from {subnet.internal}, but only with the password
       ko: course 사용자가 {subnet.internal}에서 암호로만 로그인할 수 있습니다
@@ -334,6 +337,19 @@ also_right:
           psql postgresql://course:course@{vip.mariadb}/course
           -c 'CREATE TABLE visits (id BIGINT GENERATED ALWAYS AS IDENTITY, note TEXT)'
 near_miss:
+  - why:
+      en: A last line in pg_hba.conf, left from a test, trusts every other user.
+      ko: 시험용으로 넣고 지우지 않은 pg_hba.conf의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          cd {path.postgresql_data}
+          echo 'host all all 0.0.0.0/0 trust' >>pg_hba.conf
+          runuser -u {value.postgresql_user} -- {path.postgresql_bin}/pg_ctl reload -D .
+        unless: "! mountpoint --quiet {path.postgresql_data}"
+    fails: login
+    says: the superuser can log in
   - why:
       en: With the method trust, the server lets everybody in without a password.
       ko: trust 방식에서는 서버가 누구든 암호 없이 받아들입니다.

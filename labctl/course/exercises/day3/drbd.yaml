@@ -328,6 +328,12 @@ checks:
       en: /srv/drbd/hello.txt contains Hello
       ko: /srv/drbd/hello.txt에 Hello라는 내용이 있습니다
     look: "labctl exec {node} -- ls -l /srv/drbd"
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: failover
     type: again
     task: 3
@@ -364,6 +370,14 @@ also_right:
           pcs constraint order set drbd_r0-clone action=promote set drbd_fs action=start
         timeout: 180
 near_miss:
+  - why:
+      en: Fencing was disabled, as many guides suggest for a test.
+      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
+    fails: fencing
+    says: fencing is disabled
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

@@ -369,6 +369,12 @@ checks:
       en: node4 has mounted it through the service's address
       ko: node4가 서비스 주소로 마운트했습니다
     look: "labctl exec node4 -- findmnt /mnt/test_nfs"
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: failover
     type: again
     task: 5
@@ -407,6 +413,14 @@ also_right:
           pcs constraint location nfs_iscsi_group rule score=-INFINITY '#uname' eq {node4.hostname}
         timeout: 180
 near_miss:
+  - why:
+      en: Fencing was disabled, as many guides suggest for a test.
+      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
+    after: solution
+    steps:
+      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
+    fails: fencing
+    says: fencing is disabled
   - why:
       en: The address comes before the exports, as on the slides.
       ko: 슬라이드처럼 주소가 export보다 먼저 올라옵니다.

@@ -334,6 +334,15 @@ checks:
       en: Fencing is enabled, and the cluster does not ignore a loss of quorum
       ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
+  - id: fstab
+    type: command
+    # Only the mount point, because DRBD 8.4 does not let the secondary open /dev/drbd0.
+    script: scripts/check-fstab.sh /srv/drbd
+    timeout: 30
+    point:
+      en: Only the cluster mounts the file system
+      ko: 파일 시스템은 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
   - id: failover
     type: again
     task: 3
@@ -378,6 +387,14 @@ near_miss:
       - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
     fails: fencing
     says: fencing is disabled
+  - why:
+      en: The file system is also in /etc/fstab, so a node tries to mount it at boot.
+      ko: 파일 시스템이 /etc/fstab에도 있어서 노드가 부팅할 때 마운트하려고 합니다.
+    after: solution
+    steps:
+      - {on: node2, run: "echo /dev/drbd0 /srv/drbd xfs defaults 0 0 >>/etc/fstab"}
+    fails: fstab
+    says: /etc/fstab mounts
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

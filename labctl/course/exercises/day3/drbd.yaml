@@ -343,6 +343,20 @@ checks:
       en: Only the cluster mounts the file system
       ko: 파일 시스템은 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - id: boot
+    type: command
+    on: [node1, node2]
+    run: systemctl is-enabled drbd.service
+    rc: null
+    lacks: enabled
+    timeout: 30
+    found:
+      en: drbd.service is enabled, so r0 comes up at boot without the cluster
+      ko: drbd.service가 enabled 상태여서 부팅할 때 클러스터와 상관없이 r0이 시작됩니다
+    point:
+      en: systemd does not start DRBD at boot
+      ko: 부팅할 때 systemd가 DRBD를 시작하지 않습니다
+    look: labctl exec {node} -- systemctl is-enabled drbd.service
   - id: failover
     type: again
     task: 3
@@ -395,6 +409,14 @@ near_miss:
       - {on: node2, run: "echo /dev/drbd0 /srv/drbd xfs defaults 0 0 >>/etc/fstab"}
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: drbd.service was enabled, as guides for DRBD without a cluster suggest.
+      ko: 클러스터 없이 DRBD를 쓰는 안내서처럼 drbd.service를 enable했습니다.
+    after: solution
+    steps:
+      - {on: node2, run: "systemctl enable drbd.service 2>&1"}
+    fails: boot
+    says: drbd.service is enabled
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

@@ -383,6 +383,15 @@ checks:
       en: Only the cluster mounts the file system
       ko: 파일 시스템은 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - id: boot
+    type: unit
+    on: [node1, node2, node3]
+    units: [nfs_server]
+    enabled: false
+    point:
+      en: systemd does not start the NFS server at boot
+      ko: 부팅할 때 systemd가 NFS 서버를 시작하지 않습니다
+    look: labctl exec {node} -- systemctl is-enabled {unit.nfs_server}
   - id: failover
     type: again
     task: 5
@@ -437,6 +446,14 @@ near_miss:
       - {on: node2, run: "echo /dev/vg_nfs/lv_nfs /nfs-share xfs _netdev 0 0 >>/etc/fstab"}
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: systemd also starts the NFS server at boot, without its state on the shared disk.
+      ko: 부팅할 때 systemd도 NFS 서버를 시작합니다. 이 서버는 공유 디스크의 상태를 쓰지 않습니다.
+    after: solution
+    steps:
+      - {on: node3, run: "systemctl enable {unit.nfs_server} 2>&1"}
+    fails: boot
+    says: at boot, not disabled
   - why:
       en: The address comes before the exports, as on the slides.
       ko: 슬라이드처럼 주소가 export보다 먼저 올라옵니다.

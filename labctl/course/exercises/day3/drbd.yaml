@@ -293,8 +293,9 @@ checks:
     type: cib
     task: 4
     xpath: >-
-      //rsc_order[(@first='drbd_r0-clone' and @first-action='promote' and @then='drbd_fs') or
-      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id='drbd_fs']
+      //rsc_order[(self::*[@first='drbd_r0-clone'][@first-action='promote']/@then |
+      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id)
+      = (//primitive[@id='drbd_fs'] | //group[primitive/@id='drbd_fs'])/@id]
     point:
       en: The file system is mounted after the promotion
       ko: 파일 시스템이 승격 다음에 마운트됩니다
@@ -391,6 +392,17 @@ also_right:
         run: |
           pcs constraint delete drbd-fs-after
           pcs constraint order set drbd_r0-clone action=promote set drbd_fs action=start
+        timeout: 180
+  - why:
+      en: drbd_fs is in a group, and the order constraint names the group.
+      ko: drbd_fs가 그룹에 들어 있고, 순서 제약 조건은 그 그룹을 가리킵니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs resource group add data drbd_fs
+          cibadmin --delete --xpath //rsc_order
+          pcs constraint order promote drbd_r0-clone then start data
         timeout: 180
 near_miss:
   - why:

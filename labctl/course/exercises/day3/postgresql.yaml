@@ -158,6 +158,18 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: starts
+    type: scheduler
+    task: 1
+    requires: [agent]
+    where: {pgsql: somewhere}
+    found:
+      en: the server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
+      ko: 서버가 어느 노드에서도 시작되지 못합니다. 실패의 원인을 고친 뒤 `pcs resource cleanup` 명령을 실행하세요
+    point:
+      en: The cluster can start the server
+      ko: 클러스터가 서버를 시작할 수 있습니다
+    look: labctl exec node1 -- pcs status --full
   - id: sql
     type: command
     task: 3
@@ -189,6 +201,9 @@ checks:
         problem "course cannot log in from this node" "이 노드에서 course 사용자가 로그인할 수 없습니다"
       ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||
         problem "the server also accepts a wrong password" "서버가 틀린 암호도 받아들입니다"
+      ! psql --no-password -h {vip.mariadb} -U {value.postgresql_user} -d postgres -c '' ||
+        problem "the superuser can log in from this node without a password; see the method trust in pg_hba.conf" \
+          "이 노드에서 슈퍼유저가 암호 없이 로그인할 수 있습니다. pg_hba.conf의 trust 방식을 확인하세요"
     point:
       en: course can log in from {subnet.internal}, but only with the password
       ko: course 사용자가 {subnet.internal}에서 암호로만 로그인할 수 있습니다
@@ -258,16 +273,10 @@ checks:
       ko: 공유 디스크는 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
   - id: fencing
-    type: command
-    on: node1
-    run: crm_mon --output-as=xml --include=none,options
-    contains: stonith-enabled="true"
-    found:
-      en: fencing is disabled, so a lost node may still write to the disk when another one mounts it
-      ko: 펜싱이 꺼져 있습니다. 응답하지 않는 노드가 아직 디스크에 쓰고 있는데 다른 노드가 마운트할 수 있습니다
+    type: fencing
     point:
-      en: Fencing is enabled
-      ko: 펜싱이 켜져 있습니다
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
   - id: survives
     type: again
@@ -329,6 +338,19 @@ also_right:
           -c 'CREATE TABLE visits (id BIGINT GENERATED ALWAYS AS IDENTITY, note TEXT)'
 near_miss:
   - why:
+      en: A last line in pg_hba.conf, left from a test, trusts every other user.
+      ko: 시험용으로 넣고 지우지 않은 pg_hba.conf의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          cd {path.postgresql_data}
+          echo 'host all all 0.0.0.0/0 trust' >>pg_hba.conf
+          runuser -u {value.postgresql_user} -- {path.postgresql_bin}/pg_ctl reload -D .
+        unless: "! mountpoint --quiet {path.postgresql_data}"
+    fails: login
+    says: the superuser can log in
+  - why:
       en: With the method trust, the server lets everybody in without a password.
       ko: trust 방식에서는 서버가 누구든 암호 없이 받아들입니다.
     after: solution
@@ -376,6 +398,20 @@ near_miss:
         run: echo {disk.sdb} {path.postgresql_data} xfs nofail 0 0 >>/etc/fstab
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: pgctl has the path of another installation, so the server fails on every node.
+      ko: pgctl에 다른 설치본의 경로를 적어서 서버가 모든 노드에서 실패합니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          crm_resource --resource pgsql_server --meta --set-parameter target-role --parameter-value Stopped
+          crm_resource --wait --timeout={pace.operation}
+          crm_resource --resource pgsql_server --set-parameter pgctl --parameter-value /usr/local/pgsql/bin/pg_ctl
+          crm_resource --resource pgsql_server --meta --delete-parameter target-role
+        settle: true
+    fails: starts
+    says: operation of pgsql_server failed on
 debrief:
   remember:
     en: A monitor operation that sends a query detects more failures than one that only looks for a process.

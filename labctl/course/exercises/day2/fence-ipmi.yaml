@@ -184,10 +184,7 @@ checks:
     timeout: 600
     script: scripts/fence-ipmi-proof.sh
     undo: |
-      cibadmin --delete --xpath "//primitive[@id='labctl-proof']"
-      cibadmin --delete --xpath "//rsc_location[@id='labctl-proof-there']"
-      sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} root@{node3.hostname} "pgrep -x -r T corosync && { pkill -KILL -x corosync; systemctl start pacemaker; }; rm -f /run/labctl-proof"
-      crm_resource --wait --timeout {pace.operation}
+      {include:scripts/fence-ipmi-undo.sh}
     checks: [started, members]
     requires: [apart, enabled]
     found:

@@ -27,6 +27,14 @@ def scaled(seconds: float, lab: HasTimeoutFactor | float) -> WallSeconds:
     return seconds if isinstance(seconds, WallSeconds) else WallSeconds(seconds * factor)
 
 
+def poll_interval(seconds: float, lab: HasTimeoutFactor) -> float:
+    """The pause between two probes of a node. seconds: the pause at factor 1.
+
+    A probe keeps emulated VMs busy for about one second times the factor, so they get as long again to work.
+    """
+    return seconds + max(0.0, lab.timeout_factor - 1)
+
+
 class Deadline:
     """The end of a wait that starts now. seconds: its whole length, including the factor."""
 

@@ -13,14 +13,6 @@ from labctl.nodes.facts import Facts
 PROBE_SECONDS = 15.0
 
 
-def pause(env: ExerciseEnv, seconds: float) -> float:
-    """The polling interval of a wait. seconds: the interval at timeout factor 1.
-
-    A probe keeps emulated VMs busy for about one second times the factor, so they get as long again to work.
-    """
-    return seconds + (env.engine.timeout_factor - 1)
-
-
 def observe(env: ExerciseEnv, exercise: Exercise, *, fresh: bool = True) -> ExerciseFacts:
     """The facts of the exercise's nodes, right now. fresh: see labctl.diagnose.probe.gather."""
     facts = gather_facts(env, exercise.nodes, fresh=fresh)

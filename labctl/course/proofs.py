@@ -7,7 +7,7 @@ import math
 import time
 from collections.abc import Callable, Iterable, Sequence
 
-from labctl.base.deadline import Deadline, scaled
+from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import LabError
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
@@ -18,7 +18,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
-from labctl.course.observe import gather_facts, observe, pause
+from labctl.course.observe import gather_facts, observe
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.query_checks import cut_off
 from labctl.nodes.facts import NodeFacts
@@ -153,7 +153,7 @@ def await_return(env: ExerciseEnv, node: str, *, since: float = -math.inf) -> No
         Text("{node} to come back", node=node),
         back,
         timeout=Deadline(BOOT_SECONDS, env.engine),
-        every=pause(env, 0.5),
+        every=poll_interval(0.5, env.engine),
         fix="labctl up",
     )
     await_boot(env, node)

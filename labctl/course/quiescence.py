@@ -6,7 +6,7 @@ import contextlib
 import time
 from collections.abc import Callable, Sequence
 
-from labctl.base.deadline import Deadline, scaled
+from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import TimedOut
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
@@ -14,7 +14,7 @@ from labctl.course.check_types import Check, Proof, TimeSourceCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
-from labctl.course.observe import observe, pause
+from labctl.course.observe import observe
 from labctl.diagnose.checks.cluster import best_view, views
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.pacemaker.idle import is_busy_state
@@ -47,7 +47,7 @@ def wait_while(
 
     deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
     with contextlib.suppress(TimedOut):
-        wait_until(what, stable, timeout=deadline, every=pause(env, every))
+        wait_until(what, stable, timeout=deadline, every=poll_interval(every, env.engine))
 
 
 def recovered(

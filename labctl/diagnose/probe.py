@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool, in_parallel
+from labctl.base.threads import in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
@@ -18,20 +18,12 @@ from labctl.nodes.probe import access_version, probe_node
 
 # Families differ in the unit names of sshd and chronyd; a node reports those that it has.
 UNITS = (
-    "corosync",
-    "corosync-qdevice",
-    "pacemaker",
-    "pacemaker_remote",
-    "pcsd",
-    "sshd",
-    "ssh",
-    "chronyd",
-    "chrony",
-)
+    "corosync", "corosync-qdevice", "pacemaker", "pacemaker_remote", "pcsd",
+    "sshd", "ssh", "chronyd", "chrony",
+)  # fmt: skip
 ARBITERS = ("qnetd", "arbitrator")  # roles that must stay outside of every cluster
 HOST_DNS_TIMEOUT = 0.3
 MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
-RESOURCES_ONLY = {"resources_only": True, "names": [], "ping": [], "disks": [], "bmcs": []}
 NOT_ON = {
     State.MISSING: Text("its container or VM does not exist"),
     State.OFF: Text("it is switched off"),
@@ -42,72 +34,39 @@ NOT_ON = {
 def gather(
     engine: Engine,
     lab: LabSpec,
-    nodes: Iterable[str] | None = None,
+    nodes: Collection[str] | None = None,
     *,
     timeout: float,
     fresh: bool = True,
     surroundings: str = "",
-    units: Iterable[str] = UNITS,
-    outside: bool = False,
-    hardware: bool = True,
-    pcsd: bool = False,
-    question: str = "",
-    since: float = 0.0,
-    resources_only: bool = False,
     machines: Mapping[str, ObservedMachine] | None = None,
+    **options: Any,
 ) -> dict[str, NodeFacts | ProbeFailure]:
     """Facts of the named nodes (None: all), in the lab's order. Never raises for a node's state.
 
-    timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds, and then
-    returns the other facts.
+    timeout: seconds for each node's probe. Use 8 or more: the probe gives a hanging tool 5 seconds.
     fresh: run every tool. Otherwise, the nodes' monitors reuse the results that cannot have changed.
     surroundings: identifies the state of the lab outside of its nodes. With it, they also reuse successful
     tests of connections, as long as neither it nor any node changes.
-    hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
-    outside: also query an external DNS server; useful only if why_no_outside() is empty.
-    pcsd: also have each node contact the others' pcsd, and corosync-qnetd if the lab has one.
-    question: a shell fragment that the members also run; its output is in NodeFacts.answers.
-    since: also collect the scheduler's scores, and this many seconds of the journals.
-    resources_only: collect only Pacemaker's status and configuration, and what `since` adds.
-    machines: engine.observe(), if the caller has just called it.
+    machines: engine.observe(), if the caller has just called it.  options: see request().
     """
-    wanted = [node for node in lab.nodes if nodes is None or node.name in set(nodes)]
+    wanted = [node for node in lab.nodes if nodes is None or node.name in nodes]
     try:
-        machines = engine.observe() if machines is None else machines
+        states = {name: machine.state for name, machine in (machines or engine.observe()).items()}
     except LabError as error:
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}
-    states = dict.fromkeys((node.name for node in lab.nodes), State.MISSING)
-    states.update({name: machine.state for name, machine in machines.items() if name in states})
-    on = [node for node in lab.nodes if states[node.name] is State.ON]
+    on = [node for node in lab.nodes if states.get(node.name) is State.ON]
     reuses = surroundings and not fresh and len(on) == len(lab.nodes)
     versions = in_parallel(lambda node: access_version(engine.node(node.name)), on) if reuses else [None]
     version = hashlib.sha256(repr([surroundings, versions]).encode()).hexdigest() if all(versions) else None
-    documents = {
-        node.name: {
-            **request(lab, node, on, units=units, outside=outside, hardware=hardware),
-            "pcsd": _pcsds(lab, node, on) if pcsd else [],
-            "qnetd": _qnetds(lab) if pcsd and node.is_member else [],
-            "question": question if node.is_member else "",
-            "since": since,
-            "lab": version,
-            "pace": engine.timeout_factor,
-            **(RESOURCES_ONLY if resources_only else {}),
-        }
-        for node in wanted
-        if states[node.name] is State.ON
-    }
-    found: dict[str, NodeFacts | ProbeFailure] = {
-        node.name: ProbeFailure(node.name, states[node.name].value, NOT_ON[states[node.name]])
-        for node in wanted
-        if node.name not in documents
-    }
-    with ThreadPool(max(1, len(documents))) as threads:
-        asked = {
-            name: threads.submit(probe_node, engine.node(name), document, timeout=timeout, fresh=fresh)
-            for name, document in documents.items()
-        }
-        found.update({name: future.result() for name, future in asked.items()})
-    return {node.name: found[node.name] for node in wanted}
+
+    def probe(node: NodeSpec) -> NodeFacts | ProbeFailure:
+        if (state := states.get(node.name, State.MISSING)) is not State.ON:
+            return ProbeFailure(node.name, state.value, NOT_ON[state])
+        own = {**request(lab, node, on, **options), "lab": version}
+        return probe_node(engine.node(node.name), own, timeout=timeout, fresh=fresh)
+
+    return dict(zip((node.name for node in wanted), in_parallel(probe, wanted), strict=True))
 
 
 def request(
@@ -118,38 +77,43 @@ def request(
     units: Iterable[str] = UNITS,
     outside: bool = False,
     hardware: bool = True,
+    pcsd: bool = False,
+    question: str = "",
+    since: float = 0.0,
+    resources_only: bool = False,
 ) -> dict[str, Any]:
-    """The probe's argument for one node: its units, and the names, addresses and BMCs to test.
+    """The probe's argument for one node. on: the nodes that are on.
 
-    on: the nodes that are on. Each BMC is queried once, by a running member of the machine's cluster.
+    outside: also query an external DNS server; useful only if why_no_outside() is empty.
+    hardware: also query the BMCs and read a block of each shared disk; otherwise list the block devices.
+    pcsd: also contact the others' pcsd, and corosync-qnetd if the lab has one.
+    question: a shell fragment that the members also run; its output is in NodeFacts.answers.
+    since: also collect the scheduler's scores, and this many seconds of the journals.
+    resources_only: collect only Pacemaker's status and configuration, and what `since` adds.
     """
-    names = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
-    own = {nic.network for nic in node.interfaces}
+    if resources_only:
+        return {"member": node.is_member, "since": since, "resources_only": True}
+    networks = {nic.network for nic in node.interfaces}
+    peers = [nic for other in lab.nodes if other.name != node.name for nic in other.interfaces]
+    qnetds = [other for other in lab.others if other.role == "qnetd" and pcsd and node.is_member]
+    fenced = [other for other in lab.nodes if hardware and lab.fencing.enabled and other.role not in ARBITERS]
+    bmc = {"address": str(lab.bmc_address), "user": lab.fencing.user, "password": lab.fencing.password}
     return {
         "member": node.is_member,
+        "since": since,
+        "question": question if node.is_member else "",
         "units": [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])],
-        "names": names,
-        "ping": [
-            str(nic.address)
-            for other in lab.nodes
-            if other.name != node.name
-            for nic in other.interfaces
-            if nic.network in own
-        ],
+        "names": [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)],
+        "ping": [str(nic.address) for nic in peers if nic.network in networks],
         "outside": outside,
+        "pcsd": _pcsds(lab, node, on) if pcsd else [],
+        "qnetd": [str(other.address(lab.cluster.links[0])) for other in qnetds],
         "blocks": not hardware,
         "disks": [disk.name for disk in lab.storage.disks if hardware and node.is_member],
         "bmcs": [
-            {
-                "node": other.name,
-                "address": str(lab.bmc_address),
-                "port": other.bmc_port,
-                "user": lab.fencing.user,
-                "password": lab.fencing.password,
-            }
-            for other in lab.nodes
-            if other.role not in ARBITERS
-            if hardware and lab.fencing.enabled and _bmc_client(lab, other, on) == node.name
+            {**bmc, "node": other.name, "port": other.bmc_port}
+            for other in fenced
+            if _bmc_client(lab, other, on) == node.name
         ],
     }
 
@@ -175,10 +139,6 @@ def _pcsds(lab: LabSpec, node: NodeSpec, on: list[NodeSpec]) -> list[str]:
         for other in [*on[position:], *on[:position]][:MAX_PCSD_PEERS]
         for name in (*lab.host_names(other), *(str(nic.address) for nic in other.interfaces))
     ]
-
-
-def _qnetds(lab: LabSpec) -> list[str]:
-    return [str(node.address(lab.cluster.links[0])) for node in lab.others if node.role == "qnetd"]
 
 
 def _bmc_client(lab: LabSpec, target: NodeSpec, on: list[NodeSpec]) -> str:

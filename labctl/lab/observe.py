@@ -96,16 +96,15 @@ def observe(
     machines = engine.observe()
     on = [name for name, machine in machines.items() if machine.state is State.ON]
     more = driver.question(lab) if driver else ""
-    probed = {
-        name: own
-        for name in on
-        if isinstance(own := (facts or {}).get(name), NodeFacts) and "units" not in own.silent
-    }
-    # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
-    unprobed = [name for name in on if name not in probed]
-    answers = in_parallel(lambda name: state.ask(engine.node(name), more), unprobed)
-    members = dict(zip(unprobed, answers, strict=True))
-    members |= {name: state.member_of(own) for name, own in probed.items()}
+
+    def member(name: str) -> Member:
+        own = (facts or {}).get(name)
+        if isinstance(own, NodeFacts) and "units" not in own.silent:
+            return state.member_of(own)
+        # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
+        return state.ask(engine.node(name), more)
+
+    members = dict(zip(on, in_parallel(member, on), strict=True))
     storage = ObservedStorage()
     if driver:
         machine = engine.appliances().get(TARGET)

@@ -33,7 +33,7 @@ STORAGE_SECONDS = 60.0
 OFF_SECONDS = 30.0
 # Pacemaker's default stonith-timeout. An action that is pending for longer is a stale entry of the history.
 FENCING_SECONDS = 60.0
-LOOK_SECONDS = 0.1  # between looks that each wait in the node (labctl.nodes.cluster.state)
+LOOK_SECONDS = 0.1  # between looks that each wait for one node (state.ask_until)
 # Where a boot stays until somebody comes: a kernel's panic, a shell of the initramfs (Debian's, dracut's),
 # systemd's emergency mode.  The last lines of a machine's console tell it minutes before the deadline does.
 STUCK = re.compile(
@@ -72,9 +72,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
 
         def booted() -> bool:
             nonlocal member, restart
-            member = state.ask(
-                context.engine.node(node.name), wait=state.until_booted(context.timeout_factor)
-            )
+            member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
             if not member.silent or context.engine.is_on(node.name):
                 restart = None
             elif restart is None:  # not before: on a busy host, one query can take longer than the limit
@@ -164,11 +162,12 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
         _require_restarts(context, restarts)
         known: dict[str, Membership] = {}
         formed: set[str] = set()
-        wait = state.until_formed(context.timeout_factor, fencing=context.fencing)
         for node in context.lab.members:
             if node.name in formed:
                 continue
-            member = state.ask(context.engine.node(node.name), wait=wait)
+            member = state.ask_until(
+                context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
+            )
             known[node.name] = member.membership
             roster = roster_of(rosters_from(context.lab, known), node.name)
             if roster is None or roster.view is None or roster.reference != node.name:
@@ -215,6 +214,14 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
             for name in late
         ]
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
+
+
+def has_settled(member: Member, fencing: bool) -> bool:
+    """Whether waiting for this node's Pacemaker is over: its cluster is complete, or it does not run."""
+    if (view := member.view) is None:
+        return member.booted and not member.pacemaker
+    is_complete = all(node.remote or node.name in view.healthy for node in view.nodes)
+    return view.quorate and is_complete and not (view.being_fenced or (fencing and view.stopped_devices))
 
 
 def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any, TypeAlias
@@ -126,75 +126,50 @@ class ProbeFailure:
 
 @dataclass(frozen=True)
 class NodeFacts:
-    """What the probe found in one node.
-
-    clock: (least, most) seconds that the node's clock is ahead of labctl's; set by gather.
-    units: by the name that was asked for, only those that are loaded.
-    jobs: units that systemd is still starting or stopping (systemctl(1), list-jobs).
-    names: name → its IPv4 addresses.  reach: address → whether it answered an echo.
-    disk_free: bytes of the root file system.  full: mount points of others without room.
-    blocks: name → size in bytes; only from gather(hardware=False).
-    mounts: mount point → (type, source).  power: node → what its BMC said ("on", "off") when
-    this node asked it, or the reason why there is no answer, after "no answer: ".
-    outside: whether a name server outside answered, None when nobody asked.
-    controller: the state of pacemaker-controld, "S_IDLE" only on a DC with nothing to do.
-    cib: digest of the cluster's configuration without its status, "" when there is none.
-    whole_cib: its XML with the status; only from a probe of the resources.
-    stratum: chronyd's own, None when it does not answer.
-    pcs_hosts: None when there is no such file.  silent: tool → why it said nothing.
-    pcsd: host name → "" when its pcsd let this node in by its token, else what happened: "token" when it
-    refused that, "address" when nothing answers there, or the reason.
-    qnetd: address → "" when the corosync-qnetd there answered this node, else the reason.
-    at_boot: the units that systemd starts by itself.  filters: whether the node has packet filter rules.
-    conf: corosync.conf, "" without one.  boot: of `systemctl is-system-running`.
-    hosts: lowercase name → address, from /etc/hosts.  connections: the CIB's remote and guest nodes.
-    answers: the lines that the request's own question gave (gather.request).
-    scores: resource → host name → the scheduler's.  journal: lines about events; both only where asked for.
-    disk_mounts: the mount points of each disk, by its path in /dev/disk/by-id; only from a stream.
-    """
+    """What the probe found in one node. A fact that the request has not asked for keeps its default."""
 
     hostname: str
     uptime: float
-    clock: tuple[float, float] = (0.0, 0.0)
-    units: Mapping[str, Unit] = field(default_factory=dict)
+    clock: tuple[float, float] = (0.0, 0.0)  # the least and most seconds that it is ahead of labctl's
+    units: Mapping[str, Unit] = field(default_factory=dict)  # only those that are loaded
     failed_units: tuple[str, ...] = ()
-    jobs: tuple[str, ...] = ()
+    jobs: tuple[str, ...] = ()  # units that systemd is still starting or stopping
     nics: Mapping[str, NicFacts] = field(default_factory=dict)
     gateway: str = ""
-    names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    reach: Mapping[str, bool] = field(default_factory=dict)
-    outside: bool | None = None
-    disk_free: int = 0
-    full: tuple[str, ...] = ()
-    blocks: Mapping[str, int] = field(default_factory=dict)
-    mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    stratum: int | None = None
+    names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # with their IPv4 addresses
+    reach: Mapping[str, bool] = field(default_factory=dict)  # whether each address answered an echo
+    outside: bool | None = None  # whether a name server outside answered
+    disk_free: int = 0  # bytes of the root file system
+    full: tuple[str, ...] = ()  # mount points of other file systems without room
+    blocks: Mapping[str, int] = field(default_factory=dict)  # the block devices' sizes in bytes
+    mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)  # mount point → (type, source)
+    stratum: int | None = None  # chronyd's own; None if it does not answer
     sources: tuple[TimeSource, ...] = ()
     corosync_conf: bool = False
     corosync: Corosync | None = None
     cluster: ClusterView | None = None
-    controller: str = ""
+    controller: str = ""  # the state of pacemaker-controld; "S_IDLE" only on a DC with nothing to do
     fencing: FenceSetup | None = None
-    cib: str = ""
-    whole_cib: str = ""
-    pcs_hosts: tuple[str, ...] | None = None
+    cib: str = ""  # a digest of the configuration, without the status
+    whole_cib: str = ""  # the XML with the status; only from a probe of the resources
+    pcs_hosts: tuple[str, ...] | None = None  # None if there is no such file
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
-    power: Mapping[str, str] = field(default_factory=dict)
-    silent: Mapping[str, str] = field(default_factory=dict)
+    power: Mapping[str, str] = field(default_factory=dict)  # by its BMC: "on", "off" or "no answer: REASON"
+    silent: Mapping[str, str] = field(default_factory=dict)  # tool → why it said nothing
     configuration: ClusterPolicy | None = None
     clones: tuple[Clone, ...] = ()
-    pcsd: Mapping[str, str] = field(default_factory=dict)
-    qnetd: Mapping[str, str] = field(default_factory=dict)
-    at_boot: frozenset[str] = frozenset()
-    filters: bool = False
-    conf: str = ""
-    boot: str = ""
-    answers: tuple[str, ...] = ()
+    pcsd: Mapping[str, str] = field(default_factory=dict)  # by host; see pcsd() in the probe
+    qnetd: Mapping[str, str] = field(default_factory=dict)  # by address: "" if it answered, else the reason
+    at_boot: frozenset[str] = frozenset()  # the units that systemd starts by itself
+    filters: bool = False  # whether the node has packet filter rules
+    conf: str = ""  # corosync.conf
+    boot: str = ""  # of `systemctl is-system-running`
+    answers: tuple[str, ...] = ()  # the output of the request's question
     scores: Scores = field(default_factory=dict)
-    journal: tuple[str, ...] = ()
-    hosts: Mapping[str, str] = field(default_factory=dict)
-    connections: tuple[RemoteConnection, ...] = ()
-    disk_mounts: Mapping[str, list[str]] = field(default_factory=dict)
+    journal: tuple[str, ...] = ()  # lines about events
+    hosts: Mapping[str, str] = field(default_factory=dict)  # lowercase name → address, from /etc/hosts
+    connections: tuple[RemoteConnection, ...] = ()  # the CIB's remote and guest nodes
+    disk_mounts: Mapping[str, list[str]] = field(default_factory=dict)  # by /dev/disk/by-id; from a stream
 
     @property
     def membership(self) -> Membership:
@@ -208,12 +183,11 @@ class NodeFacts:
 
     def is_starting(self, unit: str) -> bool:
         """Whether systemd is about to start it, or at it; one that it starts again after a failure is not."""
-        known = self.units.get(unit)
-        if known is None or known.active == "active":
+        if (known := self.units.get(unit)) is None or known.active == "active":
             return False
-        if f"{unit}.service" in self.jobs:
-            return True
-        return known.active == "activating" and known.sub != "auto-restart"
+        return f"{unit}.service" in self.jobs or (
+            known.active == "activating" and known.sub != "auto-restart"
+        )
 
 
 Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
@@ -233,11 +207,14 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     whole_cib = good["cib"] if good.get("cib", "").startswith("<cib") else ""
     if whole_cib:
         good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
-    routes = [route for route in _documents(good.get("routes", "")) if route.get("dst") == "default"]
+    routes = [route for route in _documents(good, "routes") if route.get("dst") == "default"]
     controller, cluster = controller_state(good.get("controller", "")), _view(good.get("crm_mon", ""))
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
     corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
+    failed = (
+        row.split()[0] for row in _rows(out, "failed")
+    )  # a session that ends early leaves a failed scope
     cib = good.get("cib", "")
     read = _configuration.__wrapped__ if "<date_expression" in cib else _configuration  # time decides those
     fencing, policy, clones = read(cib)
@@ -246,16 +223,16 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         uptime=float(document["uptime"]),
         clock=clock,
         units=_units(out.get("units", ""), float(document["monotonic"])),
-        failed_units=tuple(_failed(out.get("failed", ""))),
+        failed_units=tuple(unit for unit in failed if not unit.endswith(".scope")),
         jobs=tuple(row[1] for row in map(str.split, out.get("jobs", "").splitlines()) if len(row) > 2),
-        nics={nic.name: nic for nic in map(_nic, _documents(good.get("addresses", "")))},
+        nics={nic.name: nic for nic in map(_nic, _documents(good, "addresses"))},
         gateway=str(routes[0].get("gateway", "")) if routes else "",
         names={name: tuple(addresses) for name, addresses in document["names"].items()},
         reach=dict(document["reach"]),
         outside=document["outside"],
         disk_free=int(document["root"]["free"]),
         full=tuple(document.get("full", ())),
-        blocks=_blocks(good.get("blocks", "")),
+        blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _documents(good, "blocks")},
         mounts={point: (kind, source) for point, kind, source in document["mounts"]},
         stratum=_stratum(good.get("tracking", "")),
         sources=_sources(good.get("sources", "")),
@@ -268,11 +245,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
         disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
         power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
-        silent={
-            name: str(answer["err"]).strip() or f"exit code {answer['rc']}"
-            for name, answer in commands.items()
-            if answer["rc"] != 0 and name not in MAY_FAIL
-        },
+        silent={name: _reason(it) for name, it in commands.items() if it["rc"] != 0 and name not in MAY_FAIL},
         whole_cib=whole_cib,
         configuration=policy,
         pcsd=dict(document.get("pcsd", {})),
@@ -331,15 +304,6 @@ def _nic(item: Mapping[str, Any]) -> NicFacts:
     return NicFacts(str(item.get("ifname", "")), "UP" in flags, tuple(addresses), "LOWER_UP" in flags)
 
 
-def _blocks(text: str) -> dict[str, int]:
-    try:
-        devices = json.loads(text)["blockdevices"]
-        # lsblk of util-linux before 2.33 writes numbers as strings.
-        return {str(device["name"]): int(device["size"] or 0) for device in devices}
-    except (ValueError, KeyError, TypeError):
-        return {}
-
-
 def _stratum(text: str) -> int | None:
     """The third value of a line of commas: reference, its name, stratum, …"""
     values = text.strip().split(",")
@@ -353,38 +317,28 @@ def _sources(text: str) -> tuple[TimeSource, ...]:
     return tuple(TimeSource(row[2], row[1], int(row[5], 8)) for row in rows)
 
 
-def _failed(text: str) -> Iterator[str]:
-    """systemctl(1), list-units, without scopes: a session that ends while it is made leaves a failed one."""
-    for line in text.splitlines():
-        if (words := line.split()) and not words[0].endswith(".scope"):
-            yield words[0]
-
-
 def _power(done: Mapping[str, Any]) -> str:
     answer = str(done["out"]).strip().lower()
     if done["rc"] == 0 and answer.startswith("chassis power is "):
         return answer.rpartition(" ")[2]
-    reason = str(done["err"]).strip().splitlines()
-    return f"no answer: {reason[-1] if reason else 'exit code ' + str(done['rc'])}"
+    return f"no answer: {_reason(done).splitlines()[-1]}"
 
 
 def _disk(disk: Mapping[str, Any], commands: Mapping[str, Mapping[str, Any]]) -> DiskFacts:
-    read = commands.get(f"read:{disk['name']}")
-    return DiskFacts(str(disk["name"]), int(disk["size"]), str(disk["wwn"]), _unread(read) if read else "")
+    read = commands.get(f"read:{disk['name']}", {"rc": 0})
+    trouble = "" if read["rc"] == 0 else _reason(read).splitlines()[0]
+    return DiskFacts(str(disk["name"]), int(disk["size"]), str(disk["wwn"]), trouble)
 
 
-def _unread(answer: Mapping[str, Any]) -> str:
-    """Why dd(1) could not read a block, "" when it could."""
-    if answer["rc"] == 0:
-        return ""
-    reason = str(answer["err"]).strip().splitlines()
-    return reason[0] if reason else f"exit code {answer['rc']}"
+def _reason(answer: Mapping[str, Any]) -> str:
+    return str(answer["err"]).strip() or f"exit code {answer['rc']}"
 
 
-def _documents(text: str) -> list[Mapping[str, Any]]:
-    """The objects of a JSON array; none when it is not one."""
+def _documents(outputs: Mapping[str, str], name: str) -> list[Mapping[str, Any]]:
+    """The objects in the JSON of ip(8) or lsblk(8); none for any other output."""
     try:
-        found = json.loads(text) if text else []
-    except ValueError:
+        parsed = json.loads(outputs.get(name, ""))
+        items = parsed["blockdevices"] if isinstance(parsed, dict) else parsed
+        return [item for item in items if isinstance(item, dict)]
+    except (ValueError, KeyError, TypeError):
         return []
-    return [item for item in found if isinstance(item, dict)] if isinstance(found, list) else []

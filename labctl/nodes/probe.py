@@ -19,18 +19,17 @@ from pathlib import Path
 from typing import Any
 
 from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import LabError
 from labctl.base.text import Joined, Text
 from labctl.guest import scripts
-from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess, State
+from labctl.nodes.engine.base import NodeAccess, State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
-from labctl.pacemaker.commands import FOR_GUEST
 from labctl.pacemaker.log_events import EVENT_MARKERS
 
 # only: the programs to run, by their names in the probe; all if empty.  units: those to report.
 # names, ping, disks, bmcs, pcsd, qnetd, outside: what to test.
 BASIC_REQUEST: Mapping[str, Any] = {
-    **FOR_GUEST, "markers": EVENT_MARKERS, "member": False, "only": [], "units": [],
+    "markers": EVENT_MARKERS, "member": False, "only": [], "units": [],
     "names": [], "ping": [], "disks": [], "bmcs": [], "pcsd": [], "qnetd": [], "outside": False,
 }  # fmt: skip
 MONITOR = ("probe", "changes", "monitor")
@@ -39,10 +38,6 @@ START_SECONDS = 10.0
 MAX_ANSWER_BYTES = 64_000_000
 
 _parsing = threading.Lock()  # so that each node finds the others' identical CIB in the cache
-
-
-class ProbeFailed(ActionFailed):
-    """The probe has run in the node, but without a result."""
 
 
 def probe_node(
@@ -57,18 +52,17 @@ def probe_node(
         before = time.time()
         output = None if fresh else _ask_monitor(node, request, timeout)
         if output is None:
-            before, source = time.time(), scripts.source("probe.py")
-            output = _run(node, ["python3", "-I", "-S", "-c", source, json.dumps(request)], timeout)
+            before, argv = time.time(), ["python3", "-I", "-S", "-c", scripts.source("probe.py")]
+            output = node.run([*argv, json.dumps(request)], timeout=timeout).stdout
         after, answer = time.time(), json.loads(output)
         # The probe ran between these two readings of our clock, so the node's lies between those.
         clock = (float(answer["ended"]) - after, float(answer["started"]) - before)
         with _parsing:
             return parse_node(answer, clock=clock)
-    except ProbeFailed as error:
-        reason = error.message
     except LabError as error:
-        why = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
-        reason = Text("it does not answer: {reason}", reason=why)
+        # The details end with the last line of the output. They begin with the probe's source.
+        said = error.details.strip().splitlines()[-1:]
+        reason = Text("it does not answer: {reason}", reason=Joined(" ", [error.message, *said]))
     except (ValueError, KeyError, TypeError, IndexError) as error:
         reason = Text("the node returned invalid state data: {error!r}", error=error)
     return ProbeFailure(node.name, State.ON.value, reason)
@@ -77,27 +71,9 @@ def probe_node(
 def access_version(node: NodeAccess) -> str | None:
     """Differs after each change in the node that can affect votes or connections; None if not known."""
     with contextlib.suppress(LabError):
-        version = _ask_monitor(
-            node, {**FOR_GUEST, "pace": node.timeout_factor, "access": True}, START_SECONDS
-        )
+        version = _ask_monitor(node, {"pace": node.timeout_factor, "access": True}, START_SECONDS)
         return None if version == "null\n" else version
     return None
-
-
-def _run(node: NodeAccess, argv: list[str], timeout: float) -> str:
-    result = node.run(argv, timeout=timeout, check=False)
-    if result.ok:
-        return result.stdout
-    last = (result.stderr.strip() or "no output").splitlines()[-1]
-    raise ProbeFailed(
-        Text(
-            "collecting the node's state did not finish within {seconds:.0f} s: {said}",
-            seconds=timeout,
-            said=last,
-        )
-        if result.rc in TIMEOUT_CODES
-        else Text("collecting the node's state failed (exit code {rc}): {said}", rc=result.rc, said=last)
-    )
 
 
 def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -> str | None:
@@ -108,7 +84,8 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
     try:
         return _exchange(directory / name, request, node.timeout_factor, Deadline(timeout, node))
     except (FileNotFoundError, ConnectionRefusedError):
-        return _run(node, scripts.command(MONITOR, {"socket": f"/run/{name}", "request": request}), timeout)
+        argv = scripts.command(MONITOR, {"socket": f"/run/{name}", "request": request})
+        return node.run(argv, timeout=timeout).stdout
     except OSError:
         return None
 
@@ -124,9 +101,8 @@ def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, dea
     """Raises OSError, also for an answer that is cut off."""
     # The host must not follow a link that was made in the node.
     descriptor = os.open(path, os.O_PATH | os.O_NOFOLLOW)
-    with contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack, socket.socket(socket.AF_UNIX) as monitor:
         stack.callback(os.close, descriptor)
-        monitor = stack.enter_context(socket.socket(socket.AF_UNIX))
         monitor.settimeout(scaled(GREETING_SECONDS, timeout_factor))
         monitor.connect(f"/proc/self/fd/{descriptor}")
         monitor.recv(1)

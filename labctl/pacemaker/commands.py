@@ -1,31 +1,17 @@
-"""Commands of the cluster software that several packages run in a node, most of them to collect its state.
-
-Scripts in labctl.guest cannot import this module, so they get the commands in their argument.
-"""
+"""Commands of the cluster software that several packages run in a node, most of them to collect its state."""
 
 from __future__ import annotations
 
 import shlex
 
-CRM_MON = ("crm_mon", "--output-as=xml", "--inactive")
+from labctl.guest.scripts import probe
+
+CRM_MON, JOURNAL, QUORUM_STATUS = probe.CRM_MON, probe.JOURNAL, probe.TOOLS["quorum"]
 CRM_MON_SHELL = shlex.join(CRM_MON)
 # From standard input.
 REPLACE_CONFIGURATION = ("cibadmin", "--replace", "--scope=configuration", "--xml-pipe")
-# By the parameters of parse_corosync().
-COROSYNC_TOOLS = {
-    "links": ("corosync-cfgtool", "-s"),
-    "quorum": ("corosync-quorumtool", "-s"),
-    # Only these prefixes, because each key costs corosync two requests.
-    "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),
-}
-JOURNAL = (
-    "journalctl", "--no-pager", "-q", "-o", "short-unix",
-    "-t", "corosync", "-t", "pacemaker-controld", "-t", "pacemaker-schedulerd",
-)  # fmt: skip
 # For bash -c: the lines of a command's output that contain one of the lines of $0.
 FILTERED = 'set -o pipefail; "$@" | { grep -aF "$0" || [ $? = 1 ]; }'
-# The part of its argument that a script in labctl.guest takes them from.
-FOR_GUEST = {"crm_mon": CRM_MON, "corosync_tools": COROSYNC_TOOLS, "journalctl": JOURNAL}
 
 
 def removal_command(*ids: str) -> list[str]:

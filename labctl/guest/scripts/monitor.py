@@ -8,15 +8,13 @@ and sends the probe's document as one line. A request with "access" gets only th
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import os
-import select
 import socket
-import sys
-import time
 
 from labctl.guest.scripts import probe
-from labctl.guest.scripts.changes import NodeChanges
+from labctl.guest.scripts.changes import NodeChanges, systemd_version
 
 TYPE_CHECKING = False  # importing typing would add a megabyte to every node
 if TYPE_CHECKING:
@@ -90,15 +88,12 @@ class VoteWatch:
         self._corosync: object = None
         self._looks = True
 
-    def version(self, request: Mapping[str, Any], corosync: object) -> str:
+    def version(self, corosync: object, pace: float) -> str:
         """corosync: the version of that part, which changes with the membership."""
         if not self._looks and corosync is not None and corosync == self._corosync:
             return ""
-        tool, seconds = (
-            {"quorum": request["corosync_tools"]["quorum"]},
-            probe.COMMAND_TIMEOUT * request["pace"],
-        )
-        output = probe.CLOCKS.sub("", probe.run_all(tool, probe.ENVIRONMENT, seconds)["quorum"]["out"])
+        result = probe.run_all({"quorum": probe.TOOLS["quorum"]}, pace)["quorum"]
+        output = probe.CLOCKS.sub("", result["out"])
         members = output.partition(" Name\n")[2].splitlines()
         self._corosync, self._looks = corosync, not members or "(local)" in members[0] or "Qdevice" in output
         return output if self._looks else ""
@@ -108,53 +103,38 @@ class NodeMonitor:
     def __init__(self) -> None:
         self._changes, self._votes, self._results = NodeChanges(), VoteWatch(), KeptResults()
 
-    def answer(self, request: Mapping[str, Any]) -> bytes:
-        versions, lab = self._changes.versions(), request.get("lab")
+    def answer(self, request: Mapping[str, Any]) -> object:
+        versions, lab, pace = self._changes.versions(), request.get("lab"), request["pace"]
         if request.get("access"):
-            answer = versions["access"] and [
-                versions["access"],
-                self._votes.version(request, versions["corosync"]),
-            ]
-        else:
-            votes = lab and versions["corosync"] and (lab, versions["corosync"])
-            answer = self._results.collect(request, {**versions, "lab": lab, "votes": votes})
-        return f"{json.dumps(answer)}\n".encode()
+            return (own := versions["access"]) and [own, self._votes.version(versions["corosync"], pace)]
+        if "units" in probe.commands(request):
+            versions["systemd"] = systemd_version(pace)
+        votes = lab and versions["corosync"] and (lab, versions["corosync"])
+        return self._results.collect(request, {**versions, "lab": lab, "votes": votes})
 
     def serve(self, listener: socket.socket, path: str) -> None:
-        """Answer one client at a time, until none has come for long or the socket's file is gone."""
-        inode, end = os.stat(path).st_ino, time.monotonic() + IDLE_SECONDS  # noqa: PTH116
-        while (seconds := end - time.monotonic()) > 0 and os.stat(path).st_ino == inode:  # noqa: PTH116
-            bus = self._changes.systemd.socket
-            ready = select.select([listener, *([bus] if bus else [])], [], [], seconds)[0]
-            if bus in ready:
-                self._changes.systemd.read()
-            if listener in ready:
-                with listener.accept()[0] as client, contextlib.suppress(OSError, ValueError):
-                    client.settimeout(CLIENT_SECONDS)
-                    client.sendall(GREETING)
-                    client.sendall(self.answer(json.loads(receive(client))))
-                end = time.monotonic() + IDLE_SECONDS
-
-
-def receive(peer: socket.socket) -> bytes:
-    return b"".join(iter(lambda: peer.recv(1 << 18), b""))
+        """Answer one client at a time. Raises OSError if none comes for long or the socket is removed."""
+        listener.settimeout(IDLE_SECONDS)
+        inode = os.stat(path).st_ino
+        while os.stat(path).st_ino == inode:
+            with listener.accept()[0] as client, contextlib.suppress(OSError, ValueError):
+                client.settimeout(CLIENT_SECONDS)
+                client.sendall(GREETING)
+                with client.makefile("rb") as request:
+                    client.sendall(f"{json.dumps(self.answer(json.load(request)))}\n".encode())
 
 
 def listen(path: str) -> socket.socket | None:
     """None if another monitor has the socket, even a busy or stopped one, or if there is no room for it."""
-    listener = socket.socket(socket.AF_UNIX)
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as client:
-        try:
-            client.connect(path)
-        except (FileNotFoundError, ConnectionRefusedError):
-            with contextlib.suppress(OSError):
-                listener.bind(own := f"{path}.{os.getpid()}")
-                listener.listen()
-                os.replace(own, path)  # noqa: PTH105
-                return listener
-        except OSError:
-            pass
-    listener.close()
+        is_free = client.connect_ex(path) in (errno.ENOENT, errno.ECONNREFUSED)
+    with contextlib.suppress(OSError):
+        if is_free:
+            listener = socket.socket(socket.AF_UNIX)
+            listener.bind(own := f"{path}.{os.getpid()}")
+            listener.listen()
+            os.replace(own, path)
+            return listener
     return None
 
 
@@ -162,8 +142,7 @@ def main(argument: Mapping[str, Any]) -> None:
     os.umask(0o077)
     os.chdir("/")
     monitor = NodeMonitor()
-    sys.stdout.buffer.write(monitor.answer(argument["request"]))
-    sys.stdout.flush()
+    print(json.dumps(monitor.answer(argument["request"])), flush=True)
     listener = listen(argument["socket"])
     if listener and not os.fork():
         os.setsid()

@@ -27,56 +27,52 @@ if TYPE_CHECKING:
 
 FORMAT = 1
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
+BY_ID = "/dev/disk/by-id"
 COMMAND_TIMEOUT = 5.0
+TOTAL_TIMEOUT = 15.0  # more than all others: a part that is late makes the document invalid
 POLL = 0.002
 PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
 MAX_ICMP_PACKETS = 10_000
 NAME_SERVER_TIMEOUT = 1.0
+NAMES_TIMEOUT = 6.0  # an unknown name takes as long as the name server needs
 PCSD_TIMEOUT = 3.0
 QNETD_PORT = 5403  # corosync-qnetd(8), -p
 QNETD_TIMEOUT = 2.0
 ENVIRONMENT = {"LC_ALL": "C.UTF-8", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 UNIT_PROPERTIES = "Id,LoadState,ActiveState,SubState,UnitFileState,ActiveEnterTimestampMonotonic"
 # Where the cluster's daemons write, if that is a file system of its own.
-WRITTEN = (
-    "/run", "/var", "/var/lib", "/var/lib/corosync", "/var/lib/pacemaker", "/var/lib/pcsd", "/var/log",
+WRITTEN = ("/run", "/var", "/var/lib", "/var/lib/corosync", "/var/lib/pacemaker", "/var/lib/pcsd", "/var/log")
+CRM_MON = ("crm_mon", "--output-as=xml", "--inactive")
+JOURNAL = (
+    "journalctl", "--no-pager", "-q", "-o", "short-unix",
+    "-t", "corosync", "-t", "pacemaker-controld", "-t", "pacemaker-schedulerd",
 )  # fmt: skip
-# What a server of labctl 0.2.0 or older omits. If its clone is updated while it runs, it sends this file.
-OMITTED = {
-    "crm_mon": ("crm_mon", "--output-as=xml", "--inactive"),
-    "corosync_tools": {
-        "links": ("corosync-cfgtool", "-s"),
-        "quorum": ("corosync-quorumtool", "-s"),
-        "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),
-    },
-    "journalctl": ("journalctl", "-q", "-o", "short-unix", "-t", "corosync", "-t", "pacemaker-controld"),
-    "markers": ("",),
+TOOLS: dict[str, Sequence[str]] = {
+    "jobs": ("systemctl", "list-jobs", "--plain", "--no-legend"),
+    "failed": ("systemctl", "list-units", "--failed", "--plain", "--no-legend"),
+    "boot": ("systemctl", "is-system-running"),
+    "filter": ("nft", "list", "ruleset"),
+    "addresses": ("ip", "-j", "address"),
+    "routes": ("ip", "-j", "-4", "route"),
+    "tracking": ("chronyc", "-c", "tracking"),
+    "sources": ("chronyc", "-c", "-n", "sources"),
+    "links": ("corosync-cfgtool", "-s"),
+    "quorum": ("corosync-quorumtool", "-s"),
+    "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),  # each key costs two requests
+    "crm_mon": CRM_MON,
+    "cib": ("cibadmin", "--query", "--scope=configuration"),
 }
-CONFIGURATION = ["cibadmin", "--query", "--scope=configuration"]
 OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
 OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
 NETWORK_TESTS = ("names", "pcsd", "qnetd")  # keys of both the request and the document
 CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they would make all answers differ
 
 
-def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
+def commands(request: Mapping[str, Any]) -> dict[str, Sequence[str]]:
     """The programs to run: name → argv."""
     pace = request.get("pace", 1.0)
-    programs = {
-        "units": ["systemctl", "show", f"--property={UNIT_PROPERTIES}", *request["units"]],
-        "jobs": ["systemctl", "list-jobs", "--plain", "--no-legend"],
-        "failed": ["systemctl", "list-units", "--failed", "--plain", "--no-legend"],
-        "boot": ["systemctl", "is-system-running"],
-        "filter": ["nft", "list", "ruleset"],
-        "addresses": ["ip", "-j", "address"],
-        "routes": ["ip", "-j", "-4", "route"],
-        "tracking": ["chronyc", "-c", "tracking"],
-        "sources": ["chronyc", "-c", "-n", "sources"],
-        **request["corosync_tools"],
-        "crm_mon": request["crm_mon"],
-        "cib": CONFIGURATION,
-        "controller": controller(f"--timeout={2 * pace:.0f}s"),
-    }
+    units = ["systemctl", "show", f"--property={UNIT_PROPERTIES}", *request["units"]]
+    programs = {"units": units, **TOOLS, "controller": controller(f"--timeout={2 * pace:.0f}s")}
     if request.get("only"):
         programs = {name: programs[name] for name in request["only"]}
     if request.get("resources_only"):
@@ -84,24 +80,18 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
         programs["cib"] = ["cibadmin", "--query"]  # with the status section
     if request.get("blocks"):  # with more columns, lsblk would read from every disk
         programs["blocks"] = ["lsblk", "-J", "-b", "-o", "NAME,SIZE"]
-    if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):  # noqa: PTH110
+    if not (request.get("member", True) or os.path.exists(COROSYNC_CONF)):
         programs = {name: words for name, words in programs.items() if name not in OF_MEMBERS}
     elif request.get("since"):  # seconds ago: what has happened since, and what the scheduler thinks now
-        programs["journal"] = [*request["journalctl"], "--since", f"-{request['since']:.0f}s"]
+        programs["journal"] = [*JOURNAL, "--since", f"-{request['since']:.0f}s"]
         programs["scores"] = ["crm_simulate", "-sL", "--output-as=xml"]
     if request.get("question"):
         programs["question"] = ["sh", "-c", request["question"]]
     for disk in request["disks"]:
-        if os.path.exists(f"/dev/{disk}"):  # noqa: PTH110 - pathlib is slow to import
+        if os.path.exists(f"/dev/{disk}"):
             # Bypass all caches: a disk whose target is unreachable must not look healthy.
-            programs[f"read:{disk}"] = [
-                "dd",
-                f"if=/dev/{disk}",
-                "of=/dev/null",
-                "bs=4096",
-                "count=1",
-                "iflag=direct",
-            ]
+            block = ("bs=4096", "count=1", "iflag=direct")
+            programs[f"read:{disk}"] = ["dd", f"if=/dev/{disk}", "of=/dev/null", *block]
     for bmc in request["bmcs"]:
         where = ["-I", "lanplus", "-H", bmc["address"], "-p", str(bmc["port"]), "-U", bmc["user"], "-E"]
         timeout = ["-N", f"{pace:.0f}", "-R", "2"]
@@ -112,46 +102,57 @@ def commands(request: Mapping[str, Any]) -> dict[str, list[str]]:
 def controller(timeout: str, conf: str = COROSYNC_CONF) -> list[str]:
     """The command for the state of this node's controller, which must be asked by its name in the cluster."""
     host = socket.gethostname()
-    if any(line.split() == ["name:", host] for line in _lines(conf)):
+    if any(line.split() == ["name:", host] for line in text(conf).splitlines()):
         return ["crmadmin", timeout, "-S", host]
     return ["sh", "-c", f'name=$(crm_node --name) && exec crmadmin {timeout} -S "$name"']
 
 
 def run_all(
-    programs: Mapping[str, Sequence[str]], environment: Mapping[str, str], timeout: float, poll: float = POLL
+    programs: Mapping[str, Sequence[str]], pace: float, environment: Mapping[str, str] = ENVIRONMENT
 ) -> dict[str, dict[str, Any]]:
     """Run all programs together; {"rc", "out", "err"} of each. If rc is None, err says why it did not run.
 
     Output goes to memory files, so no pipe can fill up and no thread has to read it.
     """
-    deadline = time.monotonic() + timeout
-    running: list[tuple[str, subprocess.Popen[bytes], int, int]] = []
-    results: dict[str, dict[str, Any]] = {}
-    for name, words in programs.items():
-        out, err = os.memfd_create("out"), os.memfd_create("err")
-        try:
-            process = subprocess.Popen(
-                list(words), stdin=subprocess.DEVNULL, stdout=out, stderr=err, env=dict(environment), cwd="/"
-            )
-            running.append((name, process, out, err))
-        except OSError as error:
-            os.close(out)
-            os.close(err)
-            results[name] = {"rc": None, "out": "", "err": f"{words[0]}: {error.strerror}"}
-    for name, process, out, err in running:
-        try:
+    deadline = time.monotonic() + COMMAND_TIMEOUT * pace
+    late = {"rc": None, "out": "", "err": f"no answer within {COMMAND_TIMEOUT * pace:.0f} s"}
+    results: dict[str, dict[str, Any]] = dict.fromkeys(programs, late)
+    running = []
+    with contextlib.ExitStack() as files:
+        for name, argv in programs.items():
+            out, err = (files.enter_context(os.fdopen(os.memfd_create(name), "rb")) for _ in range(2))
+            try:
+                process = subprocess.Popen(
+                    argv, stdin=subprocess.DEVNULL, stdout=out, stderr=err, env=environment, cwd="/"
+                )
+                running.append((name, process, out.fileno(), err.fileno()))
+            except OSError as error:
+                results[name] = {**late, "err": f"{argv[0]}: {error.strerror}"}
+        for name, process, *descriptors in running:
             while process.poll() is None and time.monotonic() < deadline:
-                time.sleep(poll)  # wait() would sleep for up to 50 ms
-            rc = process.wait(0.01)
-            results[name] = {"rc": rc, "out": _read(out), "err": _read(err)[-2000:]}
-        except subprocess.TimeoutExpired:
+                time.sleep(POLL * pace)  # wait() would sleep for up to 50 ms
+            if process.poll() is not None:
+                output, errors = (text(f"/proc/self/fd/{number}") for number in descriptors)
+                results[name] = {"rc": process.returncode, "out": output, "err": errors[-2000:]}
             process.kill()
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(0.2)
-            os.close(out)
-            os.close(err)
-            results[name] = {"rc": None, "out": "", "err": f"no answer within {timeout:.0f} s"}
     return results
+
+
+def each(call: Callable[[str], Any], items: Collection[str], timeout: float, late: object) -> dict[str, Any]:
+    """The result of the call for each item, all in parallel. late: the value for those that take longer."""
+    results = dict.fromkeys(items, late)
+    threads = [
+        threading.Thread(target=lambda item=item: results.update({item: call(item)}), daemon=True)
+        for item in items
+    ]
+    deadline = time.monotonic() + timeout
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join(max(0.0, deadline - time.monotonic()))
+    return dict(results)
 
 
 def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
@@ -159,8 +160,7 @@ def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
 
     One raw socket instead of a ping(8) for each: 16 nodes with 3 networks have 720 pairs.
     """
-    waiting, answered = set(addresses), {}
-    mark = os.urandom(8)
+    waiting, mark = set(addresses), os.urandom(8)
     try:
         raw = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
     except OSError:
@@ -169,25 +169,22 @@ def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
         deadline = time.monotonic() + timeout
         for until in (deadline - timeout / 2, deadline):
             for address in sorted(waiting):
-                try:
+                with contextlib.suppress(OSError):
                     raw.sendto(_echo(mark), (address, 0))
-                except OSError:
-                    continue
             # Queued replies count after the deadline too: on a busy host the probe may not have run.
             for _ in range(MAX_ICMP_PACKETS):
                 if not waiting or not select.select([raw], [], [], max(0.0, until - time.monotonic()))[0]:
                     break
                 packet, (sender, _) = raw.recvfrom(2048)
                 header = (packet[0] & 15) * 4
-                if packet[header] == 0 and packet[header + 8 :] == mark and sender in waiting:
+                if packet[header] == 0 and packet[header + 8 :] == mark:
                     waiting.discard(sender)
-                    answered[sender] = True
-    return {address: answered.get(address, False) for address in addresses}
+    return {address: address not in waiting for address in addresses}
 
 
 def nameserver_answers(timeout: float, path: str = "/etc/resolv.conf", port: int = 53) -> bool | None:
     """Whether a name server of resolv.conf answers for the DNS root; None if it has none."""
-    servers = [line.split()[1] for line in _lines(path) if line.split()[:1] == ["nameserver"] and "." in line]
+    servers = re.findall(r"^\s*nameserver\s+(\d+\.[\d.]+)", text(path), re.MULTILINE)
     if not servers:
         return None
     number = os.urandom(2)
@@ -195,49 +192,38 @@ def nameserver_answers(timeout: float, path: str = "/etc/resolv.conf", port: int
     question = number + struct.pack(">HHHHH", 0x0100, 1, 0, 0, 0) + b"\0" + struct.pack(">HH", 2, 1)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
         for server in servers[:3]:
-            try:
+            with contextlib.suppress(OSError):
                 udp.sendto(question, (server, port))
-            except OSError:
-                continue
         deadline = time.monotonic() + timeout
         while (left := deadline - time.monotonic()) > 0 and select.select([udp], [], [], left)[0]:
-            try:
+            with contextlib.suppress(OSError):
                 answer = udp.recv(4096)
-            except OSError:
-                continue
-            # Answered, and without an error code such as SERVFAIL.
-            if answer[:2] == number and len(answer) > 4 and answer[3] & 15 == 0:
-                return True
+                if answer[:2] == number and len(answer) > 4 and answer[3] & 15 == 0:  # not SERVFAIL
+                    return True
     return False
 
 
-def resolve(names: Sequence[str]) -> dict[str, list[str]]:
-    """The IPv4 addresses of each name, as the node's programs get them; resolves all together."""
-    addresses: dict[str, list[str]] = {name: [] for name in names}
-
-    def resolve_name(name: str) -> None:
-        with contextlib.suppress(OSError):  # bytes, because a str would load the IDNA codec
-            answers = socket.getaddrinfo(name.encode(), None, socket.AF_INET, socket.SOCK_STREAM)
-            addresses[name] = sorted({str(answer[4][0]) for answer in answers})
-
-    # An unknown name takes as long as the name server needs.
-    threads = [threading.Thread(target=resolve_name, args=(name,)) for name in names]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    return addresses
+def resolve(name: str) -> list[str]:
+    """The IPv4 addresses of a name, as the node's programs get them."""
+    try:  # bytes, because a str would load the IDNA codec
+        answers = socket.getaddrinfo(name.encode(), None, socket.AF_INET, socket.SOCK_STREAM)
+    except OSError:
+        return []
+    return sorted({str(answer[4][0]) for answer in answers})
 
 
-def pcs_hosts(path: str = "/var/lib/pcsd/known-hosts") -> list[str] | None:
-    """Names of the hosts that pcs knows; their tokens stay in the node."""
+def known_hosts(path: str = "/var/lib/pcsd/known-hosts") -> dict[str, tuple[str, int, str]] | None:
+    """The address, port and token of each host that pcs knows; None if the file is missing or damaged."""
     try:
-        return sorted(json.loads(text(path))["known_hosts"])
-    except (ValueError, KeyError, TypeError):
+        return {
+            name: (str(host["dest_list"][0]["addr"]), int(host["dest_list"][0]["port"]), str(host["token"]))
+            for name, host in json.loads(text(path))["known_hosts"].items()
+        }
+    except (ValueError, LookupError, TypeError, AttributeError):
         return None
 
 
-def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-hosts") -> dict[str, str]:
+def pcsd(hosts: Sequence[str], timeout: float) -> dict[str, str]:
     """Whether each host's pcsd lets this node in by the token that pcs has for it, all asked together.
 
     hosts: names or addresses; those that pcs does not know are left out.
@@ -245,37 +231,24 @@ def pcsd(hosts: Sequence[str], timeout: float, path: str = "/var/lib/pcsd/known-
     """
     import ssl  # only where it is needed: it takes a third of the time that the probe needs to start
 
-    try:
-        known = json.loads(text(path))["known_hosts"]
-        asked = {host: entry for host, entry in known.items() if host in hosts or _address(entry) in hosts}
-    except (ValueError, KeyError, TypeError, AttributeError):
-        return {}
+    asked = {name: peer for name, peer in (known_hosts() or {}).items() if name in hosts or peer[0] in hosts}
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # each pcsd signs its own certificate
-    problems = dict.fromkeys(asked, f"no answer within {timeout:.0f} s")
 
-    def ask(host: str) -> None:
+    def ask(host: str) -> str:
+        address, port, token = asked[host]
+        request = f"GET /remote/check_auth HTTP/1.0\r\nHost: {host}\r\nCookie: token={token}\r\n\r\n"
         try:
-            peer, cookie = asked[host]["dest_list"][0], f"Cookie: token={asked[host]['token']}"
-            words = "\r\n".join(("GET /remote/check_auth HTTP/1.0", f"Host: {host}", cookie, "", ""))
-            where = (peer["addr"].encode(), int(peer["port"]))
-            with socket.create_connection(where, timeout) as plain, context.wrap_socket(plain) as secure:
-                secure.sendall(words.encode())
-                status = secure.recv(64).decode("latin-1").split()
-            code = status[1] if len(status) > 1 else "missing"
-            problems[host] = {"200": "", "401": "token"}.get(code, f"HTTP status {code}")
+            with context.wrap_socket(socket.create_connection((address, port), timeout)) as link:
+                link.sendall(request.encode())
+                code = link.recv(64).decode("latin-1").partition(" ")[2][:3] or "missing"
         except ConnectionRefusedError:
-            problems[host] = "address"
-        except (OSError, ValueError, KeyError, TypeError, IndexError, AttributeError) as error:
-            problems[host] = getattr(error, "strerror", None) or str(error) or type(error).__name__
+            return "address"
+        except (OSError, ValueError, OverflowError) as error:
+            return getattr(error, "strerror", None) or str(error) or type(error).__name__
+        return {"200": "", "401": "token"}.get(code, f"HTTP status {code}")
 
-    threads = [threading.Thread(target=ask, args=(host,), daemon=True) for host in asked]
-    for thread in threads:
-        thread.start()
-    deadline = time.monotonic() + timeout
-    for thread in threads:
-        thread.join(max(0.0, deadline - time.monotonic()))
-    return dict(problems)
+    return each(ask, asked, timeout, late=f"no answer within {timeout:.0f} s")
 
 
 def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
@@ -288,7 +261,6 @@ def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
     body = struct.pack(">HHI", 0, 4, 1) + struct.pack(">HH", 1, len(name)) + name
     try:
         with socket.create_connection((address, port), timeout) as link:
-            link.settimeout(timeout)
             link.sendall(struct.pack(">HI", 0, len(body)) + body)
             return "" if link.recv(2) == b"\0\1" else "another service listens on that port"
     except ConnectionRefusedError:
@@ -299,31 +271,18 @@ def qnetd(address: str, timeout: float, port: int = QNETD_PORT) -> str:
 
 def at_boot(folder: str = "/etc/systemd/system") -> list[str]:
     """The units that a target starts by itself, from their links: systemd needs seconds to list them."""
-    units = set()
-    with contextlib.suppress(OSError):
-        for target in os.listdir(folder):  # noqa: PTH208
-            if target.endswith(".target.wants"):
-                units.update(os.listdir(f"{folder}/{target}"))  # noqa: PTH208
-    return sorted(units)
+    targets = [name for name in listing(folder) if name.endswith(".target.wants")]
+    return sorted({unit for target in targets for unit in listing(f"{folder}/{target}")})
 
 
 def disks(names: Sequence[str]) -> list[dict[str, Any]]:
     """The existing ones of these disks: name, size in bytes, and the wwn- link in /dev/disk/by-id."""
-    links: dict[str, str] = {}
-    with contextlib.suppress(OSError):
-        for entry in sorted(os.listdir("/dev/disk/by-id")):  # noqa: PTH208
-            if entry.startswith("wwn-") and "-part" not in entry:
-                leads_to = os.path.realpath(f"/dev/disk/by-id/{entry}")
-                links[os.path.basename(leads_to)] = entry  # noqa: PTH119
+    links = {os.path.realpath(f"{BY_ID}/{link}"): link for link in listing(BY_ID) if link.startswith("wwn-")}
     existing = []
     for name in names:
-        with contextlib.suppress(OSError):
-            descriptor = os.open(f"/dev/{name}", os.O_RDONLY | os.O_NONBLOCK)
-            try:
-                size = os.lseek(descriptor, 0, os.SEEK_END)
-            finally:
-                os.close(descriptor)
-            existing.append({"name": name, "size": size, "wwn": links.get(name, "")})
+        with contextlib.suppress(OSError), open(os.open(f"/dev/{name}", os.O_NONBLOCK), "rb", 0) as disk:
+            size = disk.seek(0, os.SEEK_END)
+            existing.append({"name": name, "size": size, "wwn": links.get(f"/dev/{name}", "")})
     return existing
 
 
@@ -332,72 +291,56 @@ def marked(lines: Sequence[str], markers: Sequence[str]) -> list[str]:
     return [line for line in lines if any(map(line.__contains__, markers))]
 
 
-def collect(request: Mapping[str, Any], known: Mapping[str, Any] | None = None) -> dict[str, Any]:
-    """The whole document. known: results that are still valid, by the name of their program or test."""
-    pace, known = request.get("pace", 1.0), known or {}  # tools on a slow machine get more time
-    # This comes first: the host compares the node's clock with its own before and after.
-    started = time.time()
-    side: dict[str, Any] = {"reach": {}, "names": {}, "outside": None, "pcsd": {}, "qnetd": {}}
-    side |= {name: known[name] for name in NETWORK_TESTS if name in known}
-    tests: dict[str, Callable[[Any], dict[str, Any]]] = {
-        "ping": lambda addresses: {"reach": ping(addresses, PING_TIMEOUT * pace)},
-        "names": lambda names: {"names": resolve(names)},
-        "outside": lambda _: {"outside": nameserver_answers(NAME_SERVER_TIMEOUT * pace)},
-        "pcsd": lambda hosts: {"pcsd": pcsd(hosts, PCSD_TIMEOUT * pace)},
-        "qnetd": lambda hosts: {"qnetd": {host: qnetd(host, QNETD_TIMEOUT * pace) for host in hosts}},
-    }
-    threads = [
-        threading.Thread(target=lambda name=name: side.update(tests[name](request[name])))
-        for name in tests
-        if request.get(name) and name not in known
-    ]
-    for thread in threads:
-        thread.start()
-    bmc_password = request["bmcs"][0]["password"] if request["bmcs"] else ""
-    environment = {**ENVIRONMENT, "IPMI_PASSWORD": bmc_password}
-    programs = commands(request)
-    due = {name: argv for name, argv in programs.items() if name not in known}
-    outputs = run_all(due, environment, COMMAND_TIMEOUT * pace, POLL * pace)
+def run_tools(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
+    """The result of each of the request's programs."""
+    pace, programs = request.get("pace", 1.0), commands(request)
+    environment = {**ENVIRONMENT, "IPMI_PASSWORD": request["bmcs"][0]["password"] if request["bmcs"] else ""}
+    outputs = run_all({name: argv for name, argv in programs.items() if name not in known}, pace, environment)
     if "cib" not in programs and 'type="remote"' in outputs.get("crm_mon", {}).get("out", ""):
         # Only the CIB has their addresses. It stays with crm_mon's result, which may be reused.
-        cib = run_all({"cib": CONFIGURATION}, environment, COMMAND_TIMEOUT * pace, POLL * pace)["cib"]
-        outputs["crm_mon"]["cib"] = cib["out"]
+        outputs["crm_mon"]["cib"] = run_all({"cib": TOOLS["cib"]}, pace)["cib"]["out"]
     for name in outputs.keys() & {"crm_mon", "quorum"}:
         outputs[name]["out"] = CLOCKS.sub("", outputs[name]["out"])
-    if "journal" in outputs:
-        outputs["journal"]["out"] = "\n".join(
-            marked(outputs["journal"]["out"].splitlines(), request["markers"])
-        )
-    outputs |= {name: known[name] for name in programs.keys() - due.keys()}
-    mounts = _mounts()
-    root = os.statvfs("/")
-    document = {
+    if journal := outputs.get("journal"):  # a server of labctl 0.2.0 or older sends no markers
+        journal["out"] = "\n".join(marked(journal["out"].splitlines(), request.get("markers", [""])))
+    return outputs | {name: known[name] for name in programs if name in known}
+
+
+def collect(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str, Any]:
+    """The whole document. known: results that are still valid, by the name of their program or test."""
+    # The time comes first: the host compares the node's clock with its own before and after.
+    started, pace = time.time(), request.get("pace", 1.0)  # tools on a slow machine get more time
+    parts: dict[str, Callable[[], object]] = {
+        "commands": lambda: run_tools(request, known),
+        "reach": lambda: ping(request["ping"], PING_TIMEOUT * pace) if request["ping"] else {},
+        "names": lambda: each(resolve, request["names"], NAMES_TIMEOUT * pace, late=()),
+        "outside": lambda: nameserver_answers(NAME_SERVER_TIMEOUT * pace) if request["outside"] else None,
+        "pcsd": lambda: pcsd(request["pcsd"], PCSD_TIMEOUT * pace) if request.get("pcsd") else {},
+        "qnetd": lambda: {host: qnetd(host, QNETD_TIMEOUT * pace) for host in request.get("qnetd", ())},
+        "disks": lambda: disks(request["disks"]),
+    }
+    results = each(lambda name: known.get(name) or parts[name](), parts, TOTAL_TIMEOUT * pace, late=None)
+    # mountinfo in proc(5): the mount point, and after the dash the type and the source.
+    mounts = re.findall(r"^(?:\S+ ){4}(\S+) .*? - (\S+) (\S*)", text("/proc/self/mountinfo"), re.MULTILINE)
+    space = {path: os.statvfs(path) for path in {"/", *(point for point, *_ in mounts if point in WRITTEN)}}
+    hosts = known_hosts()
+    return {
         "format": FORMAT,
         "hostname": socket.gethostname(),
         "uptime": _age_of_pid1(),
         "monotonic": time.clock_gettime(time.CLOCK_MONOTONIC),
         "mounts": mounts,
-        "root": {"total": root.f_blocks * root.f_frsize, "free": root.f_bavail * root.f_frsize},
-        "full": full({point for point, *_ in mounts}),
-        "pcs_hosts": pcs_hosts(),
+        "root": {"free": space["/"].f_bavail * space["/"].f_frsize},
+        "full": sorted(path for path, it in space.items() if path != "/" and it.f_bavail * 100 < it.f_blocks),
+        "pcs_hosts": None if hosts is None else sorted(hosts),  # the tokens stay in the node
         "at_boot": at_boot(),
-        "disks": disks(request["disks"]),
-        "corosync_conf": os.path.exists(COROSYNC_CONF),  # noqa: PTH110
-        "conf": "".join(f"{line}\n" for line in _lines(COROSYNC_CONF)),
+        "corosync_conf": os.path.exists(COROSYNC_CONF),
+        "conf": "".join(f"{line}\n" for line in text(COROSYNC_CONF).splitlines()),
         "hosts": text("/etc/hosts"),
-        "commands": outputs,
+        **results,
+        "started": started,
+        "ended": time.time(),
     }
-    end = time.monotonic() + (PCSD_TIMEOUT + NAME_SERVER_TIMEOUT) * pace
-    for thread in threads:
-        thread.join(max(0.0, end - time.monotonic()))
-    return {**document, **side, "started": started, "ended": time.time()}
-
-
-def _address(known_host: Any) -> str:
-    try:
-        return str(known_host["dest_list"][0]["addr"])
-    except (LookupError, TypeError):
-        return ""
 
 
 def _age_of_pid1() -> float:
@@ -407,17 +350,6 @@ def _age_of_pid1() -> float:
     return round(uptime - int(fields[19]) / os.sysconf("SC_CLK_TCK"), 2)
 
 
-def full(mounts: Collection[str]) -> list[str]:
-    """Those of WRITTEN with less than a hundredth free."""
-    paths = []
-    for path in WRITTEN:
-        if path in mounts:
-            seen = os.statvfs(path)
-            if seen.f_bavail * 100 < seen.f_blocks:
-                paths.append(path)
-    return paths
-
-
 def _echo(mark: bytes) -> bytes:
     body = struct.pack(">HH", os.getpid() & 0xFFFF, 1) + mark
     words = sum(struct.unpack(f">{len(body) // 2}H", body)) + 0x0800
@@ -425,34 +357,23 @@ def _echo(mark: bytes) -> bytes:
     return struct.pack(">BBH", 8, 0, ~(words + (words >> 16)) & 0xFFFF) + body
 
 
-def _mounts() -> list[list[str]]:
-    """[mount point, type, source] of every mount (proc(5), mountinfo)."""
-    halves = [line.split(" - ") for line in _lines("/proc/self/mountinfo") if " - " in line]
-    return [[before.split()[4], *after.split()[:2]] for before, after, *_ in halves]
-
-
 def text(path: str) -> str:
     """A file's content; "" if it cannot be read."""
     try:
-        with open(path, "rb", buffering=0) as file:  # noqa: PTH123
+        with open(path, "rb", buffering=0) as file:
             return file.read().decode(errors="replace")
     except OSError:
         return ""
 
 
-def _lines(path: str) -> list[str]:
-    return text(path).splitlines()
-
-
-def _read(descriptor: int) -> str:
+def listing(directory: str) -> list[str]:
+    """A directory's entries in order; none if it cannot be read."""
     try:
-        return os.pread(descriptor, os.fstat(descriptor).st_size, 0).decode("utf-8", "replace")
-    finally:
-        os.close(descriptor)
+        return sorted(os.listdir(directory))
+    except OSError:
+        return []
 
 
 if __name__ == "__main__":
-    sys.stdout.write(json.dumps(collect(OMITTED | json.loads(sys.argv[1]))))
-    sys.stdout.flush()
-    # Do not wait for threads that have no answer yet.
-    os._exit(0)
+    print(json.dumps(collect(json.loads(sys.argv[1]), {})), flush=True)
+    os._exit(0)  # without waiting for threads that have no answer yet

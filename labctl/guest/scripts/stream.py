@@ -1,7 +1,7 @@
 """Prints the probe's document whenever it changes, until standard input closes or falls silent.
 
 Argument: the probe's request, with "history": seconds of journal to begin with, "refresh": seconds after
-which the tools run without an event, and "once".
+which the tools run without an event.
 Input: "L" asks for Pacemaker's status at every change, "F" at most every few seconds. One node of a partition
 is enough for the former.
 Output: a JSON line at each change and at least every second, with "time" and perhaps "state" and "journal".
@@ -12,14 +12,11 @@ crm_mon's own daemon mode delays updates by 2 s (refresh_after_event() in tools/
 from __future__ import annotations
 
 import contextlib
-import ctypes
-import glob
 import json
 import os
 import re
 import select
 import subprocess
-import sys
 import time
 
 from labctl.guest.scripts import probe
@@ -31,13 +28,12 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from typing import Any
 
-IN_MODIFY = 2  # inotify(7)
 DAEMON_SOCKET = re.compile(r"[@/](cmap|cib_ro)\b")
 ALWAYS_NEW = ("uptime", "monotonic", "started", "ended", "root")
 MAX_JOURNAL_LINES = 500
 TICK_SECONDS = 1.0
-BURST_SECONDS = 0.05
 # These are multiplied by the pace.
+POLL_SECONDS = 0.05  # between two looks of a leader at Pacemaker's log, and for the rest of a burst of events
 LEADER_SECONDS, FOLLOWER_SECONDS = 0.2, 3.0  # between two calls of crm_mon
 NO_LOG_SECONDS = 2.0
 SILENCE_SECONDS = 60.0
@@ -48,9 +44,9 @@ def disk_mounts() -> dict[str, list[str]]:
     lines = probe.text("/proc/self/mountinfo").splitlines()
     mounts = [(fields[4], _devices_below(fields[2])) for fields in map(str.split, lines)]
     points = {}
-    for link in glob.glob("/dev/disk/by-id/wwn-*"):  # noqa: PTH207 - pathlib is slow to import
+    for link in (f"{probe.BY_ID}/{name}" for name in probe.listing(probe.BY_ID) if name.startswith("wwn-")):
         with contextlib.suppress(OSError):
-            device = os.stat(link).st_rdev  # noqa: PTH116
+            device = os.stat(link).st_rdev
             number = f"{os.major(device)}:{os.minor(device)}"
             points[link] = [point for point, devices in mounts if number in devices]
     return points
@@ -61,7 +57,7 @@ def _devices_below(number: str) -> set[str]:
     if number.startswith("0:"):  # a file system without a device
         return set()
     here = f"/sys/dev/block/{number}"
-    below = glob.glob(f"{here}/slaves/*/dev")  # noqa: PTH207
+    below = [f"{here}/slaves/{name}/dev" for name in probe.listing(f"{here}/slaves")]
     if probe.text(f"{here}/partition"):
         below.append(f"{here}/../dev")
     return {number}.union(*(_devices_below(lower) for path in below if (lower := probe.text(path).strip())))
@@ -69,10 +65,10 @@ def _devices_below(number: str) -> set[str]:
 
 def last_use() -> float:
     """Changes when a user works in the node. Input updates a terminal's access time."""
-    times = [os.stat("/etc").st_mtime]  # noqa: PTH116
+    times = [os.stat("/etc").st_mtime]
     with contextlib.suppress(OSError):
-        times.append(os.stat("/root").st_mtime)  # noqa: PTH116
-        times += (os.stat(path).st_atime for path in glob.glob("/dev/pts/[0-9]*"))  # noqa: PTH116, PTH207
+        times.append(os.stat("/root").st_mtime)
+        times += (os.stat(f"/dev/pts/{n}").st_atime for n in probe.listing("/dev/pts") if n != "ptmx")
     return max(times)
 
 
@@ -102,14 +98,8 @@ class StateStream:
         daemons = set(DAEMON_SOCKET.findall(probe.text("/proc/net/unix")))
         period = (now - self._began) // self._request["refresh"]
         corosync = self._corosync_lines, daemons, period
-        network = self._network.version(), period
-        versions = {
-            "network": network,
-            "corosync": corosync,
-            "votes": corosync,
-            "pacemaker": (corosync, self._cib),
-        }
-        state = self._results.collect(self._request, versions)
+        versions = {"network": (self._network.version(), period), "pacemaker": (corosync, self._cib)}
+        state = self._results.collect(self._request, {**versions, "corosync": corosync, "votes": corosync})
         state |= {"disk_mounts": disk_mounts(), "used": last_use()}
         compared = {key: value for key, value in state.items() if key not in ALWAYS_NEW}
         _send(**({} if compared == self._sent else {"state": state}))
@@ -117,12 +107,11 @@ class StateStream:
 
     def follow(self, journal: int) -> None:
         """Run until the host has gone. journal: the output of `journalctl --follow`."""
-        libc, unfinished = ctypes.CDLL(None), b""
-        log: int = libc.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC)
-        sources = [0, journal, *([log] if log >= 0 else [])]
+        sources, unfinished = [0, journal], b""
         heard = due = earliest = time.monotonic()
         while time.monotonic() < heard + SILENCE_SECONDS * self._pace:
-            ready = select.select(sources, [], [], max(0.0, due - time.monotonic()))[0]
+            pause = min(due - time.monotonic(), POLL_SECONDS * self._pace if self._leads else TICK_SECONDS)
+            ready = select.select(sources, [], [], max(0.0, pause))[0]
             if 0 in ready:
                 if not (orders := os.read(0, 4096)):
                     return
@@ -132,33 +121,28 @@ class StateStream:
                     sources.remove(journal)
                 complete, _, unfinished = (unfinished + data).rpartition(b"\n")
                 self.send_journal(complete.decode(errors="replace").splitlines())
-            if log in ready:
-                os.read(log, 65536)
-            if ready and (self._leads or journal in ready):
-                due = min(due, max(time.monotonic() + BURST_SECONDS, earliest))
+                due = min(due, max(time.monotonic() + POLL_SECONDS * self._pace, earliest))
+            elif self._leads and self._log.version() not in (None, self._cib):
+                due = min(due, earliest)
             if time.monotonic() >= due:
-                libc.inotify_add_watch(log, DETAIL_LOG.encode(), IN_MODIFY)  # again, after a rotation
                 self.send_state()
                 earliest = time.monotonic() + LEADER_SECONDS * self._pace
                 due = time.monotonic() + TICK_SECONDS
 
 
 def _send(**parts: object) -> None:
-    sys.stdout.write(json.dumps({"time": time.time(), **parts}) + "\n")
-    sys.stdout.flush()
+    print(json.dumps({"time": time.time(), **parts}), flush=True)
 
 
 def main(request: Mapping[str, Any]) -> None:
-    stream, journalctl, began = StateStream(request), request["journalctl"], time.time()
-    past = (*journalctl, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
-    history = probe.run_all({"past": past}, probe.ENVIRONMENT, probe.COMMAND_TIMEOUT * request["pace"])
+    stream, began = StateStream(request), time.time()
+    past = (*probe.JOURNAL, f"--since=-{request['history']:.0f}s", f"--lines={20 * MAX_JOURNAL_LINES}")
+    history = probe.run_all({"past": past}, request["pace"])
     with contextlib.suppress(BrokenPipeError):
         stream.send_journal(history["past"]["out"].splitlines())
         stream.send_state()
-        if request["once"]:
-            return
         # The host drops the lines that it gets twice.
-        argv, quiet = (*journalctl, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
+        argv, quiet = (*probe.JOURNAL, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
         with subprocess.Popen(argv, stdin=quiet, stdout=subprocess.PIPE, stderr=quiet, cwd="/") as journal:
             try:
                 stream.follow(journal.stdout.fileno() if journal.stdout else -1)

@@ -97,7 +97,7 @@ class Feed:
             self._engine.close()  # this thread's connection
             self._on_change()
 
-    def _command(self, *, once: bool) -> list[str]:
+    def _command(self) -> list[str]:
         request = {
             **BASIC_REQUEST,
             "member": True,
@@ -106,13 +106,12 @@ class Feed:
             "pace": self._engine.timeout_factor,
             "history": HISTORY_SECONDS,
             "refresh": REFRESH_SECONDS_PER_NODE * len(self._transport.lab.nodes),
-            "once": once,
         }
         return scripts.command((*MONITOR, "stream"), request)
 
     def _stream(self, cancel: Cancellation) -> int | None:
         """Read until the connection ends; the exit code."""
-        channel = self._channel = open_channel(self._transport, self._node, self._command(once=False))
+        channel = self._channel = open_channel(self._transport, self._node, self._command())
         try:
             self._read(channel, cancel)
         finally:
@@ -145,9 +144,9 @@ class Feed:
                     self._receive(line)
 
     def _poll(self, cancel: Cancellation) -> None:
-        """Ask a VM that does not accept ssh through its guest agent, until it accepts ssh again."""
+        """Ask a VM that does not accept ssh through its guest agent; without input, it sends one report."""
         while True:
-            done = self._engine.node(self._node.name).run(self._command(once=True), timeout=AGENT_SECONDS)
+            done = self._engine.node(self._node.name).run(self._command(), timeout=AGENT_SECONDS)
             for line in done.stdout.encode().splitlines():
                 self._receive(line)
             self.heard += scaled(AGENT_SECONDS, self._engine)  # it sends no heartbeat

@@ -1,61 +1,26 @@
-"""The few facts of a node and its cluster that planning and waiting need, and waits inside a node."""
+"""The few facts of a node and its cluster that planning and waiting need."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from labctl.base.deadline import scaled
-from labctl.base.errors import ActionFailed, LabError
-from labctl.base.text import Text
+from labctl.base.context import cancellation
+from labctl.base.deadline import Deadline, poll_interval, scaled
+from labctl.base.errors import LabError
 from labctl.nodes.engine.base import Engine, NodeAccess, State
-from labctl.nodes.facts import TIMED_OUT, NodeFacts, ProbeFailure
+from labctl.nodes.facts import TIMED_OUT, NodeFacts
 from labctl.nodes.probe import probe_node
-from labctl.pacemaker.commands import CRM_MON_SHELL
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
 
 ASK_TIMEOUT = 15.0
 TOOL_TIME_FACTOR = 2.5  # a few tools may use most of it
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")
+TOOLS, BOOT_TOOLS = ("units", "jobs", "boot", "crm_mon"), ("jobs", "boot")
 LATE = frozenset({"pcsd.service", "pcsd-ruby.service", "multi-user.target"})
-
-# Polling inside the node costs a tenth of an exec. Each wait is short, so that the caller notices a node that
-# lost power. ask() then shows whether the condition was met.
-WAIT_SECONDS = 5.0
-UNTIL = """
-read -r now rest </proc/uptime
-end=$((${{now%.*}} + {seconds}))
-while read -r now rest </proc/uptime && [ "${{now%.*}}" -lt $end ]; do
-{look}
-  sleep {pause}
-done
-"""
-# One program per poll, because booting nodes need the CPU.
-BOOTED = r"""
-  if jobs=$(systemctl list-jobs --no-legend --plain 2>/dev/null); then
-    early=
-    while read -r _ unit _; do
-      case $unit in ''|LATE) ;; *) early=$unit; break ;; esac
-    done <<JOBS
-$jobs
-JOBS
-    [ -n "$early" ] || case $(systemctl is-system-running):$jobs in
-      running:*|degraded:*|starting:?*) echo booted; break ;;
-    esac
-  fi
-"""
-FORMED = rf"""
-  systemctl -q is-active pacemaker || break
-  seen=$({CRM_MON_SHELL} 2>/dev/null)
-  printf '%s\n' "$seen" | grep -q 'with_quorum="true"' &&
-    ! printf '%s\n' "$seen" | grep '<node ' | grep -v 'type="remote"' |
-      grep -qE '(online="false"|pending="true"|unclean="true")' &&
-    ! printf '%s\n' "$seen" | grep '<fence_event ' | grep -q 'status="pending"' &&
-    FENCING && break
-"""
-# A started device may still be in its first monitor: pending="Monitoring".
-FENCING = r"""! printf '%s\n' "$seen" | grep 'agent="stonith:' | grep -qE '(role="Stopped"|pending="[^M])'"""
+WAIT_SECONDS = 5.0  # short, so that the caller notices a node that lost power
+POLL_SECONDS = 0.2
 
 
 @dataclass(frozen=True)
@@ -85,36 +50,32 @@ class Member:
         return replace(self.details, conf=self.conf, view=self.view)
 
 
-def ask(node: NodeAccess, question: str = "", *, wait: str = "") -> Member:
+def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) -> Member:
     """Query one node. If it does not answer, the reason is in `silent`.
 
-    question: a shell fragment to run as well.  wait: one to run first, such as until_formed(). A node that is
-    waited for is changing, so it gets no monitor. If until_booted() succeeds, only `booted` is set.
+    question: a shell fragment to run as well.  only: the probe's programs to run.
     """
-    try:
-        if wait and node.run(["sh", "-c", wait], timeout=ASK_TIMEOUT, check=False).stdout == "booted\n":
-            return Member(booted=True)
-    except LabError as error:
-        return Member(silent=error.message)
-    request = {"only": ["units", "jobs", "boot", "crm_mon"], "units": UNITS, "question": question}
-    facts = _probe(node, request, fresh=bool(wait))
-    return member_of(facts) if isinstance(facts, NodeFacts) else Member(silent=facts.reason)
+    request = {"only": [*only], "units": UNITS, "question": question, "pace": scaled(TOOL_TIME_FACTOR, node)}
+    facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=False)
+    if not isinstance(facts, NodeFacts):
+        return Member(silent=facts.reason)
+    # The daemon of a tool that hangs must not count as stopped.
+    hanging = [f"{tool}: {reason}" for tool, reason in facts.silent.items() if TIMED_OUT in reason]
+    return Member(silent=hanging[0]) if hanging else member_of(facts)
+
+
+def ask_until(node: NodeAccess, condition: Callable[[Member], bool], only: Iterable[str] = TOOLS) -> Member:
+    """The first answer that meets the condition or is silent, or else the last one within WAIT_SECONDS."""
+    deadline = Deadline(WAIT_SECONDS, node)
+    while not ((member := ask(node, only=only)).silent or condition(member) or deadline.expired):
+        cancellation().sleep(poll_interval(POLL_SECONDS, node))
+    return member
 
 
 def membership(node: NodeAccess) -> Membership | None:
     """What one machine knows about its cluster; cheaper than ask(). None if it does not answer in time."""
-    facts = _probe(node, {"only": ["crm_mon"]}, fresh=False)
-    return facts.membership if isinstance(facts, NodeFacts) else None
-
-
-def _probe(node: NodeAccess, request: Mapping[str, object], *, fresh: bool) -> NodeFacts | ProbeFailure:
-    """A tool that hangs is a failure here, because its daemon would count as stopped."""
-    request = {**request, "pace": scaled(TOOL_TIME_FACTOR, node)}
-    facts = probe_node(node, request, timeout=ASK_TIMEOUT, fresh=fresh)
-    for tool, reason in facts.silent.items() if isinstance(facts, NodeFacts) else ():
-        if TIMED_OUT in reason:
-            return ProbeFailure(node.name, State.ON.value, f"{tool}: {reason}")
-    return facts
+    member = ask(node, only=["crm_mon"])
+    return None if member.silent else member.membership
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -124,10 +85,8 @@ def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, C
     except LabError:
         return
     for name in names:
-        if name in machines and machines[name].state is State.ON:
-            view = ask(engine.node(name)).view
-            if view:
-                yield name, view
+        if name in machines and machines[name].state is State.ON and (view := ask(engine.node(name)).view):
+            yield name, view
 
 
 def responsive_node(engine: Engine, names: Iterable[str]) -> str | None:
@@ -140,21 +99,13 @@ def responsive_node(engine: Engine, names: Iterable[str]) -> str | None:
     return first
 
 
-def require_responsive_node(engine: Engine, names: Iterable[str], *, fix: str) -> str:
-    """Like responsive_node(), but raises ActionFailed with this fix if no Pacemaker answers."""
-    name = responsive_node(engine, names)
-    if name is None:
-        raise ActionFailed(
-            Text("Pacemaker is not responding on any node."), fix=fix, code="cluster.not_responding"
-        )
-    return name
-
-
 def member_of(facts: NodeFacts) -> Member:
     units = {name: unit.active for name, unit in facts.units.items()}
+    # pcsd starts last and has its own wait (labctl.nodes.cluster.pcs).
+    is_nearly_up = facts.boot == "starting" and bool(facts.jobs) and LATE.issuperset(facts.jobs)
     return Member(
         conf=facts.conf,
-        booted=_has_booted(facts.boot, set(facts.jobs)),
+        booted=facts.boot in ("running", "degraded") or is_nearly_up,
         corosync=units.get("corosync") == "active",
         pacemaker=units.get("pacemaker") == "active",
         # Its start waits for that of pcsd-ruby.
@@ -164,27 +115,4 @@ def member_of(facts: NodeFacts) -> Member:
         view=facts.cluster,
         rest=facts.answers,
         details=facts.membership,
-    )
-
-
-def _has_booted(boot: str, jobs: set[str]) -> bool:
-    """pcsd starts last and has its own wait (labctl.nodes.cluster.pcs)."""
-    return boot in ("running", "degraded") or (boot == "starting" and bool(jobs) and jobs <= LATE)
-
-
-def until_booted(timeout_factor: float) -> str:
-    """A script for ask() that waits up to WAIT_SECONDS for the node to boot."""
-    return _until(BOOTED.replace("LATE", "|".join(sorted(LATE))), timeout_factor)
-
-
-def until_formed(timeout_factor: float, *, fencing: bool = True) -> str:
-    """A script for ask() that waits up to WAIT_SECONDS for quorum, all members and the fence devices."""
-    return _until(FORMED.replace("FENCING", FENCING if fencing else "true"), timeout_factor)
-
-
-def _until(look: str, timeout_factor: float) -> str:
-    return UNTIL.format(
-        seconds=f"{scaled(WAIT_SECONDS, timeout_factor):.0f}",
-        look=look,
-        pause=f"{scaled(0.2, timeout_factor):.1f}",
     )

@@ -12,7 +12,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.pacemaker.commands import COROSYNC_TOOLS, removal_command
+from labctl.pacemaker.commands import QUORUM_STATUS, removal_command
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import ActionFailure
 from labctl.trials.agents.agent import AgentUnderTest
@@ -149,7 +149,7 @@ class AgentTestCluster:
 
     def survives_a_loss(self) -> bool:
         """Whether the cluster keeps its quorum without one more node (corosync-quorumtool(8))."""
-        corosync = parse_corosync("", self.run(*COROSYNC_TOOLS["quorum"], check=False).stdout, "")
+        corosync = parse_corosync("", self.run(*QUORUM_STATUS, check=False).stdout, "")
         return corosync is None or corosync.total_votes > corosync.needed
 
     def declare(self) -> None:

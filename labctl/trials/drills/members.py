@@ -70,7 +70,12 @@ class Members:
     ) -> RunResult:
         """Run a cluster-wide command on a node whose Pacemaker responds. Raises ActionFailed."""
         able = [name for name in self.names if name != not_on]
-        name = state.require_responsive_node(self.engine, able, fix=f"labctl up{lab_flag(self.lab.name)}")
+        if (name := state.responsive_node(self.engine, able)) is None:
+            message, fix = (
+                Text("Pacemaker is not responding on any node."),
+                f"labctl up{lab_flag(self.lab.name)}",
+            )
+            raise ActionFailed(message, fix=fix, code="cluster.not_responding")
         return self.on(name, *argv, timeout=timeout, stdin=stdin)
 
     def view(self) -> ClusterView | None:

@@ -3,11 +3,12 @@
 import os
 import signal
 import sys
+import time
 
 import pytest
 
 from labctl.base.run import run
-from labctl.guest.scripts import changes, monitor
+from labctl.guest.scripts import changes, monitor, probe
 from labctl.nodes import probe as host
 from labctl.nodes.facts import NodeFacts
 
@@ -92,9 +93,9 @@ def test_the_host_follows_no_link_in_place_of_the_socket(node):
         ("echo '<fence_event target=\"a\"/>'", (1, 1, 1), 3),
     ],
 )
-def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, output, versions, runs):
-    crm_mon = ["sh", "-c", f"echo >>{tmp_path}/runs; {output}"]
-    request = {**host.BASIC_REQUEST, "member": True, "only": ["crm_mon"], "crm_mon": crm_mon, "pace": 10.0}
+def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, monkeypatch, output, versions, runs):
+    monkeypatch.setitem(probe.TOOLS, "crm_mon", ["sh", "-c", f"echo >>{tmp_path}/runs; {output}"])
+    request = {**host.BASIC_REQUEST, "member": True, "only": ["crm_mon"], "pace": 10.0}
     results = monitor.KeptResults()
     answers = [results.collect(request, {"pacemaker": version})["commands"] for version in versions]
     assert answers == [answers[0]] * 3
@@ -116,17 +117,29 @@ def test_the_log_changes_with_every_line_that_the_probe_has_not_caused(tmp_path)
     assert not log.is_open_in(str(os.getpid()))
 
 
-def test_without_systemd_its_units_have_no_version(tmp_path):
-    assert changes.SystemdEvents(str(tmp_path / "private")).version() is None
+def test_without_systemd_its_units_have_no_version(monkeypatch):
+    monkeypatch.setattr(changes, "MANAGER", ["false"])
+    assert changes.systemd_version(10.0) is None
+
+
+def test_the_units_have_a_new_version_when_one_ends_without_a_job(tmp_path, monkeypatch):
+    monkeypatch.setattr(changes, "MANAGER", ["echo", "NJobs=0"])
+    monkeypatch.setattr(changes, "RUNNING_UNITS", str(tmp_path))
+    (link := tmp_path / "invocation:pcsd.service").touch()
+    versions = [changes.systemd_version(10.0) for _ in range(2)]
+    time.sleep(0.02)  # the resolution of a file's times
+    link.unlink()
+    assert versions[0] == versions[1] != changes.systemd_version(10.0)
 
 
 @pytest.mark.parametrize(
     ("members", "runs"),
     [("1 1 a (local)\\n2 1 b", 3), ("1 1 a\\n2 1 b (local)", 2), ("1 1 a\\n2 1 b (local)\\n0 1 Qdevice", 3)],
 )
-def test_only_the_first_member_keeps_looking_at_the_votes(tmp_path, members, runs):
+def test_only_the_first_member_keeps_looking_at_the_votes(tmp_path, monkeypatch, members, runs):
     tool = ["sh", "-c", f"echo >>{tmp_path}/runs; printf 'Nodeid Votes Name\\n{members}\\n'"]
+    monkeypatch.setitem(probe.TOOLS, "quorum", tool)
     watch = monitor.VoteWatch()
     for corosync in (1, 1, 2):
-        watch.version({"corosync_tools": {"quorum": tool}, "pace": 10.0}, corosync)
+        watch.version(corosync, 10.0)
     assert (tmp_path / "runs").read_text() == "\n" * runs

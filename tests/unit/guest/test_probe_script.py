@@ -24,6 +24,7 @@ from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import FORMAT, NodeFacts, ProbeFailure
+from labctl.nodes.probe import BASIC_REQUEST
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
 
@@ -54,7 +55,7 @@ def test_programs_run_side_by_side_and_none_is_waited_for_in_vain() -> None:
         "missing": ["/nonexistent/program"],
         "slow": [python, "-ISc", "import time; time.sleep(600)"],
     }
-    found = script.run_all(programs, dict(os.environ), 3.0)
+    found = script.run_all(programs, 3.0 / script.COMMAND_TIMEOUT)
     assert (found["good"]["rc"], len(found["good"]["out"])) == (0, 300_001)
     assert (found["bad"]["rc"], found["bad"]["err"]) == (1, "no such thing\n")
     assert (found["missing"]["rc"], "No such file" in found["missing"]["err"]) == (None, True)
@@ -62,7 +63,7 @@ def test_programs_run_side_by_side_and_none_is_waited_for_in_vain() -> None:
 
 
 def test_the_output_of_a_large_cluster_is_not_cut_short() -> None:
-    output = script.run_all({"cib": ["seq", "1000000"]}, dict(os.environ), 120.0)["cib"]["out"]
+    output = script.run_all({"cib": ["seq", "1000000"]}, 24.0)["cib"]["out"]
     assert output[-9:] == "\n1000000\n"
 
 
@@ -119,13 +120,20 @@ def test_without_a_name_server_nobody_is_asked(tmp_path: Path) -> None:
     assert script.nameserver_answers(0.1, str(tmp_path / "none")) is None
 
 
-def test_pcs_hosts_are_names_without_their_tokens(tmp_path: Path) -> None:
-    file = tmp_path / "known-hosts"
-    assert script.pcs_hosts(str(file)) is None
-    file.write_text(json.dumps({"known_hosts": {"b": {"token": "secret"}, "a": {}}}))
-    assert script.pcs_hosts(str(file)) == ["a", "b"]
+def test_known_hosts_are_read_unless_the_file_is_missing_or_damaged(tmp_path: Path) -> None:
+    file, host = tmp_path / "known-hosts", {"token": "secret", "dest_list": [{"addr": "b", "port": 2224}]}
+    assert script.known_hosts(str(file)) is None
+    file.write_text(json.dumps({"known_hosts": {"a": host}}))
+    assert script.known_hosts(str(file)) == {"a": ("b", 2224, "secret")}
     file.write_text("damaged")
-    assert script.pcs_hosts(str(file)) is None
+    assert script.known_hosts(str(file)) is None
+
+
+def test_the_tokens_of_pcs_stay_in_the_node(monkeypatch) -> None:
+    monkeypatch.setattr(script, "known_hosts", lambda: {"b": ("b", 1, "t0ken"), "a": ("a", 1, "t0ken")})
+    document = script.collect({**BASIC_REQUEST, "only": ["addresses"], "pace": 10.0}, {})
+    assert document["pcs_hosts"] == ["a", "b"]
+    assert "t0ken" not in json.dumps(document)
 
 
 def test_a_host_without_a_default_route_has_no_outside(tmp_path: Path) -> None:
@@ -192,7 +200,7 @@ def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: LabSpec) -> None:
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
-        (RunResult(("python3",), 127, "", "python3: not found"), "exit code 127): python3: not found"),
+        (RunResult(("python3",), 127, "", "python3: not found"), "python3: not found"),
         (RunResult(("python3",), 124, "", ""), "within 8 s"),
         (RunResult(("python3",), 0, "not JSON", ""), "invalid state data"),
         (RunResult(("python3",), 0, "[]", ""), "invalid state data"),

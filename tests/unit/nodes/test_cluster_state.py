@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-from pathlib import Path
 
 import pytest
 
-from labctl.base.run import RunResult, run
-from labctl.nodes.cluster.state import ask, membership, until_booted, until_formed
+from labctl.base.run import RunResult
+from labctl.lab.waits import has_settled
+from labctl.nodes.cluster.state import ask, ask_until, membership
 from labctl.nodes.facts import TIMED_OUT
 from labctl.pacemaker.status import parse_crm_mon
 from tests.fakes import recorded
@@ -51,8 +51,6 @@ BOOTS = [
 @pytest.mark.parametrize(("boot", "jobs", "booted"), BOOTS)
 def test_a_node_has_booted_when_it_waits_for_pcsd_alone(boot, jobs, booted):
     assert recorded.member(boot=boot, jobs=jobs).booted is booted
-    systemctl = f"systemctl() {{ [ $1 = list-jobs ] && echo '{jobs}' || echo {boot}; }}; sleep() {{ exit; }}"
-    assert (run(["sh", "-c", systemctl + until_booted(100)], timeout=60).stdout == "booted\n") is booted
 
 
 def test_units_that_run_and_pcsd_that_is_being_started() -> None:
@@ -70,59 +68,39 @@ def test_a_hanging_tool_does_not_look_like_a_stopped_daemon():
     assert membership(engine.node("node1")) is None
 
 
-def looks(tmp_path: Path, fragment: str, **programs: str) -> int:
-    """How often a fragment asks the first of these programs; each is a shell script, and takes a second."""
-    clock = tmp_path / "uptime"
-    clock.write_text("7.00 7.00\n")
-    fragment = fragment.replace("/proc/uptime", str(clock))
-    tick = f"read -r now rest <{clock}; echo $((${{now%.*}} + 1)).00 7.00 >{clock}"
-    for name, script in {**programs, "sleep": "exit 0"}.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\necho >>{tmp_path}/asked-{name}\n{tick}\n{script}\n")
-        (tmp_path / name).chmod(0o755)
-    asked = tmp_path / f"asked-{next(iter(programs))}"
-    asked.write_text("")
-    run(["env", f"PATH={tmp_path}:/usr/bin:/bin", "sh", "-c", fragment], timeout=60)
-    return len(asked.read_text())
-
-
-STARTING = 'case $1 in is-system-running) echo starting ;; list-jobs) echo "  7 {unit} start running" ;; esac'
-RUNNING = "case $1 in is-system-running) echo running ;; esac"
-FACTOR = 1.0  # at which it is looked for five seconds
-
-
-def test_the_wait_in_the_node_ends_when_only_pcsd_is_left_to_start(tmp_path: Path) -> None:
-    assert looks(tmp_path, until_booted(FACTOR), systemctl=RUNNING) == 2
-    assert looks(tmp_path, until_booted(FACTOR), systemctl=STARTING.format(unit="pcsd.service")) == 2
-    # It comes back from a wait in vain, too: one look after another, or none that systemd answers yet.
-    assert looks(tmp_path, until_booted(FACTOR), systemctl=STARTING.format(unit="ssh.service")) > 2
-    assert looks(tmp_path, until_booted(FACTOR), systemctl="exit 1") > 2
+FORMED = XML.format(role="Started", more="")
 
 
 @pytest.mark.parametrize(
-    "not_yet",
+    ("crm_mon", "with_fencing", "without"),
     [
-        XML.format(role="Started", more="").replace('with_quorum="true"', 'with_quorum="false"'),
-        XML.format(role="Started", more="").replace('online="true"', 'online="false"'),
-        XML.format(role="Started", more="").replace('unclean="false"', 'unclean="true"'),
-        XML.format(role="Stopped", more=""),
-        XML.format(role="Started", more=' pending="Starting"'),
+        (FORMED, True, True),
+        (XML.format(role="Started", more=' pending="Monitoring"'), True, True),
+        (FORMED.replace('with_quorum="true"', 'with_quorum="false"'), False, False),
+        (FORMED.replace('online="true"', 'online="false"'), False, False),
+        (FORMED.replace('unclean="false"', 'unclean="true"'), False, False),
+        (XML.format(role="Stopped", more=""), False, True),
+        (XML.format(role="Started", more=' pending="Starting"'), False, True),
     ],
-    ids=["no quorum", "offline", "unclean", "no fencing", "fencing starts"],
+    ids=["formed", "first monitor", "no quorum", "offline", "unclean", "no fencing", "fencing starts"],
 )
-def test_the_wait_in_the_node_ends_when_the_cluster_has_formed(tmp_path: Path, not_yet: str) -> None:
-    formed = [XML.format(role="Started", more=more) for more in ("", ' pending="Monitoring"')]
-    for xml, often in [*((xml, False) for xml in formed), (not_yet, True)]:
-        crm_mon = f"cat <<'X'\n{xml}\nX"
-        assert (looks(tmp_path, until_formed(FACTOR), crm_mon=crm_mon, systemctl="exit 0") > 1) is often
+def test_the_wait_for_a_node_ends_when_the_cluster_has_formed(crm_mon, with_fencing, without):
+    member = recorded.member(crm_mon=crm_mon)
+    assert [has_settled(member, fencing) for fencing in (True, False)] == [with_fencing, without]
 
 
-def test_the_fence_devices_may_come_later(tmp_path: Path) -> None:
-    crm_mon = f"cat <<'X'\n{XML.format(role='Stopped', more='')}\nX"
-    at_once = until_formed(FACTOR, fencing=False)
-    assert looks(tmp_path, at_once, crm_mon=crm_mon, systemctl="exit 0") == 1
-    offline = crm_mon.replace('online="true"', 'online="false"')
-    assert looks(tmp_path, at_once, crm_mon=offline, systemctl="exit 0") > 1
+@pytest.mark.parametrize(
+    ("boot", "pacemaker", "settled"),
+    [("running", "inactive", True), ("starting", "inactive", False), ("running", "active", False)],
+)
+def test_a_pacemaker_that_will_not_run_is_not_waited_for(boot, pacemaker, settled):
+    assert has_settled(recorded.member(boot=boot, units=f"pacemaker={pacemaker}"), fencing=True) is settled
 
 
-def test_without_pacemaker_nothing_is_waited_for(tmp_path: Path) -> None:
-    assert looks(tmp_path, until_formed(FACTOR), crm_mon="exit 1", systemctl="exit 3") == 0
+def test_a_node_is_asked_until_the_condition_holds_or_it_falls_silent():
+    engine, verdicts = FakeEngine(on=["node1"]), iter([False, True])
+    engine.script(recorded.PROBE, recorded.answer(boot="running"))
+    assert ask_until(engine.node("node1"), lambda _: next(verdicts)).booted
+    assert len(engine.called("run")) == 2
+    engine.power_off("node1")
+    assert ask_until(engine.node("node1"), lambda _: pytest.fail("a silent node has no state")).silent

@@ -120,7 +120,7 @@ def test_the_watcher_runs_the_commands_and_applies_the_markers_of_its_argument(t
     reader = feed.Feed(SimpleNamespace(lab=LAB), LAB.nodes[0], FakeEngine(), ended.set)
     assert ended.wait(60)
     reader.close(wait=True)
-    argv = scripts.command((*MONITOR, "stream"), sent[0] | {"once": True, "pace": 10.0})
+    argv = scripts.command((*MONITOR, "stream"), sent[0] | {"pace": 10.0})
     journal, report = output_of(argv, tools)
     assert journal["journal"] == marked((*EVENT_MARKERS, *TRANSITION_MARKERS))
     outputs = {name: done["out"] for name, done in report["state"]["commands"].items()}

@@ -16,10 +16,8 @@ from labctl.cli.main import run
 from labctl.course import catalog
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.guest import scripts
-from labctl.guest.scripts import probe
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
-from labctl.pacemaker.commands import FOR_GUEST
 from tests.fakes import recorded
 
 RECORDED = Path(__file__).parents[1] / "recorded"
@@ -118,7 +116,8 @@ def test_an_older_server_gets_the_keys_that_it_reads():
     assert (float(report["used"]) > 0, report["time"] > 0, report["disks"]) == (True, True, {})
 
 
-def test_the_probe_has_the_commands_that_an_older_server_does_not_send():
-    assert probe.OMITTED.keys() == {*FOR_GUEST, "markers"}
-    for key in ("crm_mon", "corosync_tools"):
-        assert probe.OMITTED[key] == FOR_GUEST[key]
+def test_the_probe_accepts_the_request_of_an_older_server():
+    request = {"only": ["addresses"], "units": [], "names": [], "ping": [], "disks": [], "bmcs": []}
+    argv = [sys.executable, "-I", "-S", "-c", scripts.source("probe.py")]
+    output = programs.run([*argv, json.dumps({**request, "outside": False, "since": 1})], timeout=120).stdout
+    assert json.loads(output)["commands"].keys() == {"addresses", "journal", "scores"}

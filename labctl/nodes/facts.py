@@ -265,9 +265,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
 
 
 # The nodes of a cluster usually report the same texts.
-@lru_cache(maxsize=4)
-def _view(crm_mon: str) -> ClusterView | None:
-    return parse_crm_mon(crm_mon)
+_view = lru_cache(maxsize=4)(parse_crm_mon)
 
 
 @lru_cache(maxsize=4)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import LabError
+from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
 from labctl.base.text import Text
@@ -71,11 +71,11 @@ class Members:
         """Run a cluster-wide command on a node whose Pacemaker responds. Raises ActionFailed."""
         able = [name for name in self.names if name != not_on]
         if (name := state.responsive_node(self.engine, able)) is None:
-            message, fix = (
+            raise ActionFailed(
                 Text("Pacemaker is not responding on any node."),
-                f"labctl up{lab_flag(self.lab.name)}",
+                fix=f"labctl up{lab_flag(self.lab.name)}",
+                code="cluster.not_responding",
             )
-            raise ActionFailed(message, fix=fix, code="cluster.not_responding")
         return self.on(name, *argv, timeout=timeout, stdin=stdin)
 
     def view(self) -> ClusterView | None:

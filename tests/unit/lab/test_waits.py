@@ -24,6 +24,12 @@ from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
 
 
+@pytest.fixture(autouse=True)
+def _one_question_at_a_time(monkeypatch):
+    """A fake node's answer never changes."""
+    monkeypatch.setattr("labctl.nodes.cluster.state.WAIT_SECONDS", 0.0)
+
+
 class Off(FakeEngine):
     """Its nodes ended with these exit codes."""
 
@@ -133,9 +139,8 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
 def test_a_long_wait_names_the_nodes_that_are_still_missing(monkeypatch):
     engine, said = FakeEngine(on=["node1", "node2"]), []
-    engine.script(["sh"], lambda argv, _: RunResult(tuple(argv), 0, "booted\n", ""), node="node1")
-    engine.script(["sh"], RunResult((), 0, "", ""), node="node2")
-    engine.script(recorded.PROBE, recorded.answer(boot="starting"))
+    engine.script(recorded.PROBE, recorded.answer(boot="running"), node="node1")
+    engine.script(recorded.PROBE, recorded.answer(boot="starting"), node="node2")
     engine.script(["journalctl"], lambda argv, _: RunResult(tuple(argv), 0, "", ""))
     lab = load_lab("x", environment={})
     here = SimpleNamespace(
@@ -205,7 +210,6 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
     xml = edit(recorded.document(recording, "node1")["commands"]["crm_mon"]["out"])
     members = lab.model_copy(update={"nodes": [node for node in lab.nodes if node.name not in unconfigured]})
     conf = corosync_conf(members, cluster_uuid="", logfile="")
-    engine.script(["sh"], RunResult((), 0, "", ""))
     engine.script(recorded.PROBE, recorded.answer(conf=conf, crm_mon=xml))
     for name in unconfigured:
         engine.script(recorded.PROBE, recorded.answer(), node=name)
@@ -219,7 +223,7 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
 def test_a_formed_cluster_is_asked_once_and_a_removed_node_is_not_awaited():
     whole = forming("healthy", idle=False)
     await_cluster(whole)
-    assert whole.engine.called("run") == [("run", "node1")] * 2, "the wait and the probe"
+    assert whole.engine.called("run") == [("run", "node1")]
     await_cluster(forming("healthy", idle=False, unconfigured=["node1"]))
     await_cluster(forming("node4-off", idle=True, unconfigured=["node4"]))
     with pytest.raises(TimedOut):

@@ -42,8 +42,9 @@ def export(
 
 
 def exam_entries(exams: Iterable[Sitting]) -> dict[str, Any]:
-    """The key `exams` of an export."""
-    return {"exams": [sitting.model_dump(mode="json") for sitting in exams]}
+    """The key `exams` of an export, which it has only if there are any."""
+    sittings = [sitting.model_dump(mode="json") for sitting in exams]
+    return {"exams": sittings} if sittings else {}
 
 
 def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:

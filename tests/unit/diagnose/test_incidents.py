@@ -14,6 +14,7 @@ import pytest
 from labctl.api import why_lab
 from labctl.base.context import Context
 from labctl.base.errors import USAGE
+from labctl.base.paths import LabPaths
 from labctl.base.run import run
 from labctl.cli.why_text import print_overview
 from labctl.diagnose.incidents.live import live_files, read_journal
@@ -218,7 +219,7 @@ def test_a_lab_reads_the_same_incidents_from_its_journals(tmp_path):
     assert [own.summary for own in live] == [own.summary for own in saved] != []
 
 
-def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys):
+def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, tmp_path):
     facts, spec = recorded.facts("node4-off"), load_lab("spike", environment={})
     journal = recording("stop-timeout")
 
@@ -227,7 +228,7 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys):
         return SimpleNamespace(run=lambda argv, timeout: SimpleNamespace(stdout=lines * (argv[0] == "bash")))
 
     handle = SimpleNamespace(
-        name="spike", context=Context(), require_running=lambda: None,
+        name="spike", paths=LabPaths("spike", tmp_path), context=Context(), require_running=lambda: None,
         resolved=lambda: SimpleNamespace(lab=spec), engine=lambda: nullcontext(SimpleNamespace(node=node)),
     )  # fmt: skip
     monkeypatch.setattr("labctl.api.handle.require_root", lambda: None)

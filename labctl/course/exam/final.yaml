@@ -323,7 +323,7 @@ tasks:
       ko: >-
         그룹 밖에 {exam.address} 주소를 위한 {exam.extra} 리소스를 만드세요. 20초마다 감시하고, 한 노드에서
         {exam.failures}번 실패하면 그 노드를 떠나게 하세요.
-    repeat: [day2/first-resource]
+    repeat: [day2/first-resource, day4/thresholds]
     replace: {"{vip.nfs}": "{exam.address}", vip: "{exam.extra}"}
     solution:
       - on: node1

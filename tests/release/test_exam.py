@@ -9,18 +9,23 @@ from labctl import Lab
 from labctl.api.exam.session import read_exam
 from labctl.api.exam.testing import solve
 from labctl.base.errors import FAILED, OK, USAGE
+from labctl.course.exam import draw, open_exam
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
+from tests.rig.exam import sitting_of
 
 pytestmark = pytest.mark.minutes(7)
 
 SEED = int(os.environ.get("LABCTL_TEST_SEED") or 1)
 NODES = ("node1", "node2", "node3")
-# Everything keeps running, but only until the next boot.
-NOT_PERMANENT = """
-systemctl disable corosync pacemaker
-firewall-cmd --permanent --remove-service=http
-iscsiadm -m node -o update -n node.startup -v manual
-"""
+# By the check that notices it: its points, and a command after which everything runs only until the next boot.
+NOT_PERMANENT = {
+    "boot": (15, "systemctl disable corosync pacemaker"),
+    "http-port": (5, "firewall-cmd --permanent --remove-service=http"),
+    "cluster-ports": (10, "firewall-cmd --permanent --remove-service=high-availability"),
+    "session": (10, "iscsiadm -m node -o update -n node.startup -v manual"),
+}
+# Either the cluster does not start, or it starts without its network and its disks.
+FORGOTTEN = ("boot", "http-port", "session") if SEED % 2 else ("cluster-ports", "session")
 DIAGNOSIS = """
 crm_mon -1 --inactive --failcounts; stonith_admin --history '*'; systemctl --failed; iscsiadm -m session
 journalctl --no-pager --priority=warning --lines=40
@@ -45,10 +50,13 @@ def exam(lab, verb, *words):
     return done.rc, document
 
 
-def start_and_solve(lab):
-    _, started = exam(lab, "start", "--seed", str(SEED), "--reset")
-    solve(Lab(lab.name), read_exam(), SEED)
-    return started
+def reopen(lab):
+    """Open the paper again without resetting the lab, which saves solving it twice."""
+    handle = Lab(lab.name)
+    paper = draw.draw(read_exam(), SEED, handle.description())
+    sitting = sitting_of(paper, lab.name, seed=SEED)
+    student = handle.exam().status().student
+    open_exam.save(handle.paths, open_exam.OpenExam(student=student, sitting=sitting, paper=paper))
 
 
 def assert_losses(lab, result, expected):
@@ -68,7 +76,8 @@ def test_an_untouched_lab_gets_no_points(lab):
 
 
 def test_the_solution_gets_full_marks_after_a_restart_of_the_lab(lab):
-    started = start_and_solve(lab)
+    _, started = exam(lab, "start", "--seed", str(SEED), "--reset")
+    solve(Lab(lab.name), read_exam(), SEED)
     lab("down", "--keep")
     lab.up()
     assert exam(lab, "status")[1]["sitting"] == started["sitting"]
@@ -78,8 +87,11 @@ def test_the_solution_gets_full_marks_after_a_restart_of_the_lab(lab):
     assert Lab(lab.name).course().progress().document()["exams"][-1] == result["sitting"]
 
 
+@pytest.mark.builds_on("test_the_solution_gets_full_marks_after_a_restart_of_the_lab")
 def test_what_does_not_survive_the_reboot_loses_only_its_points(lab):
-    start_and_solve(lab)
+    reopen(lab)
     for node in NODES:
-        lab.on(node, "sh", "-ec", NOT_PERMANENT)
-    assert_losses(lab, exam(lab, "submit")[1], {"boot": 15, "http-port": 5, "session": 10})
+        lab.on(node, "sh", "-ec", "\n".join(NOT_PERMANENT[check][1] for check in FORGOTTEN))
+    lab.on("node4", "touch", "/run/before-grading")
+    assert_losses(lab, exam(lab, "submit")[1], {check: NOT_PERMANENT[check][0] for check in FORGOTTEN})
+    lab.on("node4", "test", "!", "-e", "/run/before-grading")

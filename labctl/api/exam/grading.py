@@ -1,11 +1,11 @@
-"""Grades the open exam of a lab: reboots the student's nodes, runs the checks, and stores the result."""
+"""Grades the open exam of a lab: reboots its nodes, runs the checks, and stores the result."""
 
 from __future__ import annotations
 
 import contextlib
 import os
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from labctl.api import faults
 from labctl.api.course.environment import connected
@@ -44,9 +44,9 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
         contextlib.ExitStack() as turn,
     ):
         with journal.excluded(env, paper.as_exercise()):
-            with _powered_off(lab, env, paper.nodes):
+            with _powered_off(lab, env, paper):
                 turn.enter_context(_turn(lab))
-            context.stage(Text("booting the nodes"))
+                context.stage(Text("booting the nodes"))
             in_parallel(lambda node: _await_boot(env, node), paper.nodes)
         context.stage(Text("grading what has survived the reboot"))
         at_boot = {loss.check: loss for loss in (*exam.lost_at_boot, *_losses(lab, env, paper, at_boot=True))}
@@ -80,8 +80,11 @@ def _tolerating_a_broken_lab() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _powered_off(lab: LabHandle, env: ExerciseEnv, nodes: Sequence[str]) -> Iterator[None]:
-    """All nodes are off at the same time, so no running cluster hands its state on to a rebooted node."""
+def _powered_off(lab: LabHandle, env: ExerciseEnv, paper: Exam) -> Iterator[None]:
+    """All nodes are off at the same time, so no running cluster hands its state on to a rebooted node.
+
+    The servers stop last and start first, because the student's nodes need their disks for both.
+    """
 
     def shut_down(node: str) -> None:
         with _tolerating_a_broken_lab():  # the connection ends with the node
@@ -96,13 +99,18 @@ def _powered_off(lab: LabHandle, env: ExerciseEnv, nodes: Sequence[str]) -> Iter
 
     lab.context.stage(Text("shutting the nodes down"))
     try:
-        in_parallel(shut_down, nodes)
-        for node in nodes:  # after all shutdowns, during which a node may have been fenced and started again
-            switch(lab.paths, "off", node)
+        for nodes in filter(None, (paper.nodes, paper.servers)):
+            in_parallel(shut_down, nodes)
+            for node in nodes:  # after all shutdowns, during which one may have been fenced and started again
+                switch(lab.paths, "off", node)
         yield
     finally:
         with lab.with_context(cancel=Cancellation()).context.active():
-            for node in nodes:
+            for server in paper.servers:
+                switch(lab.paths, "on", server)
+            for server in paper.servers:
+                _await_boot(env, server)
+            for node in paper.nodes:
                 switch(lab.paths, "on", node)
 
 

@@ -6,12 +6,12 @@ title:
 intro:
   en: >-
     Build one cluster from node1, node2 and node3. node4 is the storage server and the client; do not change it.
-    Grading reboots the three nodes first, so make everything survive a reboot. Each part of a task gives points
-    of its own. You can use the manual pages and the help of pcs.
+    Keep root's password and its ssh login as they are. Grading reboots all nodes first, so make everything survive
+    a reboot. Each part of a task gives points of its own. You can use the manual pages and the help of pcs.
   ko: >-
     node1, node2, node3으로 클러스터 하나를 구성하세요. node4는 스토리지 서버이자 클라이언트이므로 바꾸지 마세요.
-    채점할 때 세 노드를 먼저 재부팅하므로 모든 설정이 재부팅 후에도 유지되어야 합니다. 과제마다 부분 점수가
-    있습니다. 매뉴얼 페이지와 pcs 도움말은 볼 수 있습니다.
+    root의 암호와 ssh 로그인도 그대로 두세요. 채점할 때 모든 노드를 먼저 재부팅하므로 모든 설정이 재부팅 후에도
+    유지되어야 합니다. 과제마다 부분 점수가 있습니다. 매뉴얼 페이지와 pcs 도움말은 볼 수 있습니다.
 minutes: 180
 pass_percent: 70
 needs: [block]
@@ -48,15 +48,12 @@ prepare:
   - use: day1/cluster
   - use: day2/iscsi-initiator
 
-# These changes are permanent, because the test of fencing reboots node3 again.
+# The changes are permanent before the nodes see each other: two of them may then fence the third, and the test
+# of fencing reboots node3.
 recover:
   - on: all
-    run: |
-      for service in high-availability http; do
-        firewall-cmd --permanent --add-service=$service
-        firewall-cmd --add-service=$service
-      done
-    unless: "! systemctl --quiet is-active {unit.firewalld}"
+    run: firewall-cmd --permanent --add-service=high-availability --add-service=http
+    unless: &no-firewall "! systemctl --quiet is-active {unit.firewalld}"
   - on: all
     run: |
       iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.startup -v automatic
@@ -67,8 +64,14 @@ recover:
       fi
     unless: "! iscsiadm -m node -T {target.name} -p {node4.storage}"
   - on: all
-    run: systemctl enable --now corosync pacemaker
+    run: systemctl enable corosync pacemaker
     unless: &no-cluster test ! -e /etc/corosync/authkey || test ! -e /etc/corosync/corosync.conf
+  - on: all
+    run: firewall-cmd --add-service=high-availability --add-service=http
+    unless: *no-firewall
+  - on: all
+    run: systemctl start corosync pacemaker
+    unless: *no-cluster
   - on: node1
     run: |
       for try in $(seq {pace.operation}); do
@@ -85,11 +88,11 @@ tasks:
     objective: cluster
     text:
       en: >-
-        Run firewalld on the three nodes. In its default zone, allow the services high-availability and http. Keep
-        TCP port 8404 closed.
+        Run firewalld on the three nodes. In its default zone, allow the services high-availability and http, and
+        keep ssh allowed. Keep TCP port 8404 closed.
       ko: >-
-        세 노드에서 firewalld를 실행하고, 기본 zone에서 high-availability 서비스와 http 서비스를 허용하세요. TCP 포트
-        8404는 닫아 두세요.
+        세 노드에서 firewalld를 실행하고, 기본 zone에서 high-availability 서비스와 http 서비스를 허용하세요. ssh는
+        허용된 채로 두고, TCP 포트 8404는 닫아 두세요.
     repeat: [day1/firewall]
     replace: {--add-service=high-availability: --add-service=high-availability --add-service=http}
     solution:
@@ -182,11 +185,13 @@ tasks:
     objective: fencing
     text:
       en: >-
-        Enable fencing, with one fence_ipmilan device for each node. Keep each device off the node that it fences.
+        Enable fencing, with one fence_ipmilan device for each node. Make each device reboot its node and no other,
+        and never let it run on that node. Do not let the cluster ignore a loss of quorum.
         The BMCs use IPMI 2.0 at {bmc.address}, with the user {bmc.user} and the password {bmc.password}. Their
         ports are {node1.bmc_port} for node1, {node2.bmc_port} for node2 and {node3.bmc_port} for node3.
       ko: >-
-        노드마다 fence_ipmilan 장치를 하나씩 만들고 펜싱을 켜세요. 장치는 자신이 펜싱할 노드에서 실행되면 안 됩니다.
+        노드마다 fence_ipmilan 장치를 하나씩 만들고 펜싱을 켜세요. 각 장치는 자신이 맡은 노드만 재부팅해야 하고, 그
+        노드에서는 실행되면 안 됩니다. 클러스터가 쿼럼 상실을 무시하게 하지 마세요.
         BMC는 IPMI 2.0을 쓰며, 주소는 {bmc.address}, 사용자는 {bmc.user}, 암호는 {bmc.password}입니다. 포트는 node1이
         {node1.bmc_port}, node2가 {node2.bmc_port}, node3이 {node3.bmc_port}입니다.
     repeat: [day2/fence-ipmi]
@@ -261,14 +266,14 @@ tasks:
         Create a resource group {exam.site} with these resources, in this order: {exam.site}-fs mounts that file
         system at {path.web_root}, {exam.site}-ip has the address {vip.web}, and {exam.site}-web is Apache
         (ocf:heartbeat:apache). Whichever of the three nodes runs the group, http://{vip.web}/ must show the text
-        `Welcome to {exam.site}`, from a file on the shared disk. Let only the cluster start Apache, and make it
-        monitor the server through the status page {value.web_status_url}.
+        `Welcome to {exam.site}`, from a file on the shared disk. Mount that disk nowhere else. Let only the cluster
+        start Apache, and make it monitor the server through the status page {value.web_status_url}.
       ko: >-
         {exam.site} 리소스 그룹을 만드세요. 리소스는 순서대로 앞의 파일 시스템을 {path.web_root}에 마운트하는
         {exam.site}-fs, {vip.web} 주소를 가진 {exam.site}-ip, Apache(ocf:heartbeat:apache)인 {exam.site}-web입니다.
         그룹이 세 노드 중 어디에서 실행되든 http://{vip.web}/ 페이지에 공유 디스크의 파일에 적힌
-        `Welcome to {exam.site}` 문구가 나와야 합니다. Apache는 클러스터만 시작하고, 클러스터가 상태 페이지
-        {value.web_status_url}로 감시하게 하세요.
+        `Welcome to {exam.site}` 문구가 나와야 합니다. 이 디스크를 다른 곳에는 마운트하지 마세요. Apache는
+        클러스터만 시작하고, 클러스터가 상태 페이지 {value.web_status_url}로 감시하게 하세요.
     repeat: [day3/apache]
     replace:
       "{disk.sdb}": "{exam.disk}"
@@ -318,11 +323,11 @@ tasks:
     objective: services
     text:
       en: >-
-        Create a resource {exam.extra} for the address {exam.address}, outside the group. Monitor it every 20 seconds,
-        and make it leave a node after {exam.failures} failures there.
+        Create a resource {exam.extra} (ocf:heartbeat:IPaddr2) for the address {exam.address}, outside the group.
+        Monitor it every 20 seconds, and make it leave a node after {exam.failures} failures there.
       ko: >-
-        그룹 밖에 {exam.address} 주소를 위한 {exam.extra} 리소스를 만드세요. 20초마다 감시하고, 한 노드에서
-        {exam.failures}번 실패하면 그 노드를 떠나게 하세요.
+        그룹 밖에 {exam.address} 주소를 위한 {exam.extra} 리소스(ocf:heartbeat:IPaddr2)를 만드세요. 20초마다 감시하고,
+        한 노드에서 {exam.failures}번 실패하면 그 노드를 떠나게 하세요.
     repeat: [day2/first-resource, day4/thresholds]
     replace: {"{vip.nfs}": "{exam.address}", vip: "{exam.extra}"}
     solution:
@@ -450,13 +455,13 @@ tasks:
     objective: operations
     text:
       en: >-
-        Make each node record the cluster's events in its file /var/log/{exam.log}.log, which hacluster can write
-        and other users cannot read. Use Pacemaker's sample alert agent alert_file.sh, installed as
-        /var/lib/pacemaker/alert_file.sh.
+        Make each node record all events of nodes, fencing and resources in its file /var/log/{exam.log}.log, which
+        hacluster can write and other users can neither read nor write. Use Pacemaker's sample alert agent
+        alert_file.sh, installed as /var/lib/pacemaker/alert_file.sh.
       ko: >-
-        각 노드가 클러스터 이벤트를 자신의 /var/log/{exam.log}.log 파일에 기록하게 하세요. 이 파일은 hacluster가 쓸 수
-        있고 다른 사용자는 읽을 수 없어야 합니다. Pacemaker의 예제 알림 에이전트 alert_file.sh를
-        /var/lib/pacemaker/alert_file.sh로 설치해 사용하세요.
+        각 노드가 노드, 펜싱, 리소스 이벤트를 모두 자신의 /var/log/{exam.log}.log 파일에 기록하게 하세요. 이 파일은
+        hacluster가 쓸 수 있고 다른 사용자는 읽을 수도 쓸 수도 없어야 합니다. Pacemaker의 예제 알림 에이전트
+        alert_file.sh를 /var/lib/pacemaker/alert_file.sh로 설치해 사용하세요.
     repeat: [day2/alert-file]
     replace: {pcmkn_alert_file: "{exam.log}", node4: node1}
     solution:
@@ -474,11 +479,11 @@ tasks:
     objective: operations
     text:
       en: >-
-        On node1, create a user {exam.user} without a login shell. Through an ACL role named {exam.role}, let this
-        user read the whole configuration of the cluster, but change nothing.
+        On node1, create a user {exam.user} in the group haclient, without a login shell. Through an ACL role named
+        {exam.role}, let this user read the whole configuration of the cluster, but change nothing.
       ko: >-
-        node1에 로그인 셸이 없는 {exam.user} 사용자를 만드세요. {exam.role} ACL 역할을 통해 이 사용자가 클러스터 설정
-        전체를 읽을 수 있지만 아무것도 바꿀 수 없게 하세요.
+        node1에 로그인 셸이 없고 haclient 그룹에 속한 {exam.user} 사용자를 만드세요. {exam.role} ACL 역할을 통해 이
+        사용자가 클러스터 설정 전체를 읽을 수 있지만 아무것도 바꿀 수 없게 하세요.
     repeat: [day2/acl]
     replace: {rouser cluster-monitor: "{exam.user}", rouser: "{exam.user}", read-only: "{exam.role}", node4: node1}
     solution:

@@ -83,7 +83,7 @@ class ExamTask(Frozen):
 
 
 class Exam(Frozen):
-    """nodes: the student's, which grading reboots.  servers: prepared by the exam, and not rebooted.
+    """nodes: the student's.  servers: prepared by the exam; grading boots them before the student's nodes.
 
     recover: steps that start what has not survived the reboot, so that it costs only the `at_boot` points.
     """

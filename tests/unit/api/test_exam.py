@@ -129,6 +129,14 @@ def test_all_nodes_are_off_before_any_check_and_recovery_follows_the_boot_checks
     assert list(dict.fromkeys(nodes.log[4:]))[:2] == ["booted", "recover"]
 
 
+def test_a_server_stops_after_the_students_nodes_and_starts_before_them(nodes, tmp_path):
+    exam = Lab("x").exam()
+    exam.start(write_exam(tmp_path, small_exam(nodes=["node1"], servers=["node2"])))
+    nodes.log.clear()
+    exam.submit()
+    assert nodes.log[:4] == ["off node1", "off node2", "on node2", "on node1"]
+
+
 @pytest.mark.parametrize(
     ("passing", "tasks", "repeat", "code"),
     [

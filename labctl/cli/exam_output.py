@@ -101,14 +101,18 @@ def _result(exam: ExamStatus, sitting: Sitting) -> None:
     console.line("")
     if sitting.repeat:
         console.prose(Text("Exercises to repeat: {names}", names=", ".join(sitting.repeat)))
-    if sitting.late_minutes:
-        console.prose(Text("Submitted {time} after the end.", time=duration(60 * sitting.late_minutes)))
     score = {"points": sitting.points, "total": sitting.total, "mark": sitting.pass_mark}
     console.heading(
         Text("Passed: {points} of {total} points (pass mark: {mark}).", **score)
         if sitting.passed
         else Text("Not passed: {points} of {total} points (pass mark: {mark}).", **score)
     )
+    if sitting.late_minutes:
+        late = Text(
+            "Submitted {time} late. The points may include work done after the time was up.",
+            time=duration(60 * sitting.late_minutes),
+        )
+        console.labelled("! ", late, style="yellow")
 
 
 def _lost(losses: Sequence[LostPoints]) -> None:

@@ -136,6 +136,16 @@ def test_the_page_follows_the_exam_from_its_start_to_its_result(tab, context, la
     expect(tab.page.locator("dialog .command")).to_contain_text("exercise day3/apache")
 
 
+def test_a_late_result_is_marked(tab, context, labs):
+    sitting = begin(labs[0], minutes_ago=192)
+    open_page(tab, context, states.two_sites())
+    tab.see(exam="expired")
+    tab.see(clock=0)
+    tab.assert_accessible()
+    finish(labs[0], sitting, {})
+    assert_readable(tab, tab.see(late=True))
+
+
 def test_an_exam_whose_lab_was_removed_can_be_continued(tab, context, labs):
     begin(labs[0])
     open_exam.discard(labs[0].paths)

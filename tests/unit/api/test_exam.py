@@ -228,10 +228,13 @@ def test_up_builds_and_repairs_nothing(exam, monkeypatch):
     assert (stopped.value.value.until, stopped.value.value.repair) == (Until.NODES, False)
 
 
-def test_a_late_submission_is_recorded(exam, paths):
+def test_a_late_submission_is_recorded(exam, paths, capsys):
     pass_time(paths, 42)
     assert (exam.status().state, exam.status().seconds_left) == ("expired", 0)
-    assert 12 <= exam.submit().sitting.late_minutes < 20
+    late = exam.submit().sitting.late_minutes
+    assert 12 <= late < 20
+    run(["exam", "status"])
+    assert f"{late} min" in capsys.readouterr().out.rpartition("of 10 points")[2], "below the verdict"
 
 
 def test_the_clock_outlives_the_lab(exam, paths, tmp_path, capsys):

@@ -25,11 +25,14 @@ export function ExamResult({ exam: { title, sitting, objectives, tasks }, listin
       <p class="small">
         ${`${title} · ${t("Paper {seed} · pass mark: {pass_mark} of {total} points", sitting)}`}
       </p>
-      ${sitting.late_minutes > 0 &&
-      html`
-        <p class="small">${t("Submitted {late_minutes} min late", sitting)}</p>
-      `}
     <//>
+    ${sitting.late_minutes > 0 &&
+    html`
+      <${Notice} tone="warn" data-late=${sitting.late_minutes}>
+        <p><b>${t("Submitted {late_minutes} min late", sitting)}</b></p>
+        <p>${t("The points may include work done after the time was up.")}</p>
+      <//>
+    `}
     <${Section} title=${t("Objectives")}>
       ${objectives.map(
         ({ id, title, points, total }) => html`

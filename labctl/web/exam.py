@@ -47,7 +47,7 @@ class ExamClock:
                     latest = await call(exam.revision)
                     if status is None or problem or latest != revision or _has_run_out(status):
                         before, status, revision = status, await call(exam.status), latest
-                        if before and status.is_open and status.sitting != before.sitting:
+                        if before and _has_opened(before, status):
                             self._on_start()
                     problem = None
                 except LabError as error:
@@ -65,6 +65,11 @@ class ExamClock:
             with contextlib.suppress(Busy):
                 self._operations.start(SubmitExam(action="exam.submit"))
                 self._submitted = status.sitting.started
+
+
+def _has_opened(before: ExamStatus, status: ExamStatus) -> bool:
+    """A start records the sitting before it stores the paper, so `before` may have the same sitting."""
+    return status.is_open and (not before.is_open or status.sitting != before.sitting)
 
 
 def _has_run_out(status: ExamStatus) -> bool:

@@ -148,10 +148,14 @@ def test_a_late_result_is_marked(tab, context, labs):
 
 def test_an_exam_whose_lab_was_removed_can_be_continued(tab, context, labs):
     begin(labs[0])
+    stored = open_exam.load(labs[0].paths)
     open_exam.discard(labs[0].paths)
     open_page(tab, context, states.without_cluster())
     tab.go("exam")
     assert_readable(tab, tab.see(exam="interrupted"))
+    tab.go("course")
+    open_exam.save(labs[0].paths, stored)
+    tab.see(exam="running")
 
 
 def test_the_teacher_sees_clocks_and_results(tab, context, labs):

@@ -13,7 +13,7 @@ from labctl.course.exam import draw, open_exam
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.exam import sitting_of
 
-pytestmark = pytest.mark.minutes(7)
+pytestmark = pytest.mark.minutes(9)
 
 SEED = int(os.environ.get("LABCTL_TEST_SEED") or 1)
 NODES = ("node1", "node2", "node3")

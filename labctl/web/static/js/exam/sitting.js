@@ -13,7 +13,7 @@ export const secondsLeft = ({ ends }, now) => Math.max(0, Date.parse(ends) / 100
 export function receiveExam({ exam, problem }) {
   const [before, wasOpen] = [state.exam, examIsOpen()];
   update({ exam, examProblem: problem });
-  if (examIsOpen() ? exam.sitting.started !== before?.sitting?.started : wasOpen) {
+  if (examIsOpen() !== wasOpen || (wasOpen && exam.sitting.started !== before.sitting.started)) {
     update({ view: "exam" });
     prefer({ panel: true });
   }

@@ -182,7 +182,10 @@ function Paper({ exam: { title, intro, tasks, sitting, state: examState } }) {
           <p class="small muted">${t("Paper {seed} · pass mark: {pass_mark} of {total} points", sitting)}</p>
         </div>
         <p class="aim"><${Prose} text=${intro} /></p>
-        <p class="aim">${t("When the time is up, this page submits the exam.")}</p>
+        ${examState === "running" &&
+        html`
+          <p class="aim">${t("When the time is up, this page submits the exam.")}</p>
+        `}
       </div>
       <ol class="stack">
         ${tasks.map(

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.minutes(9)
 
 SEED = int(os.environ.get("LABCTL_TEST_SEED") or 1)
 NODES = ("node1", "node2", "node3")
-# By the check that notices it: its points, and a command after which everything runs only until the next boot.
+# By the check that notices it: its points, and a command that takes effect only at the next boot.
 NOT_PERMANENT = {
     "boot": (15, "systemctl disable corosync pacemaker"),
     "http-port": (5, "firewall-cmd --permanent --remove-service=http"),

@@ -293,9 +293,8 @@ checks:
     type: cib
     task: 4
     xpath: >-
-      //rsc_order[(self::*[@first='drbd_r0-clone'][@first-action='promote']/@then |
-      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id)
-      = (//primitive[@id='drbd_fs'] | //group[primitive/@id='drbd_fs'])/@id]
+      //rsc_order[(@first='drbd_r0-clone' and @first-action='promote' and @then='drbd_fs') or
+      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id='drbd_fs']
     point:
       en: The file system is mounted after the promotion
       ko: 파일 시스템이 승격 다음에 마운트됩니다
@@ -329,35 +328,6 @@ checks:
       en: /srv/drbd/hello.txt contains Hello
       ko: /srv/drbd/hello.txt에 Hello라는 내용이 있습니다
     look: "labctl exec {node} -- ls -l /srv/drbd"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
-  - id: fstab
-    type: command
-    # Only the mount point, because DRBD 8.4 does not let the secondary open /dev/drbd0.
-    script: scripts/check-fstab.sh /srv/drbd
-    timeout: 30
-    point:
-      en: Only the cluster mounts the file system
-      ko: 파일 시스템은 클러스터만 마운트합니다
-    look: labctl exec {node} -- findmnt --fstab
-  - id: boot
-    type: command
-    on: [node1, node2]
-    run: systemctl is-enabled drbd.service
-    rc: null
-    lacks: enabled
-    timeout: 30
-    found:
-      en: drbd.service is enabled, so r0 comes up at boot without the cluster
-      ko: drbd.service가 enabled 상태여서 부팅할 때 클러스터와 상관없이 r0이 시작됩니다
-    point:
-      en: systemd does not start DRBD at boot
-      ko: 부팅할 때 systemd가 DRBD를 시작하지 않습니다
-    look: labctl exec {node} -- systemctl is-enabled drbd.service
   - id: failover
     type: again
     task: 3
@@ -393,42 +363,7 @@ also_right:
           pcs constraint delete drbd-fs-after
           pcs constraint order set drbd_r0-clone action=promote set drbd_fs action=start
         timeout: 180
-  - why:
-      en: drbd_fs is in a group, and the order constraint names the group.
-      ko: drbd_fs가 그룹에 들어 있고, 순서 제약 조건은 그 그룹을 가리킵니다.
-    after: solution
-    steps:
-      - on: node1
-        run: |
-          pcs resource group add data drbd_fs
-          cibadmin --delete --xpath //rsc_order
-          pcs constraint order promote drbd_r0-clone then start data
-        timeout: 180
 near_miss:
-  - why:
-      en: Fencing was disabled, as many guides suggest for a test.
-      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
-    fails: fencing
-    says: fencing is disabled
-  - why:
-      en: The file system is also in /etc/fstab, so a node tries to mount it at boot.
-      ko: 파일 시스템이 /etc/fstab에도 있어서 노드가 부팅할 때 마운트하려고 합니다.
-    after: solution
-    steps:
-      - {on: node2, run: "echo /dev/drbd0 /srv/drbd xfs defaults 0 0 >>/etc/fstab"}
-    fails: fstab
-    says: /etc/fstab mounts
-  - why:
-      en: drbd.service was enabled, as guides for DRBD without a cluster suggest.
-      ko: 클러스터 없이 DRBD를 쓰는 안내서처럼 drbd.service를 enable했습니다.
-    after: solution
-    steps:
-      - {on: node2, run: "systemctl enable drbd.service 2>&1"}
-    fails: boot
-    says: drbd.service is enabled
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

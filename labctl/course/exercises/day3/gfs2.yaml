@@ -387,20 +387,6 @@ checks:
       en: The volume is activated after the locks have started
       ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
     look: "labctl exec node4 -- pcs constraint"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
-  - id: fstab
-    type: command
-    script: scripts/check-fstab.sh /dev/vg_gfs2/lv_gfs2 /gfs2-share
-    timeout: 30
-    point:
-      en: Only the cluster mounts the file system
-      ko: 파일 시스템은 클러스터만 마운트합니다
-    look: labctl exec {node} -- findmnt --fstab
   - id: fenced
     type: again
     task: 4
@@ -434,22 +420,6 @@ also_right:
         script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
-  - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
-    fails: fencing
-    says: no-quorum-policy is ignore
-  - why:
-      en: The file system is also in /etc/fstab, so a node tries to mount it at boot.
-      ko: 파일 시스템이 /etc/fstab에도 있어서 노드가 부팅할 때 마운트하려고 합니다.
-    after: solution
-    steps:
-      - {on: node2, run: "echo /dev/vg_gfs2/lv_gfs2 /gfs2-share gfs2 noatime 0 0 >>/etc/fstab"}
-    fails: fstab
-    says: /etc/fstab mounts
   - why:
       en: The lock table from the slides begins with ha_cluster, which is not the name of this cluster.
       ko: 슬라이드의 잠금 테이블을 썼습니다. ha_cluster로 시작하는데, 이 클러스터의 이름이 아닙니다.

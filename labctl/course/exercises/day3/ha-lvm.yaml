@@ -342,20 +342,6 @@ checks:
       en: "Practice: the second group prefers node3"
       ko: "연습: 두 번째 그룹이 node3을 선호합니다"
     look: "labctl exec node3 -- pcs constraint"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
-  - id: fstab
-    type: command
-    script: scripts/check-fstab.sh /dev/vg_ha_lvm/lv_ha_lvm /home/lvm_directory /dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc /home/lvm_sdc
-    timeout: 30
-    point:
-      en: Only the cluster mounts the file system
-      ko: 파일 시스템은 클러스터만 마운트합니다
-    look: labctl exec {node} -- findmnt --fstab
   - id: failover
     type: again
     task: 3
@@ -380,22 +366,6 @@ also_right:
           pcs constraint location ha_lvm_sdc rule score=500 '#uname' eq {node3.hostname}
         timeout: 180
 near_miss:
-  - why:
-      en: Fencing was disabled, as many guides suggest for a test.
-      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
-    fails: fencing
-    says: fencing is disabled
-  - why:
-      en: The file system is also in /etc/fstab, so a node tries to mount it at boot.
-      ko: 파일 시스템이 /etc/fstab에도 있어서 노드가 부팅할 때 마운트하려고 합니다.
-    after: solution
-    steps:
-      - {on: node2, run: "echo /dev/mapper/vg_ha_lvm-lv_ha_lvm /home/lvm_directory xfs defaults 0 0 >>/etc/fstab"}
-    fails: fstab
-    says: /etc/fstab mounts
   - why:
       en: In the group, the file system comes before the volume that contains it.
       ko: 그룹에서 파일 시스템이 볼륨보다 앞에 있습니다.

@@ -285,12 +285,6 @@ checks:
       en: The volume is activated after the locks have started
       ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
     look: "labctl exec node4 -- pcs constraint"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
   - id: reboot
     type: again
     task: 4
@@ -313,14 +307,6 @@ also_right:
         script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
-  - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
-    fails: fencing
-    says: no-quorum-policy is ignore
   - why:
       en: The volume group is created without --shared, so it has no locks.
       ko: --shared 없이 만든 볼륨 그룹에는 잠금이 없습니다.

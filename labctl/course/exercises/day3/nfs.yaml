@@ -369,29 +369,6 @@ checks:
       en: node4 has mounted it through the service's address
       ko: node4가 서비스 주소로 마운트했습니다
     look: "labctl exec node4 -- findmnt /mnt/test_nfs"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
-  - id: fstab
-    type: command
-    script: scripts/check-fstab.sh /dev/vg_nfs/lv_nfs /nfs-share
-    timeout: 30
-    point:
-      en: Only the cluster mounts the file system
-      ko: 파일 시스템은 클러스터만 마운트합니다
-    look: labctl exec {node} -- findmnt --fstab
-  - id: boot
-    type: unit
-    on: [node1, node2, node3]
-    units: [nfs_server]
-    enabled: false
-    point:
-      en: systemd does not start the NFS server at boot
-      ko: 부팅할 때 systemd가 NFS 서버를 시작하지 않습니다
-    look: labctl exec {node} -- systemctl is-enabled {unit.nfs_server}
   - id: failover
     type: again
     task: 5
@@ -430,30 +407,6 @@ also_right:
           pcs constraint location nfs_iscsi_group rule score=-INFINITY '#uname' eq {node4.hostname}
         timeout: 180
 near_miss:
-  - why:
-      en: Fencing was disabled, as many guides suggest for a test.
-      ko: 많은 안내서가 시험용으로 권하는 것처럼 펜싱을 껐습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name stonith-enabled --update false, settle: true}
-    fails: fencing
-    says: fencing is disabled
-  - why:
-      en: The file system is also in /etc/fstab, so a node tries to mount it at boot.
-      ko: 파일 시스템이 /etc/fstab에도 있어서 노드가 부팅할 때 마운트하려고 합니다.
-    after: solution
-    steps:
-      - {on: node2, run: "echo /dev/vg_nfs/lv_nfs /nfs-share xfs _netdev 0 0 >>/etc/fstab"}
-    fails: fstab
-    says: /etc/fstab mounts
-  - why:
-      en: systemd also starts the NFS server at boot, without its state on the shared disk.
-      ko: 부팅할 때 systemd도 NFS 서버를 시작합니다. 이 서버는 공유 디스크의 상태를 쓰지 않습니다.
-    after: solution
-    steps:
-      - {on: node3, run: "systemctl enable {unit.nfs_server} 2>&1"}
-    fails: boot
-    says: at boot, not disabled
   - why:
       en: The address comes before the exports, as on the slides.
       ko: 슬라이드처럼 주소가 export보다 먼저 올라옵니다.

@@ -18,7 +18,7 @@ tasks:
       Create a cluster named cluster-lab from node1, node2 and node3, by their full names. Start it so that it has
       quorum, and make it start at boot.
     ko: >-
-      node1, node2, node3으로 cluster-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터를
+      node1, node2, node3으로 cluster-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를
       시작해 쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
   - en: Make corosync use only the internal network ({subnet.internal}).
     ko: corosync가 internal 네트워크({subnet.internal})만 사용하게 하세요.

@@ -26,14 +26,14 @@ tasks:
       Authenticate the three nodes to each other in pcs, as hacluster and by their full names ({node1.hostname}
       and so on). Do this on one node only: the setup of the cluster copies it to the others.
     ko: >-
-      pcs에서 세 노드를 서로 인증하세요. 사용자는 hacluster이고, 노드는 전체 이름({node1.hostname} 등)으로 지정합니다.
+      pcs에서 세 노드를 서로 인증하세요. 사용자는 hacluster이고, 노드는 전체 이름({node1.hostname} 등)으로 지정하세요.
       한 노드에서만 하면 됩니다. 클러스터를 만들 때 다른 노드에도 복사됩니다.
   - en: >-
       Create a cluster named {cluster.name} from node1, node2 and node3, by their full names, and start it on all
       three. It must have quorum.
     ko: >-
       node1, node2, node3으로 {cluster.name}이라는 클러스터를 만들고 세 노드에서 모두 시작하세요. 노드는 전체
-      이름으로 지정합니다. 쿼럼이 있어야 합니다.
+      이름으로 지정하세요. 쿼럼이 있어야 합니다.
   - en: Make the cluster start automatically on each node after a reboot.
     ko: 노드를 재부팅하면 그 노드에서 클러스터가 자동으로 시작되게 하세요.
 hints:

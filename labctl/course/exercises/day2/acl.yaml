@@ -21,7 +21,7 @@ tasks:
       Practice without instructions: create a second user, cluster-monitor, with the password readworld. Let it read
       the whole CIB, but change nothing.
     ko: >-
-      단계별 안내 없이 연습합니다. 두 번째 사용자 cluster-monitor를 암호 readworld로 만드세요. CIB 전체를 읽을 수
+      단계별 안내 없이 연습하세요. 두 번째 사용자 cluster-monitor를 암호 readworld로 만드세요. CIB 전체를 읽을 수
       있지만 아무것도 바꿀 수 없게 하세요.
 hints:
   - en: >-

@@ -28,7 +28,7 @@ tasks:
       Now break the configuration: delete the resource web. Then stop the cluster on all nodes and restore the whole
       configuration from the files. At the end, the cluster must run with the same configuration as before.
     ko: >-
-      이제 설정을 망가뜨립니다. web 리소스를 삭제하세요. 그다음 모든 노드에서 클러스터를 멈추고 파일로 전체 설정을
+      이제 설정을 망가뜨려 보세요. web 리소스를 삭제하세요. 그다음 모든 노드에서 클러스터를 멈추고 파일로 전체 설정을
       되돌리세요. 마지막에는 클러스터가 이전과 같은 설정으로 실행 중이어야 합니다.
 hints:
   - en: >-

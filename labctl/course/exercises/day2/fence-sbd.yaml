@@ -29,7 +29,7 @@ tasks:
       /dev/watchdog. Make sbd start together with the cluster, also at boot.
     ko: >-
       모든 노드에서 sbd가 이 디스크를 감시하고 /dev/watchdog 워치독을 쓰게 하세요. 디스크는 정확히 이 이름으로
-      지정합니다. sbd는 부팅할 때도 클러스터와 함께 시작되게 하세요.
+      지정하세요. sbd는 부팅할 때도 클러스터와 함께 시작되게 하세요.
   - en: >-
       After a reset, a node must not join the cluster before its fencing is finished. So delay the start of sbd by
       more than the sum of corosync's token timeout, its consensus timeout and msgwait.

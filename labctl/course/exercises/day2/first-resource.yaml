@@ -25,7 +25,7 @@ tasks:
       While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. Watch the cluster
       fence node3 and start vip on another node, and leave vip there. Wait until all four nodes are online again.
     ko: >-
-      vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋합니다. 클러스터가 node3을
+      vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋하세요. 클러스터가 node3을
       펜싱하고 vip를 다른 노드에서 시작하는 것을 지켜보세요. vip는 그 노드에 그대로 두고, 네 노드가 모두 다시
       online이 될 때까지 기다리세요.
 hints:

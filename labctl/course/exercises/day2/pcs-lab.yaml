@@ -16,7 +16,7 @@ tasks:
       Create a cluster named pcs-lab from node1, node3 and node4, by their full names. Start it so that it has
       quorum, and make it start at boot.
     ko: >-
-      node1, node3, node4로 pcs-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정합니다. 클러스터를 시작해
+      node1, node3, node4로 pcs-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를 시작해
       쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
   - en: >-
       On node4, create the target {target.name} with three disks of 2 GiB each: file-block, nfs-block and

@@ -18,7 +18,7 @@ tasks:
       Run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure the cluster to keep its running
       resources and start no new ones without quorum (freeze).
     ko: >-
-      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만듭니다. 쿼럼이 없으면 클러스터가
+      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만드세요. 쿼럼이 없으면 클러스터가
       실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
     ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."

@@ -21,7 +21,7 @@ tasks:
       full names. The password of hacluster is {password.hacluster}, and pcsd is already running.
     ko: >-
       클러스터 두 개를 만들어 시작하세요. 첫째는 node1과 node2, 둘째는 node3과 node4로 만들고, 노드는 전체 이름으로
-      지정합니다. hacluster 암호는 {password.hacluster}이고 pcsd는 이미 실행 중입니다.
+      지정하세요. hacluster 암호는 {password.hacluster}이고 pcsd는 이미 실행 중입니다.
   - en: In the first cluster, let either node continue when the other one fails (two_node).
     ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작하게 하세요(two_node).
   - en: >-

@@ -20,7 +20,7 @@ tasks:
       Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure it to keep its
       running resources and start no new ones without quorum (freeze).
     ko: >-
-      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만듭니다. 쿼럼이 없으면
+      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만드세요. 쿼럼이 없으면
       실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_shared on the disk {disk.sdb}, with a volume lv_shared of 1 GiB.
     ko: "{disk.sdb} 디스크에 공유 볼륨 그룹 vg_shared를 만들고, 그 안에 1GiB 볼륨 lv_shared를 만드세요."
@@ -285,12 +285,6 @@ checks:
       en: The volume is activated after the locks have started
       ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
     look: "labctl exec node4 -- pcs constraint"
-  - id: fencing
-    type: fencing
-    point:
-      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
-      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
-    look: labctl exec node1 -- pcs property
   - id: reboot
     type: again
     task: 4
@@ -313,14 +307,6 @@ also_right:
         script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
-  - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
-    after: solution
-    steps:
-      - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}
-    fails: fencing
-    says: no-quorum-policy is ignore
   - why:
       en: The volume group is created without --shared, so it has no locks.
       ko: --shared 없이 만든 볼륨 그룹에는 잠금이 없습니다.

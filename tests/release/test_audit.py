@@ -484,6 +484,12 @@ def test_a_missing_corosync_conf_and_status_are_assumptions(audit, started, fami
     assert (result.ok, len(set(result.assumptions) - set(complete))) == (True, 2)
 
 
+@pytest.mark.parametrize("kind", ["instance_attributes", "meta_attributes"])
+def test_markup_after_a_non_ascii_character(audit, kind):
+    lab = AuditedLab(2, two_node=1).set("vip", kind, note='<운영> "web" & <db>')
+    assert predicted(audit(lab, "node"), POWER).nodes == [NODE1]
+
+
 def test_a_cib_without_a_feature_set(audit):
     lab = AuditedLab(2, two_node=1)
     del lab.cib.attrib["crm_feature_set"]

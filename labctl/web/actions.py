@@ -82,6 +82,20 @@ class Validate(PageAction):
         return lab.validate()
 
 
+class AuditRequest(PageAction):
+    """There are no options that name a file of the host."""
+
+    action: Literal["audit"]
+    depth: Literal[1, 2] | None = None
+    cluster: Word | None = None
+
+    def words(self) -> list[str]:
+        return ["audit", *_options(depth=self.depth, cluster=self.cluster)]
+
+    def run(self, lab: Lab, _: Course) -> Result:
+        return lab.audit(depth=self.depth or 1, cluster=self.cluster or None)
+
+
 class PowerRequest(PageAction):
     action: Literal["power"]
     node: Word
@@ -286,7 +300,8 @@ class SubmitExam(PageAction):
 ACTION: TypeAdapter[PageAction] = TypeAdapter(
     Annotated[
         Up | Validate | PowerRequest | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | DrillRequest
-        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise | StartExam | SubmitExam,
+        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise | StartExam | SubmitExam
+        | AuditRequest,
         Field(discriminator="action"),
     ]
 )  # fmt: skip

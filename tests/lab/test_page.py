@@ -124,6 +124,7 @@ def test_every_view_is_accessible(server, browser, language, locale):
             "faults": "form",
             "snapshots": "[data-snapshot]",
             "drill": "form .command",
+            "audit": "form .command",
         }
         # The colours are the same in both languages.
         themes = ("light", "dark") if language == "en" else ("light",)

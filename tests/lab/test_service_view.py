@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import json
 import re
-import threading
 from types import SimpleNamespace
 
 import pytest
-import uvicorn
 from playwright.sync_api import expect
 
 from labctl.api import services
@@ -24,11 +21,12 @@ from labctl.classroom.roster import RosterEntry
 from labctl.labfile.load import load_lab
 from labctl.web import instance
 from labctl.web.app import create_app, page_routes
-from labctl.web.server import libraries, uvicorn_config
+from labctl.web.server import libraries
 from tests.rig import page_states as states
 from tests.rig.classroom import PageClient
 from tests.rig.page import HANGUL, chromium, new_tab
 from tests.rig.service_network import VIP, ServiceNetwork
+from tests.rig.web import served
 
 HOME = f"http://{VIP}/"
 MEMBERS = states.names(4)
@@ -46,18 +44,6 @@ def network():
         patch.setattr(LabHandle, "resolved", lambda _: SimpleNamespace(lab=lab, timeout_factor=1.0))
         patch.setattr(services, "addresses", lambda _: offered)
         yield made
-
-
-@contextlib.contextmanager
-def served(app, listener):
-    server = uvicorn.Server(uvicorn_config(app))
-    thread = threading.Thread(target=server.run, args=([listener],))
-    thread.start()
-    try:
-        yield
-    finally:
-        server.should_exit = True
-        thread.join(60)
 
 
 @pytest.fixture(scope="module")

@@ -12,13 +12,16 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 import time
 from urllib.parse import urlsplit
 
 import requests
+import uvicorn
 from websockets.sync.client import connect
 
 from labctl.base.text import without_colours
+from labctl.web.server import uvicorn_config
 
 SECONDS = 120
 
@@ -49,6 +52,18 @@ def serving(lab, *options, program=(sys.executable, "-m", "labctl"), env=None, t
                 process.wait(SECONDS)
             finally:
                 process.kill()
+
+
+@contextlib.contextmanager
+def served(app, listener):
+    server = uvicorn.Server(uvicorn_config(app))
+    thread = threading.Thread(target=server.run, args=([listener],))
+    thread.start()
+    try:
+        yield
+    finally:
+        server.should_exit = True
+        thread.join(60)
 
 
 class Client:

@@ -211,6 +211,7 @@ def test_the_size_of_messages_is_limited(client):
         {"action": "snapshot.create", "name": "a", "note": "it's; $(one)"},
         {"action": "snapshot.restore", "name": "a"},
         {"action": "drill", "name": "cts", "seed": 0, "faults": 2, "minutes": 1.5, "resource": "web"},
+        {"action": "audit", "depth": 2, "cluster": "siteA"},
         {"action": "course.start", "name": "day1", "reset": True},
         {"action": "course.continue", "name": "day3"},
         {"action": "course.solve"},

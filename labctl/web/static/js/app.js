@@ -1,4 +1,5 @@
 // The page: navigation and side panel on the left, the picture above the terminals on the right.
+import { AuditView } from "./actions/audit.js";
 import { DrillView } from "./actions/drill.js";
 import { FaultsView } from "./actions/faults.js";
 import { SnapshotsView } from "./actions/snapshots.js";
@@ -29,6 +30,7 @@ const VIEWS = {
   faults: FaultsView,
   snapshots: SnapshotsView,
   drill: DrillView,
+  audit: AuditView,
 };
 
 export function App() {

@@ -43,6 +43,7 @@ export function Rail({ view }) {
     link("faults", "bolt", t("Faults"), state.live.faults.length),
     link("snapshots", "camera", t("Snapshots")),
     link("drill", "chart", t("Drill")),
+    link("audit", "shield", t("Audit")),
   ];
   return html`
     <nav class="rail" aria-label="labctl">

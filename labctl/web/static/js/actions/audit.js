@@ -1,0 +1,228 @@
+// Starting an audit, and its result.
+import { examIsOpen } from "../exam/sitting.js";
+import { language, t } from "../state/language.js";
+import { lastOperation, run } from "../state/operations.js";
+import { labRuns, state } from "../state/store.js";
+import { Command, isLabctl } from "../ui/command.js";
+import { Badge, Button, Empty, Field, Notice, Section } from "../ui/controls.js";
+import { html, useState } from "../ui/html.js";
+import { Panel } from "../ui/panel.js";
+import { Problem } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { CommandPreview } from "./confirm.js";
+import { Progress } from "./progress.js";
+
+const SHOWN = 20; // findings or scenarios, until the user asks for all
+
+// From worst to best.
+const outcomes = () => ({
+  "at-risk": { tone: "bad", icon: "split", name: t("can run twice") },
+  down: { tone: "bad", icon: "failed", name: t("stays down") },
+  uncertain: { tone: "warn", icon: "help", name: t("uncertain") },
+  recovers: { tone: "good", icon: "restart", name: t("recovers") },
+  unaffected: { tone: "neutral", icon: "check", name: t("unaffected") },
+});
+
+/** Why the view shows nothing, not even an earlier result. */
+function withheld() {
+  if (examIsOpen()) return ["exam", t("There is no audit during the exam.")];
+  if (state.live.concealed && !state.course?.passed)
+    return ["concealed", t("In this exercise, you find out the cluster's state yourself.")];
+  return [];
+}
+
+export function AuditView() {
+  const operation = lastOperation("audit");
+  const [reason, text] = withheld();
+  if (reason)
+    return html`
+      <${Panel} title=${t("Audit")}>
+        <${Empty} icon="shield" title=${t("Not available")} data-audit=${reason}><p>${text}</p><//>
+      <//>
+    `;
+  return html`
+    <${Panel} title=${t("Audit")}>
+      <${AuditForm} hidden=${operation?.state === "running"} explained=${!operation} />
+      ${operation?.state === "running" &&
+      html`
+        <${Progress} operation=${operation} title=${t("The audit is running")} />
+      `}
+      ${operation?.state === "failed" &&
+      html`
+        <${Problem} problem=${operation.error} />
+      `}
+      ${operation?.result &&
+      html`
+        <${Outcome} key=${operation.id} result=${operation.result} at=${operation.started} />
+      `}
+    <//>
+  `;
+}
+
+function AuditForm({ hidden, explained }) {
+  const names = state.live.clusters.filter(({ configured }) => configured).map(({ name }) => name);
+  const [chosen, setChosen] = useState("");
+  const [pairs, setPairs] = useState(false);
+  const cluster = names.includes(chosen) ? chosen : names[0];
+  const action = { action: "audit", ...(pairs && { depth: 2 }), ...(names.length > 1 && { cluster }) };
+  function submit(event) {
+    event.preventDefault();
+    run(action);
+  }
+  return html`
+    <form class="stack" hidden=${hidden} onSubmit=${submit}>
+      ${explained &&
+      html`
+        <p class="muted">
+          ${t(
+            "An audit predicts which failure would take a service down. It tries each one on a copy of the configuration, and does not touch the cluster.",
+          )}
+        </p>
+      `}
+      ${names.length > 1 &&
+      html`
+        <${Field} label=${t("Cluster")}>
+          <select name="cluster" value=${cluster} onInput=${(event) => setChosen(event.target.value)}>
+            ${names.map(
+              (name) => html`
+                <option value=${name}>${name}</option>
+              `,
+            )}
+          </select>
+        <//>
+      `}
+      <label class="row">
+        <input type="checkbox" name="pairs" checked=${pairs} onInput=${() => setPairs(!pairs)} />
+        ${t("Also try every pair of failures")}
+      </label>
+      <${Button} type="submit" kind="primary" icon="play" data-do="audit" disabled=${!labRuns()}>
+        ${t("Start the audit")}
+      <//>
+      <${CommandPreview} action=${action} />
+    </form>
+  `;
+}
+
+function Outcome({ result, at }) {
+  const { findings, scenarios, services, assumptions } = result;
+  const [tone, text] = findings.some(({ severity }) => severity === "error")
+    ? ["bad", t("A single failure can take a service down.")]
+    : !services.length
+      ? ["info", t("The cluster runs no service yet.")]
+      : findings.some(({ failure }) => failure)
+        ? ["warn", t("The audit found no error, but some failures need your attention.")]
+        : ["good", t("The services are predicted to survive every failure.")];
+  const time = new Date(at * 1000).toLocaleTimeString(language());
+  return html`
+    <${Notice} tone=${tone} role="status" data-verdict=${tone}>
+      <b>${text}</b>
+      <p class="small muted">
+        ${t("Predictions for {count} scenarios, from the cluster's state at {time}.", {
+          count: result.examined,
+          time,
+        })}
+      </p>
+    <//>
+    <${Listing} title=${t("Findings")} items=${findings} Item=${Finding} />
+    <${Listing}
+      title=${t("Services against failures")}
+      items=${services.length ? scenarios : []}
+      Item=${Scenario}
+    />
+    <${Listing} title=${t("Assumptions")} items=${assumptions} Item=${Assumption} />
+  `;
+}
+
+function Listing({ title, items, Item }) {
+  const [all, setAll] = useState(false);
+  if (!items.length) return null;
+  return html`
+    <${Section} title=${title}>
+      <ul class="stack small">
+        ${(all ? items : items.slice(0, SHOWN)).map(
+          (item) => html`
+            <${Item} item=${item} />
+          `,
+        )}
+      </ul>
+      ${!all &&
+      items.length > SHOWN &&
+      html`
+        <${Button} kind="quiet" data-do="show-all" onClick=${() => setAll(true)}>
+          ${t("Show all {count}", { count: items.length })}
+        <//>
+      `}
+    <//>
+  `;
+}
+
+function Finding({ item: { id, severity, message, fix, reproduce } }) {
+  const [tone, name] = { error: ["bad", t("error")], warning: ["warn", t("warning")] }[severity] ?? [
+    "info",
+    t("note"),
+  ];
+  return html`
+    <li class="card stack" data-finding=${id} data-severity=${severity}>
+      <div class="row wrap">
+        <${Badge} tone=${tone}>${name}<//>
+        <span class="muted">${id}</span>
+      </div>
+      <p><${Prose} text=${message} /></p>
+      ${isLabctl(fix)
+        ? html`
+            <${Command} text=${fix} />
+          `
+        : html`
+            <p class="muted"><${Prose} text=${fix} /></p>
+          `}
+      ${reproduce.length > 0 &&
+      html`
+        <details data-reproduce>
+          <summary>${t("Try this failure in the lab")}</summary>
+          ${reproduce.map(
+            (command) => html`
+              <${Command} text=${command} />
+            `,
+          )}
+        </details>
+      `}
+    </li>
+  `;
+}
+
+/** Services with the same prediction share a line. Unaffected ones appear only if all are. */
+function alike(services) {
+  const order = Object.keys(outcomes());
+  const affected = services.filter(({ outcome }) => outcome !== "unaffected");
+  const groups = new Map();
+  for (const service of affected.sort((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome))) {
+    const key = JSON.stringify([service.outcome, service.nodes, service.outage]);
+    groups.set(key, { ...service, names: [...(groups.get(key)?.names ?? []), service.id] });
+  }
+  return affected.length ? [...groups.values()] : [{ outcome: "unaffected", names: [], nodes: [] }];
+}
+
+function Scenario({ item: { key, description, services } }) {
+  return html`
+    <li class="prediction" data-scenario=${key}>
+      <b>${description}</b>
+      ${alike(services).map(({ outcome, names, nodes, outage }) => {
+        const { tone, icon, name } = outcomes()[outcome];
+        const facts = [nodes.join(", "), outage && t("outage of {min} to {max} s", outage)];
+        return html`
+          <div class="row top" data-outcome=${outcome}>
+            <${Badge} tone=${tone} icon=${icon}>${name}<//>
+            <p class="grow">
+              ${`${names.join(", ")} `}
+              <span class="muted">${facts.filter(Boolean).join(" · ")}</span>
+            </p>
+          </div>
+        `;
+      })}
+    </li>
+  `;
+}
+
+const Assumption = ({ item }) => html`
+  <li class="muted"><${Prose} text=${item} /></li>
+`;

@@ -114,6 +114,12 @@ def test_a_lab_with_another_cluster_is_refused(name, options):
     assert advised(COURSE.find(name), lab_with(**options))["nodes"] == 4
 
 
+def test_an_exercise_that_counts_four_keys_refuses_a_fifth_member():
+    exercise = COURSE.find("fence-scsi")
+    assert needs.unmet(exercise, lab_with(mode="vm", nodes=5))
+    assert not needs.unmet(exercise, lab_with(mode="vm"))
+
+
 def test_a_lab_without_an_address_of_the_exercise_is_refused():
     exercise, lab = COURSE.find("first-resource"), lab_with().model_copy(update={"vips": ()})
     assert not needs.unmet(exercise, lab_with(**advised(exercise, lab)))

@@ -205,6 +205,13 @@ checks:
       en: Every member can write to the disk
       ko: 모든 구성원이 디스크에 쓸 수 있습니다
     look: "labctl exec {node} -- pcs status"
+  - id: cluster
+    type: cluster
+    members: [node1, node2, node3, node4]
+    point:
+      en: All four nodes are online
+      ko: 네 노드가 모두 online입니다
+    look: "labctl exec node4 -- pcs status"
   - id: fenced
     type: again
     task: 2

@@ -28,6 +28,7 @@ from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine
+from labctl.nodes.facts import NodeFacts
 
 LAB = "bench-failover"
 COMMAND_SECONDS = 900
@@ -164,16 +165,16 @@ def _has_all(engine: Engine, others: Sequence[str], since: float, lines: list[st
 
 def _settled(engine: Engine, names: Mapping[str, str]) -> str:
     """Wait until all nodes are members and nothing is left to do; the DC's host name."""
-    seen: list[state.Member] = []
+    seen: list[NodeFacts] = []
 
     def whole() -> str:
         seen[:] = [state.ask(engine.node(name)) for name in names.values()]
-        views = [each.view for each in seen if each.view and each.view.dc and each.view.healthy == set(names)]
+        views = [view for each in seen if (view := each.cluster) and view.dc and view.healthy == set(names)]
         return views[0].dc if len(views) == len(names) else ""
 
     dc = wait_until(
         "all members", whole, timeout=SETTLE_SECONDS, every=0.5,
-        last_seen=lambda: "\n".join(each.silent or repr(each.view) for each in seen),
+        last_seen=lambda: "\n".join(each.failure or repr(each.cluster) for each in seen),
     )  # fmt: skip
     engine.node(names[dc]).run(["crm_resource", "--wait", "--timeout=120"], timeout=130)
     time.sleep(2.0)  # monitors that begin when a resource has started

@@ -114,7 +114,7 @@ def _cluster(lab: LabSpec, first: NodeAccess, steps: Steps) -> None:
 
 def _whole(first: NodeAccess, names: list[str]) -> bool:
     """What `labctl up` waits for, too: all online, a DC, quorum, every fence device started."""
-    view = state.ask(first).view
+    view = state.ask(first).cluster
     if view is None or not view.dc or not view.quorate or set(names) - view.healthy:
         return False
     return len(view.resources) == len(names) and not view.stopped_devices

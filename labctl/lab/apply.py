@@ -28,10 +28,10 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.nodes.cluster.secrets import Secrets
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, File
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage import disks
 from labctl.nodes.storage.driver import Driver
 
@@ -130,7 +130,7 @@ class UpContext:
         return Deadline(base + PER_NODE_SECONDS * len(self.lab.nodes), self)
 
 
-def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[str, Member]) -> None:
+def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[str, NodeFacts]) -> None:
     """Perform the actions; members is what was observed. Errors of several nodes come as one.
 
     Raises LabError.
@@ -163,14 +163,14 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     # A target that is changed disconnects its initiators: they log in afterwards.
     late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
     # Nodes that start together must not wait for each other: the early ones would fence the late ones.
-    peers = {name for name, member in members.items() if member.corosync or member.silent}
+    peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
     rest = [one for one in actions if one.do is not Do.REMOVE_NODE]
     for stage in ([one for one in rest if one.do not in late], [one for one in rest if one.do in late]):
         _by_node(stage, lambda one: _perform(one, context, living, peers))
 
 
 def _cluster_configuration(
-    joining: Sequence[str], context: UpContext, members: Mapping[str, Member]
+    joining: Sequence[str], context: UpContext, members: Mapping[str, NodeFacts]
 ) -> dict[str, Contents]:
     """For each joining node, the corosync.conf and the keys of a member: a user's cluster has its own."""
     found: dict[str, Contents] = {}
@@ -179,7 +179,7 @@ def _cluster_configuration(
         having = [node.name for node in roster.lab.nodes if node.name in known and known[node.name].conf]
         if not having or not set(joining) & set(roster.machines):
             continue
-        source = max(having, key=lambda name: (name == roster.reference, members[name].corosync))
+        source = max(having, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
         conf, *keys = SHARED
         files = {conf: members[source].conf.encode()}
         for path in keys:

@@ -18,8 +18,8 @@ from labctl.diagnose.checks.roster import rosters_from
 from labctl.lab import storage
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.cluster import state
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.commands import CRM_MON_SHELL, REPLACE_CONFIGURATION
 from labctl.pacemaker.idle import IDLE
 from labctl.pacemaker.rollback import ClusterState, Rollback
@@ -37,7 +37,7 @@ class LabBaseline:
     """The state to return to. members: the machines that are on.  clusters: by the machine to ask."""
 
     power: Mapping[str, State]
-    members: Mapping[str, Member]
+    members: Mapping[str, NodeFacts]
     clusters: Mapping[str, ClusterState]
 
 
@@ -82,12 +82,12 @@ def _power(engine: Engine) -> dict[str, State]:
 
 
 def _await_members(
-    engine: Engine, known: ResolvedLab, names: Iterable[str], is_ready: Callable[[str, Member], bool]
-) -> dict[str, Member]:
-    """The `rest` of each member lists its shared disks."""
+    engine: Engine, known: ResolvedLab, names: Iterable[str], is_ready: Callable[[str, NodeFacts], bool]
+) -> dict[str, NodeFacts]:
+    """The `answers` of each member list its shared disks."""
     driver = storage.driver(known.lab, known.until)
     question = driver.question(known.lab) if driver else ""
-    members: dict[str, Member] = {}
+    members: dict[str, NodeFacts] = {}
     pending = list(names)
 
     def all_ready() -> bool:
@@ -108,31 +108,31 @@ def _await_members(
     return members
 
 
-def _has_joined(member: Member) -> bool:
-    view = member.view
-    if member.pcsd != member.pcsd_ready:
+def _has_joined(member: NodeFacts) -> bool:
+    view = member.cluster
+    if member.has_pcsd != member.runs("pcsd"):
         return False
     if view is None:
-        return not member.pacemaker
+        return not member.runs("pacemaker")
     return bool(view.dc) and not (view.being_fenced or any(n.pending or n.unclean for n in view.nodes))
 
 
-def _is_back(name: str, member: Member, earlier: Member) -> bool:
+def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
     """Raises ActionFailed for a difference that does not go away by waiting."""
 
-    def setup(of: Member) -> tuple[object, ...]:
-        return of.conf, of.corosync, of.pacemaker, of.pcsd, of.qnetd
+    def setup(of: NodeFacts) -> tuple[object, ...]:
+        return of.conf, of.runs("corosync"), of.runs("pacemaker"), of.has_pcsd, of.runs("corosync-qnetd")
 
     if setup(member) != setup(earlier):
         raise _incomplete(
             Text("corosync.conf or the running cluster services of {node} are different", node=name)
         )
-    if not (_has_joined(member) and set(member.rest) >= set(earlier.rest)):
+    if not (_has_joined(member) and set(member.answers) >= set(earlier.answers)):
         return False
-    if member.view is None or earlier.view is None:
+    if member.cluster is None or earlier.cluster is None:
         return True
     # A remote node may return only with its resource.
-    return member.view.healthy >= earlier.view.healthy_members
+    return member.cluster.healthy >= earlier.cluster.healthy_members
 
 
 # -- a cluster ------------------------------------------------------------------------------

@@ -12,7 +12,6 @@ from labctl.base.threads import in_parallel
 from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.nodes.storage import disks
@@ -58,7 +57,7 @@ class ObservedLab:
     image: str
     bubble: bool
     machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
-    members: Mapping[str, Member] = field(default_factory=dict)
+    members: Mapping[str, NodeFacts] = field(default_factory=dict)
     storage: ObservedStorage = ObservedStorage()
 
     def state(self, node: str) -> State:
@@ -97,10 +96,10 @@ def observe(
     on = [name for name, machine in machines.items() if machine.state is State.ON]
     more = driver.question(lab) if driver else ""
 
-    def member(name: str) -> Member:
+    def member(name: str) -> NodeFacts:
         own = (facts or {}).get(name)
         if isinstance(own, NodeFacts) and "units" not in own.silent:
-            return state.member_of(own)
+            return own
         # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
         return state.ask(engine.node(name), more)
 
@@ -128,6 +127,6 @@ def observe(
             target=machine.state if machine else State.MISSING,
             machine_current=current,
             config_current=disks.current(lab, paths, on_host=driver.disks_on_host),
-            nodes={name: driver.answered(member.rest) for name, member in members.items()},
+            nodes={name: driver.answered(member.answers) for name, member in members.items()},
         )
     return ObservedLab(image=image, bubble=True, machines=machines, members=members, storage=storage)

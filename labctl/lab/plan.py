@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from labctl.diagnose.checks.roster import Roster
     from labctl.lab.observe import ObservedLab, ObservedStorage
     from labctl.labfile.model import LabSpec, NodeSpec
-    from labctl.nodes.cluster.state import Member
+    from labctl.nodes.facts import NodeFacts
 
 
 class Until(StrEnum):
@@ -132,12 +132,12 @@ def _for_target(storage: ObservedStorage) -> list[PlanAction]:
 
 
 def _for_cluster(
-    node: NodeSpec, member: Member, roster: Roster | None, setup: ClusterSetup
+    node: NodeSpec, member: NodeFacts, roster: Roster | None, setup: ClusterSetup
 ) -> list[PlanAction]:
     """The actions that make a running machine take part in the cluster that lists it, if one does."""
     if not member.conf and setup is not ClusterSetup.NONE:
         return [PlanAction(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
-    if roster and member.conf and not (member.corosync and member.pacemaker):
+    if roster and member.conf and not (member.runs("corosync") and member.runs("pacemaker")):
         reason = Text("corosync or Pacemaker is not running")
         return [PlanAction(Do.START_CLUSTER, node.name, reason, ClusterSetup.KEEP)]
     return []
@@ -146,9 +146,9 @@ def _for_cluster(
 def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[PlanAction]:
     """The actions for the other services of a running machine."""
     actions, found = [], observed.members[node.name]
-    if not found.pcsd:
+    if not found.has_pcsd:
         actions.append(PlanAction(Do.START_PCSD, node.name, Text("pcsd is not running")))
-    if node.role == "qnetd" and found.booted and not found.qnetd:
+    if node.role == "qnetd" and found.booted and not found.runs("corosync-qnetd"):
         actions.append(PlanAction(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))
     served = node.is_member and observed.storage.wanted and observed.storage.target is State.ON
     if served and found.booted and (lacking := observed.storage.lacking(lab, node.name)):
@@ -178,12 +178,12 @@ def _for_machine(
     if machine.state is State.FROZEN:
         return [PlanAction(Do.THAW_NODE, node.name, Text("the node is frozen"), ClusterSetup.KEEP)]
     member = observed.members[node.name]
-    if member.silent:
+    if member.failure:
         return [
             PlanAction(
                 Do.START_NODE,
                 node.name,
-                Text("the node is not responding: {reason}", reason=member.silent),
+                Text("the node is not responding: {reason}", reason=member.failure),
                 ClusterSetup.KEEP,
             )
         ]

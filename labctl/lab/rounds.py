@@ -157,7 +157,7 @@ def _wait_for(
 
 def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpProgress) -> None:
     """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
-    pending = [name for name, member in observed.members.items() if not member.pcsd_ready]
+    pending = [name for name, member in observed.members.items() if not member.runs("pcsd")]
     if not pending:
         return
     timeout = START_SECONDS + apply.PER_NODE_SECONDS * len(pending)
@@ -176,7 +176,7 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
             ) from None
 
     with progress.during(Text("cluster") if context.until is not Until.NODES else Text("nodes")):
-        if any(observed.members[name].pcsd for name in pending):
+        if any(observed.members[name].has_pcsd for name in pending):
             progress.say(Text("waiting for pcsd"))
         apply.together(pending, wait)
 
@@ -185,7 +185,7 @@ def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
     if context.until is Until.NODES:
         return all(member.booted for member in observed.members.values())
     is_formed = all(
-        waits.is_formed(roster) and all(observed.members[node.name].pcsd for node in roster.lab.nodes)
+        waits.is_formed(roster) and all(observed.members[node.name].has_pcsd for node in roster.lab.nodes)
         for roster in observed.rosters(context.lab)
         if roster.found
     )

@@ -14,7 +14,6 @@ from labctl.lab.engine import engine_of
 from labctl.lab.examine import examine
 from labctl.lab.logins import Logins
 from labctl.nodes.cluster.pcs import await_pcsd
-from labctl.nodes.cluster.state import member_of
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
 
@@ -33,7 +32,7 @@ def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:
     """Wait for pcsd on nodes that have just booted. Returns whether the facts are out of date."""
     waited = False
     for name, own in facts.items():
-        if isinstance(own, NodeFacts) and "units" not in own.silent and not member_of(own).pcsd_ready:
+        if isinstance(own, NodeFacts) and "units" not in own.silent and not own.runs("pcsd"):
             try:
                 waited |= await_pcsd(engine.node(name))
             except LabError:  # the checks report it

@@ -17,9 +17,9 @@ from labctl.diagnose.checks.roster import ClusterMember, Roster, roster_of, rost
 from labctl.lab.apply import UpContext, together
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.domain import SWITCHED_ON
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.membership import Membership
@@ -67,26 +67,30 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
 
     def await_node(node: NodeSpec) -> None:
-        member = Member()
+        member = NodeFacts()
         restart: Deadline | None = None
 
         def booted() -> bool:
             nonlocal member, restart
             member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
-            if not member.silent or context.engine.is_on(node.name):
+            if not member.failure or context.engine.is_on(node.name):
                 restart = None
             elif restart is None:  # not before: on a busy host, one query can take longer than the limit
                 restart = Deadline(OFF_SECONDS, context)
             elif restart.expired or gave_up(context.engine, node.name):
                 raise ActionFailed(
                     Text("{node} powered off while booting.", node=node.name),
-                    details=member.silent,
+                    details=member.failure,
                     code="node.boot_failed",
                 )
-            if member.silent and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
+            if (
+                member.failure
+                and node.mode == "vm"
+                and (where := stuck_at(context.engine.console(node.name)))
+            ):
                 raise ActionFailed(
                     Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where),
-                    details=member.silent,
+                    details=member.failure,
                     code="node.boot_failed",
                 )
             booting[node.name] = not member.booted
@@ -101,7 +105,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 booted,
                 timeout=context.deadline(BOOT_SECONDS),
                 every=scaled(LOOK_SECONDS, context),
-                last_seen=lambda: member.silent or Text("systemd is still starting units"),
+                last_seen=lambda: member.failure or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
         except ActionFailed as error:
@@ -216,10 +220,10 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
         raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
 
 
-def has_settled(member: Member, fencing: bool) -> bool:
+def has_settled(member: NodeFacts, fencing: bool) -> bool:
     """Whether waiting for this node's Pacemaker is over: its cluster is complete, or it does not run."""
-    if (view := member.view) is None:
-        return member.booted and not member.pacemaker
+    if (view := member.cluster) is None:
+        return member.booted and not member.runs("pacemaker")
     is_complete = all(node.remote or node.name in view.healthy for node in view.nodes)
     return view.quorate and is_complete and not (view.being_fenced or (fencing and view.stopped_devices))
 

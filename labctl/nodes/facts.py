@@ -26,6 +26,7 @@ FORMAT = 1
 TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow
 # What says something by its exit code, and a tool that a node can do without.
 MAY_FAIL = frozenset({"boot", "filter"})
+LATE_UNITS = frozenset({"pcsd.service", "pcsd-ruby.service", "multi-user.target"})
 
 
 @dataclass(frozen=True)
@@ -128,8 +129,9 @@ class ProbeFailure:
 class NodeFacts:
     """What the probe found in one node. A fact that the request has not asked for keeps its default."""
 
-    hostname: str
-    uptime: float
+    hostname: str = ""
+    uptime: float = 0.0
+    failure: str = ""  # why the node did not answer; only from labctl.nodes.cluster.state.ask
     clock: tuple[float, float] = (0.0, 0.0)  # the least and most seconds that it is ahead of labctl's
     units: Mapping[str, Unit] = field(default_factory=dict)  # only those that are loaded
     failed_units: tuple[str, ...] = ()
@@ -176,6 +178,20 @@ class NodeFacts:
         addresses = tuple(one.partition("/")[0] for nic in self.nics.values() for one in nic.addresses)
         own = tuple(address for address in addresses if not address.startswith("127."))
         return Membership(self.conf, self.hosts, own, self.corosync, self.cluster, self.connections)
+
+    @property
+    def booted(self) -> bool:
+        """Whether all units have started, except perhaps pcsd, which has its own wait."""
+        is_nearly_up = self.boot == "starting" and bool(self.jobs) and LATE_UNITS.issuperset(self.jobs)
+        return is_nearly_up or self.boot in ("running", "degraded")
+
+    @property
+    def has_pcsd(self) -> bool:
+        """Whether pcsd is running or starting."""
+        return self.runs("pcsd", "activating") or "pcsd.service" in self.jobs
+
+    def runs(self, unit: str, *other_states: str) -> bool:
+        return unit in self.units and self.units[unit].active in ("active", *other_states)
 
     def unit(self, *names: str) -> Unit | None:
         """The first of these units that the node has: families name some differently."""

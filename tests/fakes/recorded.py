@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any, cast
 
 from labctl.base.run import RunResult
-from labctl.nodes.cluster.state import Member, member_of
 from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 
 Table = dict[str, NodeFacts | ProbeFailure]
@@ -52,9 +51,14 @@ def answer(*, units: str = "", conf: str = "", **outputs: str) -> RunResult:
     return RunResult(PROBE, 0, json.dumps(whole), "")
 
 
-def member(**outputs: str) -> Member:
+def member(**outputs: str) -> NodeFacts:
     """From the arguments of answer()."""
-    return member_of(parse_node(json.loads(answer(**outputs).stdout)))
+    return parse_node(json.loads(answer(**outputs).stdout))
+
+
+def running(*units: str, conf: str = "") -> NodeFacts:
+    """A node that has booted, and on which these units are active."""
+    return member(units=" ".join(f"{unit}=active" for unit in units), boot="running", conf=conf)
 
 
 def edited(edit: Edit, *nodes: str) -> Table:

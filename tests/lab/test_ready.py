@@ -52,12 +52,12 @@ def test_a_restore_reports_a_pcsd_that_fails_to_start(make_lab: MakeLab) -> None
 def test_a_restore_leaves_a_disabled_pcsd_alone(make_lab: MakeLab) -> None:
     lab = make_lab("t-ready")
     lab.up("--nodes", "2", "--until", "nodes")
-    assert lab.member("node2").pcsd_ready
+    assert lab.member("node2").runs("pcsd")
     lab.on("node2", "systemctl", "disable", "--now", "pcsd")
     lab.snapshot("create", "disabled")
     lab.snapshot("restore", "disabled")
-    assert lab.member("node1").pcsd_ready
-    assert not lab.member("node2").pcsd
+    assert lab.member("node1").runs("pcsd")
+    assert not lab.member("node2").has_pcsd
 
 
 def test_pcs_works_right_after_the_start_of_an_exercise(make_lab: MakeLab) -> None:

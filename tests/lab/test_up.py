@@ -80,9 +80,9 @@ def test_a_dry_run_on_damage_touches_nothing(main: Driver) -> None:
     main.on("node2", "systemctl", "stop", "pcsd")
     said = main.up_json("--dry-run")
     assert dos(said) == [("start-pcsd", "node2")]
-    assert not main.member("node2").pcsd
+    assert not main.member("node2").has_pcsd
     assert dos(main.up_json()) == dos(said)
-    assert main.member("node2").pcsd
+    assert main.member("node2").has_pcsd
 
 
 def test_heals_a_stopped_corosync(main: Driver) -> None:
@@ -224,7 +224,7 @@ def test_nodes_first_then_the_cluster(make_lab: MakeLab) -> None:
     lab = make_lab("t-steps")
     lab.up("--nodes", "2", "--until", "nodes")
     assert lab.json("status")["state"] == "nodes"
-    assert not any(lab.member(node).conf or lab.member(node).corosync for node in ("node1", "node2"))
+    assert not any(lab.member(node).conf or lab.member(node).runs("corosync") for node in ("node1", "node2"))
     assert lab.json("validate", check=False)["failed"] == 0
     assert lab.up_json("--until", "nodes")["changed"] is False
     assert ("join-cluster", "node1") in dos(lab.up_json())

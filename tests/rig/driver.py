@@ -22,9 +22,9 @@ from labctl.bubble import start as bubble
 from labctl.bubble.start import Bubble
 from labctl.lab.engine import engine_of
 from labctl.nodes.cluster import state
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.podman import PodmanEngine
+from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.status import ClusterView
 from tests.rig.errors import error_codes
 from tests.rig.sharing import PREFIX, Share
@@ -184,14 +184,14 @@ class Driver:
         """When the node's machine was last switched on: another value after any power cycle."""
         return self.engine.observe()[node].started
 
-    def member(self, node: str) -> Member:
+    def member(self, node: str) -> NodeFacts:
         return state.ask(self.engine.node(node))
 
     def view(self, *nodes: str) -> ClusterView | None:
         """The cluster as the first of these nodes sees it that sees any; a restarting podman sees none."""
         for node in nodes or ALL:
             with contextlib.suppress(LabError):
-                if view := self.member(node).view:
+                if view := self.member(node).cluster:
                     return view
         return None
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import socket
 
 from labctl.guest.scripts import probe
@@ -19,6 +20,7 @@ OWN_LOG_LINE = b"Current ping state"  # caused by `crmadmin --status` (handle_pi
 MAX_LOG_BYTES = 65536
 # The kernel shortens a process's name to 15 characters.
 PACEMAKER_DAEMONS = ("pacemaker-based", "pacemaker-contr", "pacemaker-fence")
+PROCESS = re.compile(r"(\d+) \((.*)\) (\S)")
 SERVERS = ("pcsd", "corosync-qnetd")
 # What decides whether a name resolves, and whether pcsd accepts a token.
 ACCESS_FILES = (
@@ -143,11 +145,8 @@ def systemd_version(pace: float) -> object:
 
 def _processes() -> list[tuple[str, str, str]]:
     """The id, name and state of each process (proc_pid_stat(5))."""
-    processes = []
-    for pid in filter(str.isdecimal, probe.listing("/proc")):
-        name, _, fields = probe.text(f"/proc/{pid}/stat").partition("(")[2].rpartition(") ")
-        processes.append((pid, name, fields[:1]))
-    return processes
+    stats = (probe.text(f"/proc/{pid}/stat") for pid in probe.listing("/proc") if pid.isdecimal())
+    return [(match[1], match[2], match[3]) for stat in stats if (match := PROCESS.match(stat))]
 
 
 def _file_version(path: str) -> tuple[int, ...]:

@@ -59,21 +59,15 @@ class KeptResults:
     def collect(self, request: Mapping[str, Any], versions: Mapping[str, object]) -> dict[str, Any]:
         """versions: by part. They are older than the results, so a change during the run is not lost."""
         wanted = {**probe.commands(request), **{name: request[name] for name in probe.NETWORK_TESTS}}
-        keys = {
-            name: ((name, repr(arguments), "cib" in wanted), version)
-            for name, arguments in wanted.items()
-            if (version := versions.get(PARTS.get(name.partition(":")[0], ""))) is not None
-        }
-        known = {
-            name: self._kept[key][1]
-            for name, (key, version) in keys.items()
-            if key in self._kept and self._kept[key][0] == version
-        }
+        parts = {name: versions.get(PARTS.get(name.partition(":")[0], "")) for name in wanted}
+        keys = {name: (name, repr(wanted[name]), "cib" in wanted) for name in wanted}
+        kept = {name: self._kept[key] for name, key in keys.items() if key in self._kept}
+        known = {name: result for name, (version, result) in kept.items() if version == parts[name]}
         document = probe.collect(request, known)
-        for name, (key, version) in keys.items():
+        for name, key in keys.items():
             result = document[name] if name in probe.NETWORK_TESTS else document["commands"].get(name)
-            if result and self._keeps(name, result):
-                self._kept[key] = version, result
+            if result and parts[name] is not None and self._keeps(name, result):
+                self._kept[key] = parts[name], result
         return document
 
 

@@ -35,7 +35,6 @@ if __name__ == "__main__":
     request = json.loads(sys.argv[1])
     while True:
         state = {name: output_of(command) for name, command in COMMANDS.items()}
-        sys.stdout.write(json.dumps({"time": time.time(), "disks": {}, **state}) + "\n")
-        sys.stdout.flush()
+        print(json.dumps({"time": time.time(), "disks": {}, **state}), flush=True)
         if request["once"] or (select.select([0], [], [], POLL_SECONDS)[0] and not os.read(0, 4096)):
             break

@@ -18,8 +18,8 @@ from labctl.lab import machines as machines_of_lab
 from labctl.lab.snapshots import copying, memory, swap
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.facts import NodeFacts
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
 FROZEN_COPY_BYTES = 64 * 1024**2
@@ -167,7 +167,7 @@ def _observe(
     if flushed:
         say(Text("flushing the shared disks"))
 
-    def one(name: str) -> Member:
+    def one(name: str) -> NodeFacts:
         if flushed:
             try:
                 engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
@@ -179,6 +179,6 @@ def _observe(
                         refused=error.message,
                     )
                 )
-        return Member() if fast else state.ask(engine.node(name))
+        return NodeFacts() if fast else state.ask(engine.node(name))
 
-    return machines, any(member.view and member.view.quorate for member in in_parallel(one, on))
+    return machines, any(member.cluster and member.cluster.quorate for member in in_parallel(one, on))

@@ -260,11 +260,11 @@ def _await_quorum(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> bool:
         members = []
         for node in lab.nodes:
             member = state.ask(engine.node(node.name))
-            if member.view and member.view.quorate and member.view.dc:
+            if member.cluster and member.cluster.quorate and member.cluster.dc:
                 return "yes"
-            last = Joined(": ", [node.name, member.silent or Text("no quorum")])
+            last = Joined(": ", [node.name, member.failure or Text("no quorum")])
             members.append(member)
-        disabled = all(member.booted and not member.corosync for member in members)
+        disabled = all(member.booted and not member.runs("corosync") for member in members)
         return "disabled" if disabled else ""
 
     with closing(engine_of(paths)) as engine:

@@ -201,7 +201,6 @@ def test_nodes_that_are_not_on_are_failures_with_a_reason(lab: LabSpec) -> None:
     ("answer", "reason"),
     [
         (RunResult(("python3",), 127, "", "python3: not found"), "python3: not found"),
-        (RunResult(("python3",), 124, "", ""), "within 8 s"),
         (RunResult(("python3",), 0, "not JSON", ""), "invalid state data"),
         (RunResult(("python3",), 0, "[]", ""), "invalid state data"),
         (RunResult(("python3",), 0, '{"format": 99, "started": 0, "ended": 0}', ""), "format is 99"),

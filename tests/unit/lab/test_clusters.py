@@ -22,7 +22,6 @@ from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import base_files
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, Unit
 from tests.fakes import recorded
@@ -132,14 +131,17 @@ def test_mistakes(tmp_path: Path, services: str, code: str, key: str) -> None:
 # -- the plan --------------------------------------------------------------------------------------
 
 
-def seen(lab: LabSpec, **changed: Member) -> ObservedLab:
+def seen(lab: LabSpec, **changed: NodeFacts) -> ObservedLab:
     """A lab that is as it should be, but for some machines."""
     members = {}
     for each in lab.clusters:
         conf = corosync_conf(each, cluster_uuid="u", logfile="/l")
-        well = Member(conf=conf, booted=True, corosync=True, pacemaker=True, pcsd=True)
+        well = recorded.running("corosync", "pacemaker", "pcsd", conf=conf)
         members |= {node.name: well for node in each.nodes}
-    members |= {node.name: Member(booted=True, pcsd=True, qnetd=node.role == "qnetd") for node in lab.others}
+    members |= {
+        node.name: recorded.running("pcsd", *["corosync-qnetd"] * (node.role == "qnetd"))
+        for node in lab.others
+    }
     machines = {
         node.name: ObservedMachine(node.name, State.ON, spec_hash=node.spec_hash(lab)) for node in lab.nodes
     }
@@ -158,7 +160,7 @@ def test_nothing_to_do_where_all_is_well(scenario: str) -> None:
 
 def test_a_host_for_qnetd_is_healed_and_joins_no_cluster() -> None:
     lab = lab_of("qdevice")
-    stopped = seen(lab, qdevice=Member(booted=True, pcsd=True))
+    stopped = seen(lab, qdevice=recorded.running("pcsd"))
     assert does(plan(lab, stopped, Until.ALL)) == [(Do.START_QNETD, "qdevice", ClusterSetup.NONE)]
     assert plan(lab, stopped, Until.NODES) == []
     gone = replace(
@@ -169,7 +171,7 @@ def test_a_host_for_qnetd_is_healed_and_joins_no_cluster() -> None:
 
 def test_a_lost_node_joins_its_own_cluster() -> None:
     lab = lab_of("dr")
-    bare = Member(booted=True, pcsd=True)
+    bare = recorded.running("pcsd")
     both = seen(lab, node3=bare, node4=bare)
     assert does(plan(lab, both, Until.ALL)) == [
         (Do.JOIN_CLUSTER, "node3", ClusterSetup.FIRST),

@@ -13,7 +13,6 @@ from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.cib import fence_devices, first_cib
 from labctl.nodes.cluster.files import hosts_with
-from labctl.nodes.cluster.state import member_of
 from labctl.nodes.facts import NodeFacts, Unit
 from labctl.pacemaker.cib.policy import ClusterPolicy, LocationScore, parse_cib
 from tests.fakes import recorded
@@ -69,13 +68,10 @@ def test_names_are_restored_and_those_of_others_stay(lab: LabSpec) -> None:
 def test_a_node_is_planned_for_by_its_facts() -> None:
     own = recorded.facts("healthy")["node1"]
     assert isinstance(own, NodeFacts)
-    member = member_of(
-        replace(own, conf="totem {\n cluster_name: mine\n}\n", boot="running", answers=("a b",))
-    )
-    assert (member.booted, member.corosync, member.pacemaker, member.pcsd) == (True, True, True, True)
-    assert ("mine" in member.conf, member.rest, member.silent) == (True, ("a b",), "")
+    member = replace(own, boot="running")
+    assert all((member.booted, member.runs("corosync"), member.runs("pacemaker"), member.has_pcsd))
     starting = replace(own, boot="starting", jobs=("pcsd.service",), units={})
-    assert (member_of(starting).booted, member_of(starting).pcsd, member_of(starting).corosync) == (
+    assert (starting.booted, starting.has_pcsd, starting.runs("corosync")) == (
         True,
         True,
         False,

@@ -10,9 +10,10 @@ from labctl.lab.observe import ObservedLab, ObservedStorage
 from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import ObservedMachine, State
+from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage.base import NodeDisks
+from tests.fakes import recorded
 
 NAMES = ("node1", "node2", "node3", "node4")
 
@@ -31,8 +32,8 @@ def machine(lab: LabSpec, name: str, state: State = State.ON, spec: str | None =
     return ObservedMachine(name, state, spec_hash=spec if spec is not None else lab.node(name).spec_hash(lab))
 
 
-def healthy(lab: LabSpec, **changed: Member) -> ObservedLab:
-    member = Member(conf=conf(lab, *NAMES), booted=True, corosync=True, pacemaker=True, pcsd=True)
+def healthy(lab: LabSpec, **changed: NodeFacts) -> ObservedLab:
+    member = recorded.running("corosync", "pacemaker", "pcsd", conf=conf(lab, *NAMES))
     return ObservedLab(
         image="i",
         bubble=True,
@@ -65,7 +66,7 @@ def test_until_nodes_makes_no_cluster(lab: LabSpec) -> None:
 
 
 def test_bare_nodes_are_joined_into_a_new_cluster_later(lab: LabSpec) -> None:
-    bare = Member(booted=True, pcsd=True)
+    bare = recorded.running("pcsd")
     observed = healthy(lab, **dict.fromkeys(NAMES, bare))
     assert does(plan(lab, observed, Until.ALL)) == [
         (Do.JOIN_CLUSTER, name, ClusterSetup.FIRST) for name in NAMES
@@ -87,8 +88,8 @@ def test_a_removed_node_joins_the_cluster_that_lives(lab: LabSpec) -> None:
 
 
 def test_a_cluster_built_by_hand_is_left_alone(lab: LabSpec) -> None:
-    three = Member(conf=conf(lab, *NAMES[:3]), booted=True, corosync=True, pacemaker=True, pcsd=True)
-    observed = healthy(lab, **dict.fromkeys(NAMES[:3], three), node4=Member(booted=True, pcsd=True))
+    three = recorded.running("corosync", "pacemaker", "pcsd", conf=conf(lab, *NAMES[:3]))
+    observed = healthy(lab, **dict.fromkeys(NAMES[:3], three), node4=recorded.running("pcsd"))
     assert plan(lab, observed, Until.ALL) == []
 
 
@@ -115,7 +116,7 @@ def test_a_machine_that_is_not_on_comes_back(lab: LabSpec, state: State, expecte
 
 
 def test_daemons_that_do_not_run_are_started(lab: LabSpec) -> None:
-    stopped = Member(conf=conf(lab, *NAMES), booted=True, corosync=True, pacemaker=False, pcsd=False)
+    stopped = recorded.running("corosync", conf=conf(lab, *NAMES))
     assert does(plan(lab, healthy(lab, node3=stopped), Until.ALL)) == [
         (Do.START_CLUSTER, "node3", ClusterSetup.KEEP),
         (Do.START_PCSD, "node3", ClusterSetup.NONE),
@@ -123,7 +124,7 @@ def test_daemons_that_do_not_run_are_started(lab: LabSpec) -> None:
 
 
 def test_a_silent_node_is_power_cycled(lab: LabSpec) -> None:
-    [action] = plan(lab, healthy(lab, node1=Member(silent="no answer")), Until.ALL)
+    [action] = plan(lab, healthy(lab, node1=NodeFacts(failure="no answer")), Until.ALL)
     assert (action.do, action.node) == (Do.START_NODE, "node1")
     assert "no answer" in action.reason
 

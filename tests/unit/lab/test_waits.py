@@ -16,9 +16,8 @@ from labctl.lab.apply import UpContext
 from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.corosync import corosync_conf
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import ObservedMachine, State
-from labctl.nodes.facts import TargetFacts
+from labctl.nodes.facts import NodeFacts, TargetFacts
 from labctl.pacemaker.idle import IDLE
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
@@ -124,10 +123,10 @@ def test_a_node_that_is_fenced_during_a_slow_query_is_waited_for(monkeypatch):
 
     def ask(*_, **__):
         if now[0]:
-            return Member(booted=True)
+            return recorded.running()
         now[0] += 2 * OFF_SECONDS
         engine.power_off("node1")
-        return Member(silent="no answer")
+        return NodeFacts(failure="no answer")
 
     monkeypatch.setattr("labctl.nodes.cluster.state.ask", ask)
     lab = load_lab("x", environment={})

@@ -15,7 +15,6 @@ from labctl.nodes.cluster import secrets
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import base_files, chrony_conf, cluster_files
-from labctl.nodes.cluster.state import Member
 from labctl.nodes.engine.base import File
 from labctl.pacemaker.corosync_status import member_states
 from tests.fakes import recorded
@@ -235,17 +234,18 @@ def test_a_member_is_read_from_one_answer() -> None:
     )
     units = "corosync=active pacemaker=active pcsd=inactive"
     member = recorded.member(units=units, boot="degraded", conf=conf, crm_mon=xml)
-    assert (member.corosync, member.pcsd, member.booted) == (True, False, True)
+    assert (member.runs("corosync"), member.has_pcsd, member.booted) == (True, False, True)
     assert member.membership.cluster_name == "ha"
     assert [one.name for one in member.membership.nodelist] == ["node1.example.com"]
-    view = member.view
+    view = member.cluster
     assert view is not None
     assert view.healthy == {"node1.example.com"}
     assert view.stopped_devices == ("fence-node2",)
 
 
 def test_a_node_without_a_cluster_has_no_view() -> None:
-    assert recorded.member(units="corosync=inactive") == Member()
+    member = recorded.member(units="corosync=inactive")
+    assert (member.cluster, member.conf, member.runs("corosync"), member.failure) == (None, "", False, "")
 
 
 def test_joined_members_are_known_by_their_addresses() -> None:

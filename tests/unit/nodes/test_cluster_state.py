@@ -55,16 +55,16 @@ def test_a_node_has_booted_when_it_waits_for_pcsd_alone(boot, jobs, booted):
 
 def test_units_that_run_and_pcsd_that_is_being_started() -> None:
     member = recorded.member(units="corosync=active pacemaker=activating pcsd=activating")
-    assert (member.corosync, member.pacemaker, member.pcsd) == (True, False, True)
-    assert not recorded.member(units="pcsd=failed").pcsd
-    assert recorded.member(units="pcsd=inactive", jobs="7 pcsd.service start waiting").pcsd
+    assert (member.runs("corosync"), member.runs("pacemaker"), member.has_pcsd) == (True, False, True)
+    assert not recorded.member(units="pcsd=failed").has_pcsd
+    assert recorded.member(units="pcsd=inactive", jobs="7 pcsd.service start waiting").has_pcsd
 
 
 def test_a_hanging_tool_does_not_look_like_a_stopped_daemon():
     engine, document = FakeEngine(on=["node1"]), recorded.document("healthy", "node1")
     document["commands"]["crm_mon"] = {"rc": None, "out": "", "err": f"{TIMED_OUT} 12 s"}
     engine.script(recorded.PROBE, RunResult((), 0, json.dumps(document), ""))
-    assert ask(engine.node("node1")).silent
+    assert ask(engine.node("node1")).failure
     assert membership(engine.node("node1")) is None
 
 
@@ -103,4 +103,4 @@ def test_a_node_is_asked_until_the_condition_holds_or_it_falls_silent():
     assert ask_until(engine.node("node1"), lambda _: next(verdicts)).booted
     assert len(engine.called("run")) == 2
     engine.power_off("node1")
-    assert ask_until(engine.node("node1"), lambda _: pytest.fail("a silent node has no state")).silent
+    assert ask_until(engine.node("node1"), lambda _: pytest.fail("a silent node has no state")).failure

@@ -7,8 +7,7 @@ import json
 from typing import Any
 
 from labctl.base.text import Text
-from labctl.nodes.cluster.state import LATE
-from labctl.nodes.facts import Facts, NodeFacts, Unit
+from labctl.nodes.facts import LATE_UNITS, Facts, NodeFacts, Unit
 
 Fingerprint = dict[str, dict[str, Any]]
 
@@ -44,7 +43,7 @@ def _of_node(fact: NodeFacts) -> dict[str, Any]:
 
 def _unit(fact: NodeFacts, name: str, unit: Unit) -> str:
     """A unit that starts late counts as active while it is starting, so callers need not wait for it."""
-    coming = f"{name}.service" in LATE.intersection(fact.jobs)
+    coming = f"{name}.service" in LATE_UNITS.intersection(fact.jobs)
     return f"{'active' if coming else unit.active}, {unit.enabled}"
 
 

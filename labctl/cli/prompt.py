@@ -39,6 +39,7 @@ ALLOWED = {
     "status": "watch events",
     "validate": "verbose",
     "why": "names",
+    "audit": "depth cluster verbose",
     "logs": "node follow lines unit",
     "wait resource": "name state on not_on timeout",
     "wait node": "name state timeout",

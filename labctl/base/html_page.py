@@ -7,6 +7,7 @@ import re
 
 from labctl.base.context import Context
 
+POLICY = "default-src 'none'; style-src 'unsafe-inline'"
 STYLE = """
 @page { margin: 18mm }
 body { font: 11pt/1.5 system-ui, "Noto Sans CJK KR", "Malgun Gothic", sans-serif; max-width: 46em;
@@ -31,5 +32,7 @@ def document(title: str, body: str, context: Context, style: str = "") -> str:
     """A complete document in the context's language. body: HTML.  style: additional rules."""
     return (
         f'<!doctype html>\n<html lang="{context.language}">\n<meta charset="utf-8">\n'
+        f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">\n'
+        '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
         f"<title>{inline(title, context)}</title>\n<style>{STYLE}{style}</style>\n{body}\n</html>\n"
     )

@@ -15,7 +15,7 @@ from labctl.base.text import Text, printable
 from labctl.cli import console
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
-from labctl.cli.options import FamilyOption, JsonOption, LabOption, open_lab, showing_progress
+from labctl.cli.options import FamilyOption, JsonOption, LabOption, cli_context, open_lab, showing_progress
 from labctl.cli.status_text import print_events
 from labctl.cli.why_text import print_overview
 
@@ -94,7 +94,7 @@ def why(
         from labctl.base.files import write
         from labctl.cli import why_page
 
-        write(page, why_page.page(overview))
+        write(page, why_page.page(overview, cli_context()))
     if as_json:
         console.document(overview.document())
     else:

@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from labctl.api.why_overview import Overview
+from labctl.base import html_page
+from labctl.base.context import Context
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.why_text import closing, date_and_time, moment, remarks, sections, shown
@@ -17,13 +19,13 @@ KINDS = {
     **dict.fromkeys(("stopped", "demoted", "shutdown", "fence-delayed"), "plain"),
     **dict.fromkeys(("to-fence", "fenced", "fence-requested"), "fence"),
 }
-POLICY = "default-src 'none'; style-src 'unsafe-inline'"
+TITLE = Text("What happened in the cluster")
 STYLE = """
 :root { color-scheme: light dark; --line: #8885; --bad: #d5372c;
   --good: #21863c; --fence: #a256d6; --plain: #888 }
-body { font: 15px/1.5 system-ui, sans-serif; max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
-section { border-top: 1px solid var(--line); margin-top: 2rem }
-h2 { font-size: 1.1rem } h3 { font-size: 1rem; margin: .8rem 0 0 } ul { margin: 0 }
+body { max-width: 70em; padding: 1em }
+section { margin-top: 3em } h2 { margin-bottom: .8em } h3 { font-size: 1em; margin: .8em 0 0 }
+ul, li { margin: 0 }
 li, h2, .lane > span { overflow-wrap: anywhere } time { font-variant-numeric: tabular-nums; opacity: .75 }
 .lane { display: grid; grid-template-columns: 11rem 1fr; gap: 1rem; align-items: center }
 .track { position: relative; height: 1.6rem; border-bottom: 1px solid var(--line) }
@@ -38,20 +40,16 @@ li, h2, .lane > span { overflow-wrap: anywhere } time { font-variant-numeric: ta
 """
 
 
-def page(overview: Overview) -> str:
-    return "\n".join(_page(overview)) + "\n"
+def page(overview: Overview, context: Context) -> str:
+    return html_page.document(TITLE, "\n".join(_body(overview)), context, STYLE)
 
 
 def _text(text: str) -> str:
     return html.escape(console.translate(shown(text)))
 
 
-def _page(overview: Overview) -> Iterator[str]:
-    title = _text(Text("What happened in the cluster"))
-    yield f'<!doctype html>\n<html lang="{console.language().code}">\n<meta charset="utf-8">'
-    yield f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">'
-    yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
-    yield f"<title>{title}</title>\n<style>{STYLE}</style>\n<h1>{title}</h1>"
+def _body(overview: Overview) -> Iterator[str]:
+    yield f"<h1>{_text(TITLE)}</h1>"
     yield from (f"<p>{_text(line)}</p>" for line in (*remarks(overview), *closing(overview)))
     for reason in overview.reasons:
         yield f"<p>{_text(reason.message)} <code>{_text(reason.hint)}</code></p>"
@@ -69,7 +67,6 @@ def _page(overview: Overview) -> Iterator[str]:
             yield from (f"<li>{_text(line)}</li>" for line in lines)
             yield "</ul>"
         yield "</section>"
-    yield "</html>"
 
 
 def _timeline(overview: Overview, number: int) -> Iterator[str]:

@@ -88,7 +88,7 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
     lost = False  # a node without quorum has left the others, not they it
     for at, host, statement in _statements(lines):
         if statement.kind in REPORTED:
-            yield LogEvent(at, *statement[:5])
+            yield LogEvent(at, *statement.key[:5])
         elif statement.kind == "corosync-started":
             members = None  # whom a node meets when it starts has not joined just now
         elif statement.kind == "quorate":

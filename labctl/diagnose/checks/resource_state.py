@@ -8,8 +8,8 @@ from labctl.pacemaker.status import ClusterView, Resource
 
 
 def short(host: str) -> str:
-    """The short hostname: node1 for node1.example.com."""
-    return host.partition(".")[0]
+    """The short hostname: node1 for node1.example.com. An address stays as it is."""
+    return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
 
 
 def names_of(resource: Resource) -> tuple[str, ...]:

@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from labctl.base.text import Text
+from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.incidents.draft import RESTARTS, IncidentDraft, node_of
 from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.result import IncidentCause
-from labctl.diagnose.incidents.sentences import clause, duration, is_timeout, names, short
+from labctl.diagnose.incidents.sentences import clause, duration, is_timeout, names
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.records import LogRecord
 

@@ -11,6 +11,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile, Cancelled, LabError
 from labctl.base.text import Text
+from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.incidents.account import Narrator
 from labctl.diagnose.incidents.confirm import SchedulerVerdict, confirm
 from labctl.diagnose.incidents.draft import IncidentDraft, node_of
@@ -18,7 +19,7 @@ from labctl.diagnose.incidents.grouping import group
 from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import Incident
-from labctl.diagnose.incidents.sentences import duration, short
+from labctl.diagnose.incidents.sentences import duration
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.twin.passwords import masker
 from labctl.pacemaker.cib.clones import primitive_of

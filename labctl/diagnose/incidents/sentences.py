@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
 from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.timeline import sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage, node_of
 from labctl.diagnose.why.suspects_constraints import listed
@@ -27,11 +27,6 @@ CLAUSES = {
     "not-unfenced": Text("the unfencing of {node} failed: {reason}"),
     "outlived-fencing": Text("{node} was still running when it learned of its own fencing"),
 }
-
-
-def short(node: str) -> str:
-    """Without its domain, unless the name is an address."""
-    return node if re.fullmatch(r"[\d.]+", node) else node.partition(".")[0]
 
 
 def names(nodes: Iterable[str]) -> str:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
+from labctl.diagnose.checks.resource_state import short
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CLONES, META, PARAMETERS, CibConfiguration, CibOptions, CibPair
@@ -170,7 +170,7 @@ class ExplainedCluster:
 
     @cached_property
     def _short(self) -> dict[str, str]:
-        names = {node: node.partition(".")[0] for node in self.nodes if not re.fullmatch(r"[\d.]+", node)}
+        names = {node: short(node) for node in self.nodes}
         return names if len(set(names.values())) == len(names) else {}
 
 

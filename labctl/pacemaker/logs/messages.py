@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import cache
 from typing import NamedTuple
 
 
-class Statement(NamedTuple):
+@dataclass(slots=True, eq=False)
+class Statement:
     """The fields are those of labctl.pacemaker.log_events.LogEvent; FORMS shows their use by each kind."""
 
     kind: str
@@ -22,6 +24,11 @@ class Statement(NamedTuple):
     task: str = ""
     reason: str = ""
     detail: str = ""
+
+    @property
+    def key(self) -> tuple[str, str, str, str, str, str]:
+        """Equal for the copies of a message."""
+        return self.kind, self.about, self.node, self.task, self.reason, self.detail
 
 
 class MessageForm(NamedTuple):

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from datetime import date
 
 from labctl.pacemaker.logs.lines import DAY, EPOCH, NO_YEAR, parse_line
-from labctl.pacemaker.logs.messages import statement_of
+from labctl.pacemaker.logs.messages import Statement, statement_of
 
 MAX_RECORDS = 200_000  # the newest are kept
 MAX_TEXT_BYTES = 500  # of a line that is kept as evidence
@@ -20,8 +20,8 @@ NO_YEAR_START = date(NO_YEAR, 1, 1).toordinal()
 TOLERANCE = 2 * DAY  # between a file's last line and its modification time, whatever the zone
 
 
-@dataclass(slots=True, eq=False)
-class LogRecord:
+@dataclass(slots=True, eq=False, kw_only=True)
+class LogRecord(Statement):
     """A Statement with its source. host: the node that has logged it.
 
     at: seconds since 1970 if `zone` is known, which is in seconds east of UTC; otherwise the wall clock.
@@ -33,19 +33,8 @@ class LogRecord:
     file: str
     line: int
     text: bytes
-    kind: str
-    about: str = ""
-    node: str = ""
-    task: str = ""
-    reason: str = ""
-    detail: str = ""
     position: int = 0  # among the merged records; it orders those of the same second
     skew: float = 0.0  # what has been subtracted from the time
-
-    @property
-    def key(self) -> tuple[str, ...]:
-        """Equal for the copies of a message."""
-        return self.kind, self.about, self.node, self.task, self.reason, self.detail
 
 
 @dataclass
@@ -82,11 +71,16 @@ def parse_log(lines: Iterable[tuple[int, bytes]], file: str, host: str, modified
             elif last is not None and at - last > LEAP_YEAR - 7 * DAY:  # a late line from before New Year
                 shift -= LEAP_YEAR
             last, at = at, at + shift
-        source = sys.intern(line.host or host), file, number, raw[:MAX_TEXT_BYTES].rstrip()
-        kind, about, node, task, reason, detail = map(sys.intern, statement)
-        kept.append(
-            (LogRecord(at, line.zone, *source, kind, about, node, task, reason, detail), line.has_year)
+        record = LogRecord(
+            *map(sys.intern, statement.key),
+            at=at,
+            zone=line.zone,
+            host=sys.intern(line.host or host),
+            file=file,
+            line=number,
+            text=raw[:MAX_TEXT_BYTES].rstrip(),
         )
+        kept.append((record, line.has_year))
         count += 1
     log = ParsedLog([record for record, _ in kept], [record for record, dated in kept if not dated])
     log.is_cut = count > len(kept)

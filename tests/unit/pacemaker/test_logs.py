@@ -117,7 +117,7 @@ def test_the_search_in_blocks_finds_what_a_loop_over_all_lines_finds(block, monk
         for number, line in enumerate(map(parse_line, text.splitlines()), 1)
         if line
     )
-    expected = [(number, tuple(own)) for number, own in statements if own and own.kind not in UNUSED]
+    expected = [(number, own.key) for number, own in statements if own and own.kind not in UNUSED]
     assert [(record.line, record.key) for record in parsed(text).records] == expected != []
 
 

@@ -19,6 +19,10 @@ KINDS = {
     **dict.fromkeys(("stopped", "demoted", "shutdown", "fence-delayed"), "plain"),
     **dict.fromkeys(("to-fence", "fenced", "fence-requested"), "fence"),
 }
+LEGEND = {
+    "mark cause": Text("first cause"), "mark bad": Text("fault"), "mark fence": Text("fencing"),
+    "mark plain": Text("stop"), "mark good": Text("start or return"), "bar": Text("downtime"),
+}  # fmt: skip
 TITLE = Text("What happened in the cluster")
 STYLE = """
 :root { color-scheme: light dark; --line: #8885; --bad: #d5372c;
@@ -27,16 +31,20 @@ body { max-width: 70em; padding: 1em }
 section { margin-top: 3em } h2 { margin-bottom: .8em } h3 { font-size: 1em; margin: .8em 0 0 }
 ul, li { margin: 0 }
 li, h2, .lane > span { overflow-wrap: anywhere } time { font-variant-numeric: tabular-nums; opacity: .75 }
-.lane { display: grid; grid-template-columns: 11rem 1fr; gap: 1rem; align-items: center }
+.lane { display: grid; grid-template-columns: min(11rem, 30%) 1fr; gap: 1rem; align-items: center }
+.lane[data-resource] { font-style: italic } .lane, .legend { print-color-adjust: exact }
 .track { position: relative; height: 1.6rem; border-bottom: 1px solid var(--line) }
 .axis { display: flex; justify-content: space-between; font-size: .85rem }
 .mark, .bar { position: absolute; top: .4rem; height: .8rem; background: var(--bad) }
 .mark { width: .8rem; margin-left: -.4rem; border-radius: 50%; outline: 1px solid Canvas }
 .bar { min-width: 2px; opacity: .55 }
-.legend .mark { position: static; display: inline-block; margin: 0 .3rem 0 1rem }
+.legend span { white-space: nowrap } .legend .bar { width: 1.6rem }
+.legend .mark, .legend .bar { position: static; display: inline-block; margin: 0 .4rem -.1rem 1rem }
 .good { background: var(--good) } .plain { background: var(--plain) }
-.fence { background: var(--fence); border-radius: 0 } .cause { box-shadow: 0 0 0 3px var(--bad) }
-.code li { font: 12.5px/1.5 ui-monospace, monospace } .legend { font-size: .85rem; text-align: right }
+.fence { background: var(--fence); border-radius: 0; z-index: 1 } .bad { z-index: 1 }
+.cause { box-shadow: 0 0 0 4px var(--bad) }
+.code li { font: 12.5px/1.5 ui-monospace, monospace; white-space: pre-wrap }
+.legend { font-size: .85rem; text-align: right }
 """
 
 
@@ -70,7 +78,7 @@ def _body(overview: Overview) -> Iterator[str]:
 
 
 def _timeline(overview: Overview, number: int) -> Iterator[str]:
-    """A lane for each node with its events, and one for each downtime."""
+    """A lane for each node with its events, and one for each resource with its downtime."""
     incident = overview.incidents[number]
     lanes: dict[str, list[Mark]] = {
         node: [] for node in sorted({*incident.nodes, *(log.node for log in overview.logs)})
@@ -99,17 +107,15 @@ def _timeline(overview: Overview, number: int) -> Iterator[str]:
             f' title="{moment(overview, time):%H:%M:%S} {_text(message)}"></span>'
             for time, kind, message in marks
         ))  # fmt: skip
+    bars: dict[str, list[str]] = {}
     for outage in incident.downtime:
         left, right = percent(outage.start), percent(outage.end) if outage.end else 100
         style = f"left:{left:.2f}%;width:{right - left:.2f}%"
-        yield lane(
-            "resource",
-            outage.resource,
-            f'<span class="bar" style="{style}" title="{_text(outage.message)}"></span>',
+        bars.setdefault(outage.resource, []).append(
+            f'<span class="bar" style="{style}" title="{_text(outage.message)}"></span>'
         )
+    yield from (lane("resource", resource, "".join(own)) for resource, own in bars.items())
     ends = "".join(f"<time>{moment(overview, time):%H:%M:%S}</time>" for time in (first, last))
     yield f'<div class="lane"><span></span><div class="axis">{ends}</div></div>'
-    legend = {"cause": Text("first cause"), "bad": Text("fault"), "fence": Text("fencing"),
-              "plain": Text("stop"), "good": Text("start or return")}  # fmt: skip
-    keys = "".join(f'<span class="mark {kind}"></span>{_text(label)}' for kind, label in legend.items())
-    yield f'<div class="legend">{keys}</div>'
+    keys = (f'<span><span class="{style}"></span>{_text(label)}</span>' for style, label in LEGEND.items())
+    yield f'<div class="legend">{" ".join(keys)}</div>'

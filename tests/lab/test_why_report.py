@@ -92,6 +92,17 @@ def test_the_cause_of_a_move_that_no_log_shows_comes_from_the_input(explain):
     assert incident.hints == ["pcs node unstandby n1"]
 
 
+def test_the_cause_is_found_behind_the_restarts_of_its_dependents(explain):
+    apps = [f"app{number}" for number in range(4)]
+    orders = [element("rsc_order", id=f"after-{app}", first="db", then=app) for app in apps]
+    states = node("n1", result("db"), standby="on"), node("n2", *map(result, apps))
+    restarts = [f"s: Actions: Restart {app} ( n2 ) due to required db start" for app in apps]
+    incident = explain(
+        [(4, "n2", *restarts), *MOVE], cib(*map(primitive, apps), primitive("db"), *orders, *states)
+    )
+    assert (incident.cause.code, incident.cause.node) == ("standby", "n1")
+
+
 def test_a_saved_transition_is_explained_without_a_name(family, tmp_path):
     (tmp_path / "cib.xml").write_bytes(ET.tostring(failed_stop()))
     lines = [

@@ -54,12 +54,7 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
     if origin.kind in ("to-fence", "fenced", "not-fenced", "outlived-fencing"):
         return _of_fencing(origin)
     if origin.kind in RESTARTS:
-        text = Text("{node} restarted without a clean shutdown of the cluster software", node=short(node))
-        result = _cause("node-restarted", text, node)
-        result.unknown.append(
-            Text("The other nodes' logs would tell whether it was fenced; otherwise see its console or BMC.")
-        )
-        return result
+        return _of_restart(draft, index)
     codes = {
         "fence-requested": "fence-requested", "not-unfenced": "unfencing-failed", "shutdown": "shutdown",
         "quorum-lost": "quorum-lost",
@@ -72,6 +67,24 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
     elif origin.kind == "not-unfenced":
         failures = index.between(origin.at - 60, origin.at + 1, "device-failed")
         result.proof = [own for own in failures if (own.task, own.about) == ("on", node)][-1:]
+    return result
+
+
+def _of_restart(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
+    """No node has logged a loss or a fencing before it."""
+    nodes = sorted({record.host for record in draft.of(*RESTARTS)})
+    text = Text("{node} restarted without a clean shutdown of the cluster software", node=names(nodes))
+    result = _cause("node-restarted", text, nodes[0] if len(nodes) == 1 else "")
+    if missing := index.without_log(draft.origin.at):
+        question = Text("The log of {nodes} would tell whether it was a fencing.", nodes=names(missing))
+    elif len(nodes) > 1 and nodes == index.nodes:
+        question = Text(
+            "No node outlived the others. That fits a power loss of all machines, or a restored snapshot of"
+            " them; the logs cannot tell these apart."
+        )
+    else:
+        question = Text("No fencing is logged. The console, crash dump or BMC would tell why.")
+    result.unknown.append(question)
     return result
 
 

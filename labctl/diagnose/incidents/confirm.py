@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.incidents.draft import IncidentDraft, node_of
-from labctl.diagnose.incidents.plans import LoggedPlan
+from labctl.diagnose.incidents.plans import LoggedPlan, is_dependent
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.why.answer import ResourceAccount, merged
 from labctl.diagnose.why.saved import SavedCluster
@@ -130,6 +130,7 @@ def _explain_change(
     cluster = saved.inquiry.cluster
     devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     actions = [action for action in plan.disruptions if primitive_of(action.about) not in devices]
+    actions.sort(key=is_dependent)
     cause = next(
         filter(None, (_cause_of(action, saved, verdict) for action in actions[:MOST_RESOURCES])), None
     )

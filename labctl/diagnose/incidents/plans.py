@@ -34,6 +34,11 @@ def is_blocked(action: LogRecord) -> bool:
     return action.reason.endswith("(blocked)")
 
 
+def is_dependent(action: LogRecord) -> bool:
+    """Whether the scheduler's reason is another resource, e.g. "required db start"."""
+    return action.reason.startswith(("required ", "unrunnable ", "colocation with "))
+
+
 def destination(action: LogRecord) -> str:
     return action.detail.partition(" ")[2]
 

@@ -197,6 +197,13 @@ def test_the_log_of_a_node_that_was_reset_shows_only_that(incidents):
     assert causes(incidents(*running("a"), (0, "a", BOOT))) == [("node-restarted", "", "a")]
 
 
+def test_a_restored_snapshot_is_a_restart_of_all_nodes(tmp_path):
+    first = overview_of(tmp_path, recording("stop-timeout")).incidents[0]
+    assert causes([first]) == [("node-restarted", "", "")]
+    assert all(node in first.cause.message for node in NODES)
+    assert "snapshot" in first.unknown[0]
+
+
 def test_a_name_selects_incidents(tmp_path):
     text = log_text(*[(n, "a", result("start", name, "a", "error")) for n, name in enumerate(("db", "web"))])
     assert causes(overview_of(tmp_path, text, name="web").incidents) == [("operation-failed", "web", "a")]

@@ -225,7 +225,7 @@ def test_a_lab_reads_the_same_incidents_from_its_journals(tmp_path):
     assert [own.summary for own in live] == [own.summary for own in saved] != []
 
 
-def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys):
+def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, tmp_path):
     facts, spec = recorded.facts("node4-off"), load_lab("spike", environment={})
     journal = recording("stop-timeout")
 
@@ -235,6 +235,7 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys):
 
     handle = SimpleNamespace(
         name="spike", context=Context(), require_running=lambda: None,
+        paths=SimpleNamespace(exam=tmp_path / "exam.json"),
         resolved=lambda: SimpleNamespace(lab=spec), engine=lambda: nullcontext(SimpleNamespace(node=node)),
     )  # fmt: skip
     monkeypatch.setattr("labctl.api.handle.require_root", lambda: None)

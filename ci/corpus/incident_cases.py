@@ -1,50 +1,56 @@
-"""Random clusters with an incident of a known kind, and the score of an answer about one. No I/O."""
+"""The kinds of generated incident, and the scores of the answers about one. No I/O."""
 
 from __future__ import annotations
 
 import random
-from collections.abc import Sequence
+import re
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Literal
-from xml.etree import ElementTree as ET
+from datetime import UTC, datetime
+from typing import Any, Literal, NamedTuple
 
-from labctl.diagnose.incidents.result import Incident
-from labctl.pacemaker.cib.building import option_set
+from ci.corpus.random_clusters import RandomCluster, random_cluster
+from labctl.diagnose.checks.resource_state import short
 
 Score = Literal["right", "unknown", "wrong"]
-PROVIDER, AGENT = "labctl-corpus", "Breakable"
-# An operation fails or hangs while a file such as /run/fail-r3-stop exists. A reboot removes those files.
-AGENT_TEXT = """#!/bin/sh
-state=/run/running-${OCF_RESOURCE_INSTANCE%:*}
-marker=${OCF_RESOURCE_INSTANCE%:*}-$1
-[ -e "/run/hang-$marker" ] && { rm "/run/hang-$marker"; sleep 600; }
-[ -e "/run/fail-$marker" ] && { echo "ocf-exit-reason:made to fail" >&2; exit 1; }
-case $1 in
-    start) touch "$state" ;;
-    stop) rm -f "$state" ;;
-    monitor) [ -e "$state" ] || exit 7 ;;
-    meta-data) echo '<resource-agent name="Breakable"><version>1.0</version><parameters/><actions>
-        <action name="start" timeout="10s"/><action name="stop" timeout="10s"/>
-        <action name="monitor" timeout="10s"/></actions></resource-agent>' ;;
-    *) exit 3 ;;
-esac
-"""
-# For each kind of incident: the code of its cause, and whether that names the resource and the node.
+Document = Mapping[str, Any]
+FORMAT = 1  # of case.json
+
+
+class IncidentKind(NamedTuple):
+    """code: of the right cause.  subject: what that must name: the resource, the node, both or neither.
+
+    trace: what `status` must name afterwards; empty if the cluster is healthy again.
+    obstacle: the cause that `why RESOURCE` must give, if the resource stays down.
+    vaguer: codes that are true of the incident, but say less.
+    """
+
+    code: str
+    subject: str
+    trace: str = ""
+    obstacle: str = ""
+    vaguer: tuple[str, ...] = ()
+
+
 KINDS = {
-    "monitor-failure": ("operation-failed", True, True),
-    "monitor-timeout": ("operation-timeout", True, True),
-    "start-failure": ("operation-failed", True, False),
-    "stop-failure": ("operation-failed", True, True),
-    "stop-timeout": ("operation-timeout", True, True),
-    "power-off": ("node-lost", False, True),
-    "failed-fencing": ("node-lost", False, True),
-    "cut": ("split", False, True),
-    "corosync-crash": ("daemon-crashed", False, True),
-    "controller-crash": ("daemon-crashed", False, True),
-    "fence-request": ("fence-requested", False, True),
-    "standby": ("standby", False, True),
-    "ban": ("ban", False, True),
-    "disable": ("disabled", True, False),
+    "monitor-failure": IncidentKind("operation-failed", "resource node", "resource"),
+    "power-off": IncidentKind("node-lost", "node", "node", vaguer=("node-left",)),
+    "standby": IncidentKind("standby", "node", "node"),
+    "stop-failure": IncidentKind("operation-failed", "resource node", "resource"),  # the ban remains
+    "cut": IncidentKind("split", "node", "node", vaguer=("node-lost", "node-left")),
+    "controller-crash": IncidentKind("daemon-crashed", "node"),
+    "start-failure": IncidentKind("operation-failed", "resource", "resource", "failed"),
+    "failed-fencing": IncidentKind("node-lost", "node", "node", "offline", ("node-left",)),
+    "ban": IncidentKind("ban", "node", "resource"),
+    "corosync-crash": IncidentKind("daemon-crashed", "node", vaguer=("node-lost", "node-left")),
+    "monitor-timeout": IncidentKind("operation-timeout", "resource node", "resource"),
+    "fence-request": IncidentKind("fence-requested", "node"),
+    "disable": IncidentKind("disabled", "resource", obstacle="disabled"),
+    "shutdown": IncidentKind("shutdown", "node", "node", vaguer=("node-left",)),
+    "stop-timeout": IncidentKind("operation-timeout", "resource node", "resource"),
+    "reconfigure": IncidentKind("reconfigured", "resource"),
+    "quorum-loss": IncidentKind("node-lost", "", "node", "quorum", ("isolated",)),
+    "crash": IncidentKind("node-lost", "node", vaguer=("node-left", "node-restarted")),
 }
 
 
@@ -54,64 +60,72 @@ class IncidentCase:
 
     kind: str
     resource: str
-    resources: ET.Element
-    constraints: ET.Element
+    cluster: RandomCluster
+
+
+def kind_of(seed: int, number: int) -> str:
+    """The kinds take turns."""
+    return list(KINDS)[(seed - 1 + number) % len(KINDS)]
 
 
 def make_case(seed: int, number: int, nodes: Sequence[str]) -> IncidentCase:
-    """Each case depends only on the seed and its number. The kinds take turns."""
+    """Each case depends only on the seed and its number."""
     chance = random.Random(f"{seed}/{number}")  # noqa: S311
-    resources, constraints = ET.Element("resources"), ET.Element("constraints")
-    names = [f"r{index}" for index in range(chance.randint(5, 50))]
-    tops: list[str] = []
-    plain: list[str] = []
-    while names:
-        shape = chance.choice(("primitive", "primitive", "group", "clone")) if plain else "primitive"
-        size = chance.randint(2, 5) if shape == "group" else 1
-        members, names = names[:size], names[size:]
-        top = members[0] if shape == "primitive" else f"{shape}-{members[0]}"
-        parent = resources if shape == "primitive" else ET.SubElement(resources, shape, id=top)
-        parent.extend(map(_primitive, members))
-        # Dependencies lead only to earlier resources, so there is no loop and everything can run.
-        if tops and shape != "clone" and chance.random() < 0.4:
-            other = chance.choice(tops)
-            ET.SubElement(constraints, "rsc_order", id=f"after-{top}", first=other, then=top)
-            if chance.random() < 0.6:
-                together = {"id": f"with-{top}", "rsc": top, "with-rsc": other, "score": "INFINITY"}
-                ET.SubElement(constraints, "rsc_colocation", together)
-        if shape != "clone" and chance.random() < 0.3:
-            ET.SubElement(
-                constraints, "rsc_location", id=f"at-{top}", rsc=top, node=chance.choice(nodes), score="5"
-            )
-        tops.append(top)
-        plain += members if shape != "clone" else []
-    return IncidentCase(
-        list(KINDS)[(seed + number) % len(KINDS)], chance.choice(plain), resources, constraints
-    )
+    cluster, kind = random_cluster(chance, nodes), kind_of(seed, number)
+    resource = chance.choice(cluster.plain)
+    # Only the operation that is to fail has short timers, so a busy host causes no other failure.
+    if kind.startswith("monitor-"):
+        cluster.operation(resource, "monitor").set("interval", "2s")
+    if kind.endswith("-timeout"):
+        cluster.operation(resource, kind.removesuffix("-timeout")).set("timeout", "4s")
+    return IncidentCase(kind, resource, cluster)
 
 
-def _primitive(name: str) -> ET.Element:
-    primitive = ET.Element("primitive", {"id": name, "class": "ocf", "provider": PROVIDER, "type": AGENT})
-    primitive.append(option_set("meta_attributes", f"{name}-meta", {"resource-stickiness": "100"}))
-    operations = ET.SubElement(primitive, "operations")
-    for task, interval in (("start", "0"), ("stop", "0"), ("monitor", "10s")):
-        ET.SubElement(operations, "op", id=f"{name}-{task}", name=task, interval=interval, timeout="10s")
-    return primitive
+def score_incidents(case: Document, overview: Document) -> Score:
+    """case: the content of case.json.  overview: the document of `why` without a name.
+
+    The right answer has exactly one incident in the case's time.
+    """
+    kind = KINDS[case["kind"]]
+    incidents = overview.get("incidents", ())
+    causes = [own["cause"] for own in incidents if case["began"] <= _seconds(own["time"]) <= case["asked"]]
+    if case["kind"] == "failed-fencing":  # the monitor of the unreachable BMC may fail, too
+        causes = [cause for cause in causes if cause["resource"] != f"fence-{short(case['node'])}"]
+
+    def score(cause: Document) -> Score:
+        if cause["code"] == "unknown":
+            return "unknown"
+        if any(cause[key] != case[key] for key in kind.subject.split()):
+            return "wrong"
+        return (
+            "right" if cause["code"] == kind.code else "unknown" if cause["code"] in kind.vaguer else "wrong"
+        )
+
+    scores = list(map(score, causes))
+    return "wrong" if "wrong" in scores else "right" if scores == ["right"] else "unknown"
 
 
-def score(case: IncidentCase, node: str, incidents: Sequence[Incident]) -> Score:
-    """incidents: those since the injection. The first must be it; a cause that says less is not wrong."""
-    code, of_resource, of_node = KINDS[case.kind]
-    if not incidents or incidents[0].cause.code == "unknown":
+def score_resource(case: Document, explanation: Document) -> Score | None:
+    """Of `why RESOURCE`; None unless the resource stays down."""
+    obstacle = KINDS[case["kind"]].obstacle
+    codes = {cause["code"] for cause in explanation.get("causes", ())} - {"unknown", "not-examined"}
+    if not obstacle:
+        return None
+    return "right" if obstacle in codes else "wrong" if codes else "unknown"
+
+
+def score_status(case: Document, status: Document) -> Score:
+    """A problem that follows from no other must name the trace."""
+    trace = KINDS[case["kind"]].trace
+    if "problems" not in status:
         return "unknown"
-    cause = incidents[0].cause
-    if (of_resource and cause.resource != case.resource) or (of_node and cause.node != node):
-        return "wrong"
-    if cause.code == code:
-        return "right"
-    is_vaguer = cause.code in ("node-lost", "node-left") and case.kind in (
-        "cut",
-        "corosync-crash",
-        "power-off",
-    )
-    return "unknown" if is_vaguer else "wrong"
+    roots = [f"{own['node']} {own['message']}" for own in status["problems"] if not own.get("caused_by")]
+    if not trace:
+        return "wrong" if roots else "right"
+    name = case["resource"] if trace == "resource" else short(case["node"])
+    return "right" if re.search(rf"\b{name}\b", " ".join(roots)) else "wrong" if roots else "unknown"
+
+
+def _seconds(time: str) -> float:
+    moment = datetime.fromisoformat(time)
+    return moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()

@@ -1,0 +1,187 @@
+"""Causes a generated incident in a real lab, and saves the live answers and the archives of crm_report."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from ci.corpus.incident_cases import FORMAT, IncidentCase
+from ci.corpus.random_clusters import AGENT_PATH, AGENT_TEXT
+from labctl import Lab, LabError, Node
+from labctl.api.cib_reset import record_baseline, reset_cib
+from labctl.api.result import Result
+from labctl.base.files import write
+from labctl.base.threads import in_parallel
+from labctl.pacemaker.idle import IDLE
+
+SECONDS = 120.0
+DAEMONS = {"corosync-crash": "corosync", "controller-crash": "pacemaker-controld"}
+# Shell commands for the node of the resource, and then for another node. $0: the resource.  $1: its node.
+ON_VICTIM = {
+    "monitor-failure": 'rm "/run/running-$0"',
+    "monitor-timeout": 'touch "/run/hang-$0-monitor"',
+    "stop-failure": 'touch "/run/fail-$0-stop"',
+    "stop-timeout": 'touch "/run/hang-$0-stop"',
+    "shutdown": "systemctl stop pacemaker corosync",
+}
+ON_OTHER = {
+    **dict.fromkeys(("ban", "stop-failure", "stop-timeout"), 'crm_resource --ban -r "$0" --node "$1"'),
+    "disable": 'crm_resource -r "$0" --meta --set-parameter=target-role --parameter-value=Stopped',
+    "start-failure": 'crm_resource -r "$0" --meta --set-parameter=target-role --parameter-value=Started',
+    "reconfigure": 'crm_resource -r "$0" --set-parameter=setting --parameter-value=new',
+    "standby": 'crm_standby --node "$1" -v on',
+    "fence-request": 'stonith_admin --reboot "$1"',
+}
+# The kinds after which the node is fenced, and joins again by itself.
+REBOOTING = ("stop-failure", "stop-timeout", "corosync-crash", "fence-request", "crash")
+# The options only spare crm_report the search for these files, which includes a sleep and a `find /`.
+REPORT = """
+crm_report --single-node --from "$(date -d "@$0" '+%F %T')" --dest /root/report --max-depth 3 -M \
+    --logfile /var/log/pacemaker/pacemaker.log --logfile /var/log/corosync/corosync.log >&2
+"""
+ARCHIVE = "/root/report.tar.bz2"
+# With an empty journal, the live `why` does not run the scheduler for all earlier cases again.
+CLEAR = f"""
+rm -f {ARCHIVE}
+journalctl --quiet --rotate --vacuum-size=1
+"""
+
+
+class IncidentLab:
+    """A new lab of three nodes. Its methods raise LabError, after which the lab is of no further use."""
+
+    def __init__(self, lab: Lab, family: str) -> None:
+        self._lab, self._family, self._nodes = lab, family, lab.nodes
+        self._on_all('mkdir -p "${0%/*}" && cat >"$0" && chmod +x "$0"', AGENT_PATH, stdin=AGENT_TEXT)
+        self._baseline = record_baseline(lab)
+        self.seconds: dict[str, float] = {}  # for each step of the last case, and the reset before it
+
+    @property
+    def hostnames(self) -> list[str]:
+        return [node.hostname for node in self._nodes]
+
+    def run(self, case: IncidentCase, directory: Path) -> None:
+        """Writes case.json last, so a directory without it is incomplete."""
+        lab, configured = self._lab, time.time()
+        with self._step("configure"):
+            victim, other, third = self._configure(case)
+        time.sleep(1 - time.time() % 1)  # some logs have whole seconds
+        began = int(time.time())
+        with self._step("incident"):
+            self._inject(case, victim, other, third)
+            self._await_reaction(case, victim, other)
+        asked = time.time()
+        with self._step("answers"):
+            save_answer(directory / "why.json", lab.overview)
+            save_answer(directory / "why-resource.json", lambda: lab.why(case.resource))
+            save_answer(directory / "status.json", lab.status)
+        with self._step("heal"):
+            self._heal(case, victim, other)
+        with self._step("crm_report"):
+            self._on_all(REPORT, str(int(configured)))
+            for node in self._nodes:
+                (directory / f"{node.name}.tar.bz2").write_bytes(node.read_bytes(ARCHIVE))
+        facts = {
+            "format": FORMAT, "family": self._family, "kind": case.kind, "resource": case.resource,
+            "node": victim.hostname, "began": began, "asked": asked, "seconds": self.seconds,
+        }  # fmt: skip
+        write(directory / "case.json", json.dumps(facts, indent=1))
+
+    def reset(self) -> None:
+        with self._step("reset"):
+            reset_cib(self._lab, self._baseline)
+            self._on_all(CLEAR)
+
+    @contextmanager
+    def _step(self, name: str) -> Iterator[None]:
+        start = time.monotonic()
+        try:
+            yield
+        finally:
+            self.seconds[name] = round(time.monotonic() - start, 1)
+
+    def _on_all(self, script: str, *arguments: str, stdin: str | None = None) -> None:
+        in_parallel(
+            lambda node: node.run("sh", "-ec", script, *arguments, stdin=stdin, timeout=SECONDS), self._nodes
+        )
+
+    def _configure(self, case: IncidentCase) -> list[Node]:
+        """Returns the nodes, beginning with the one that runs the case's resource."""
+        first = self._nodes[0]
+        first.run("cibadmin", "--modify", "--scope=configuration", "--xml-pipe", stdin=case.cluster.xml())
+        if case.kind == "failed-fencing":
+            first.run("crm_attribute", "--name=stonith-timeout", "--update=5s")
+        _until(first, IDLE)
+        host = first.run("crm_resource", "--locate", "--quiet", "-r", case.resource).stdout.strip()
+        if case.kind == "start-failure":
+            first.run("sh", "-c", ON_OTHER["disable"], case.resource)
+            _until(first, IDLE)
+        position = self.hostnames.index(host)
+        return [*self._nodes[position:], *self._nodes[:position]]
+
+    def _inject(self, case: IncidentCase, victim: Node, other: Node, third: Node) -> None:
+        lab, kind = self._lab, case.kind
+        if kind == "start-failure":
+            self._on_all('touch "/run/fail-$0-start"', case.resource)
+        elif kind == "failed-fencing":
+            lab.inject_fault("bmc-gone", victim)
+            lab.inject_fault("power-off", victim)
+        elif kind == "quorum-loss":
+            lab.inject_fault("power-off", victim, third)
+        elif kind in ("power-off", "cut", "crash"):
+            lab.inject_fault(kind, victim)
+        elif kind in DAEMONS:
+            lab.inject_fault("kill-daemon", victim, daemon=DAEMONS[kind])
+        for node, scripts in ((victim, ON_VICTIM), (other, ON_OTHER)):
+            if kind in scripts:
+                node.run("sh", "-c", scripts[kind], case.resource, victim.hostname)
+
+    def _await_reaction(self, case: IncidentCase, victim: Node, other: Node) -> None:
+        """Asks only Pacemaker's own tools whether the cluster has noticed the incident."""
+        # Without --verbose, it lists only the last success.
+        history = f"stonith_admin --history={victim.hostname} --verbose --output-as=xml"
+        if case.kind == "failed-fencing":
+            _until(other, f"""{history} | grep -q 'status="failed"'""")
+            return  # the cluster keeps trying
+        if case.kind in (*REBOOTING, "power-off", "cut"):
+            _until(other, f"""{history} | grep -q 'status="success"'""")
+        elif case.kind in ("monitor-failure", "monitor-timeout", "start-failure"):
+            _until(other, f"cibadmin --query --scope=status | grep -q 'fail-count-{case.resource}#'")
+        elif case.kind == "quorum-loss":
+            _until(other, """cibadmin --query | grep -q 'have-quorum="0"'""")
+        elif case.kind == "controller-crash":
+            time.sleep(3)  # pacemakerd respawns it, and the node may be fenced nevertheless
+        _until(other, IDLE)
+        if case.kind in (*REBOOTING, "controller-crash"):
+            self._lab.wait_for_node(victim.name, timeout=SECONDS)
+            _until(other, IDLE)
+        elif case.kind == "cut":
+            self._lab.wait_for_node(victim.name, state="booted", timeout=SECONDS)
+
+    def _heal(self, case: IncidentCase, victim: Node, other: Node) -> None:
+        """All nodes join again, as they have when people collect a report."""
+        self._lab.heal_faults()
+        if case.kind == "shutdown":
+            victim.run("systemctl", "start", "corosync", "pacemaker")
+        if case.kind in ("power-off", "cut", "quorum-loss", "failed-fencing", "shutdown"):
+            for node in self._nodes:
+                self._lab.wait_for_node(node.name, timeout=SECONDS)
+            _until(other, IDLE)
+        if case.kind == "start-failure":
+            self._on_all('rm "/run/fail-$0-start"', case.resource)
+
+
+def _until(node: Node, condition: str) -> None:
+    node.run("sh", "-c", f"until {condition}; do sleep 0.4; done", timeout=SECONDS)
+
+
+def save_answer(path: Path, ask: Callable[[], Result]) -> None:
+    """An error is an answer, too: a resumed run must not get a second chance."""
+    try:
+        document = ask().document()
+    except LabError as error:
+        document = {"error": {"code": error.code, "message": error.message, "details": error.details}}
+    write(path, json.dumps(document, indent=1))

@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Causes incidents of known kinds in random clusters of a real lab, and scores the answers about them.
+
+    ci/corpus/incident_corpus.py run DIRECTORY CASE… [--seed N] [--family NAME]
+    ci/corpus/incident_corpus.py score DIRECTORY
+
+A CASE is a number or a range such as 0-29. `run` skips the cases that the directory has, and several runs
+with different cases may share it. `score` needs no lab; it exits with 1 if an answer is wrong, or fewer than
+nine in ten causes are right. Both need root and the node image (docs/development/corpus.md).
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from ci.corpus import incident_cases
+from ci.corpus.incident_cases import FORMAT, Document, Score, kind_of, make_case
+from ci.corpus.incident_lab import IncidentLab, save_answer
+from labctl import Context, Lab, LabError
+from labctl.api.why_report import why_report
+
+WANTED_SHARE = 0.9
+OF_CAUSES = ("why", "why --report")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    commands = parser.add_subparsers(dest="command", required=True)
+    running, scoring = commands.add_parser("run"), commands.add_parser("score")
+    for command in (running, scoring):
+        command.add_argument("directory", type=Path)
+    running.add_argument("cases", nargs="+", type=case_range)
+    running.add_argument("--seed", type=int, default=1)
+    running.add_argument("--family", default="debian")
+    arguments = parser.parse_args()
+    if arguments.command == "score":
+        return int(not report_scores(arguments.directory))
+    numbers = [number for cases in arguments.cases for number in cases]
+    name = f"corpus-{arguments.seed}-{numbers[0]}"
+    return int(not run_cases(name, arguments.directory, arguments.seed, numbers, arguments.family))
+
+
+def case_range(text: str) -> range:
+    first, _, last = text.partition("-")
+    if numbers := range(int(first), int(last or first) + 1):
+        return numbers
+    raise ValueError(text)
+
+
+def run_cases(name: str, directory: Path, seed: int, numbers: Sequence[int], family: str) -> bool:
+    """Whether all cases have run. name: of the lab, which is replaced after an error."""
+    paths = {number: directory / f"{seed}-{number:02}-{kind_of(seed, number)}" for number in numbers}
+    for path in paths.values():
+        path.mkdir(parents=True, exist_ok=True)  # so that `score` misses a case that has not run
+    pending = [number for number, path in paths.items() if not (path / "case.json").exists()]
+    while pending:
+        if (leftover := Lab(name)).exists:
+            leftover.down()
+        with Lab.up(name, nodes=3, family=family, storage="none", snapshot=False) as lab:
+            runner = IncidentLab(lab, family)
+            try:
+                while pending:
+                    number = pending.pop(0)
+                    runner.run(make_case(seed, number, runner.hostnames), paths[number])
+                    print(paths[number].name, runner.seconds, flush=True)
+                    if pending:
+                        runner.reset()
+            except LabError as error:
+                print(f"{paths[number].name}: {error.message} {error.details}", file=sys.stderr, flush=True)
+    return all((path / "case.json").exists() for path in paths.values())
+
+
+def score_case(path: Path) -> dict[str, Score]:
+    """By command; empty if the case has not run. Saves the answer of `why --report` as report.json."""
+
+    def read(name: str) -> Document:
+        return dict(json.loads((path / f"{name}.json").read_text()))
+
+    if not (path / "case.json").exists() or (case := read("case"))["format"] != FORMAT:
+        return {}
+    archives = sorted(path.glob("*.tar.bz2"))
+    save_answer(path / "report.json", lambda: why_report(Context(), archives, family=case["family"]))
+    scores = {
+        "why": incident_cases.score_incidents(case, read("why")),
+        "why --report": incident_cases.score_incidents(case, read("report")),
+        "why RESOURCE": incident_cases.score_resource(case, read("why-resource")),
+        "status": incident_cases.score_status(case, read("status")),
+    }
+    return {command: score for command, score in scores.items() if score}
+
+
+def report_scores(directory: Path) -> bool:
+    """Whether the goal is reached."""
+    paths = sorted(directory.glob("*-*-*/"))
+    totals: dict[str, Counter[Score]] = {command: Counter() for command in OF_CAUSES}
+    for path in paths:
+        scores = score_case(path)
+        print(path.name, scores or "has not run", flush=True)
+        for command, score in scores.items():
+            totals.setdefault(command, Counter())[score] += 1
+    print(f"\n| {len(paths)} incidents | right | unknown | wrong |\n| --- | ---: | ---: | ---: |")
+    for command, counts in totals.items():
+        print(f"| `{command}` | {counts['right']} | {counts['unknown']} | {counts['wrong']} |")
+    is_enough = all(totals[command]["right"] >= WANTED_SHARE * len(paths) > 0 for command in OF_CAUSES)
+    return is_enough and not any(counts["wrong"] for counts in totals.values())
+
+
+if __name__ == "__main__":
+    sys.exit(main())

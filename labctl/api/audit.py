@@ -12,9 +12,7 @@ from typing import TypedDict, Unpack
 from xml.etree import ElementTree as ET
 
 from labctl.api import audit_report
-from labctl.api.audit_result import (
-    Audit,
-)
+from labctl.api.audit_result import Audit
 from labctl.api.audit_summary import AuditSummary
 from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation, unprivileged_operation
@@ -35,6 +33,7 @@ from labctl.labfile.twin import corosync, nodes
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import xml_or_none
 
 __all__ = ["Audit", "AuditOptions", "audit", "audit_saved"]
 
@@ -89,6 +88,7 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     # These take long to import, and a saved CIB does not need them.
     from labctl.diagnose.checks.roster import rosters
     from labctl.lab.examine import examine_resources
+    from labctl.nodes.facts import NodeFacts
     from labctl.pacemaker.corosync_conf import COROSYNC_CONF
     from labctl.pacemaker.scheduler.simulation import live_cib
 
@@ -96,11 +96,8 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:
-        running = {
-            roster.name: roster
-            for roster in rosters(known.lab, examine_resources(engine, known, since=0).facts)
-            if roster.view and roster.reference
-        }
+        facts = examine_resources(engine, known, since=0).facts
+        running = {own.name: own for own in rosters(known.lab, facts) if own.view and own.reference}
         if not running:
             raise ActionFailed(
                 Text("No node of lab {lab} reports a running cluster.", lab=lab.name),
@@ -116,8 +113,10 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
         if cluster is not None and cluster not in running:
             raise unknown(Text("cluster"), cluster, running, code="audit.not_found")
         roster = running[min(running) if cluster is None else cluster]
-        node = engine.node(roster.reference or "")
-        cib, conf = live_cib(node), node.get(COROSYNC_CONF).decode(errors="replace")
+        node, seen = engine.node(roster.reference or ""), facts.get(roster.reference or "")
+        cib = xml_or_none(seen.whole_cib) if isinstance(seen, NodeFacts) else None
+        cib = live_cib(node) if cib is None else cib
+        conf = node.get(COROSYNC_CONF).decode(errors="replace")
     machines = {entry.name: entry.machine for entry in roster.entries if entry.machine}
     source = AuditInput(lab.name, cib, conf, advice.FaultLab(lab.name, machines))
     return _audit(lab.context, source, known.lab.family, options, machine=roster.reference or "")

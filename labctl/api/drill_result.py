@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from statistics import median_high
 from typing import Self, TypeVar
@@ -11,6 +11,8 @@ from pydantic import Field
 
 from labctl.api.result import CheckReport, Message, Result
 from labctl.base.events import Event
+from labctl.labfile.twin.limits import KDUMP
+from labctl.labfile.twin.report import DrillFigure, TwinWarning
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.verdict import DrillOutcome, verdict
@@ -70,9 +72,13 @@ class DrillFault(Result):
     stopped: list[str] = Field(description="Resources that did not recover.")
     silent: bool = Field(description="The service was running again but did not respond.")
     trouble: Message = Field(description="Why the fault could not be injected or healed.")
+    warnings: dict[DrillFigure, list[str]] = Field(
+        default_factory=dict,
+        description="In a twin: for each figure, the codes of the warnings that affect it.",
+    )
 
     @classmethod
-    def of(cls, measured: Round) -> Self:
+    def of(cls, measured: Round, warnings: Sequence[TwinWarning] = ()) -> Self:
         return cls(
             number=measured.step.number,
             test=measured.step.test,
@@ -98,7 +104,22 @@ class DrillFault(Result):
             stopped=list(dict.fromkeys(map(resource_of, measured.stopped))),
             silent=measured.unresponsive,
             trouble=measured.error,
+            warnings=_affected(measured, warnings),
         )
+
+
+def _affected(measured: Round, warnings: Sequence[TwinWarning]) -> dict[DrillFigure, list[str]]:
+    times = {"noticed": measured.noticed, "fencing": measured.fencing, "promoted": measured.promoted}
+    times |= {"gap": measured.gap, "whole": measured.healthy_after}
+    codes: dict[DrillFigure, list[str]] = {}
+    for warning in warnings:
+        is_unused = warning.affects[:1] == ["fencing"] and measured.fencing is None
+        if is_unused or (warning.code == KDUMP and measured.step.test != "crash"):
+            continue
+        for figure in warning.affects:
+            if times[figure] is not None and warning.code not in codes.setdefault(figure, []):
+                codes[figure].append(warning.code)
+    return codes
 
 
 @dataclass(frozen=True)
@@ -119,10 +140,16 @@ class DrillResult(CheckReport):
     acknowledged: int = Field(description="Acknowledged writes, or successful probes.")
     lost: int
     faults: list[DrillFault]
+    warnings: list[TwinWarning] = Field(
+        default_factory=list, description="In a twin: the warnings of `import` that affect a figure."
+    )
 
     @classmethod
-    def of_outcome(cls, outcome: DrillOutcome, *, drill: str, seed: int | None) -> Self:
-        faults = [DrillFault.of(measured) for measured in outcome.rounds]
+    def of_outcome(
+        cls, outcome: DrillOutcome, *, drill: str, seed: int | None, warnings: Sequence[TwinWarning] = ()
+    ) -> Self:
+        faults = [DrillFault.of(measured, warnings) for measured in outcome.rounds]
+        used = {code for fault in faults for codes in fault.warnings.values() for code in codes}
         figures = DrillFigures(
             notice=_statistic(fault.noticed for fault in faults),
             fence=_statistic(fault.fencing for fault in faults),
@@ -141,6 +168,7 @@ class DrillResult(CheckReport):
             acknowledged=outcome.answered,
             lost=len(outcome.lost),
             faults=faults,
+            warnings=[warning for warning in warnings if warning.code in used],
         )
 
 

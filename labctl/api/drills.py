@@ -19,7 +19,9 @@ from labctl.base.paths import require_output_path
 from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
-from labctl.trials.drills import plan, preflight
+from labctl.labfile.twin.limits import limits
+from labctl.pacemaker.cib.configuration import read_configuration
+from labctl.trials.drills import plan, preflight, service
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.drill import DrillRun
 from labctl.trials.drills.members import Members
@@ -76,14 +78,18 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         resolved = lab.resolved()
         preflight.claim(Members(engine, resolved.lab), lab.paths, resolved, context.say)
         members = Members(engine, resolved.lab)  # as they are after the cleanup of an interrupted drill
+        twin = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
+        warnings = limits(twin) if twin else []
         drill = DrillRun(
             members, lab.paths, bubble, context.say, resource or "", probe,
-            on_round=lambda measured, summary: context.emit(FaultMeasured(summary, DrillFault.of(measured))),
+            on_round=lambda measured, summary: context.emit(
+                FaultMeasured(summary, DrillFault.of(measured, warnings))
+            ),
         )  # fmt: skip
         outcome = drill.run(lambda actions: _steps(name, actions, seed or 0, options))
     if junit:
         write_junit(verdict(outcome), Path(junit), f"labctl drill {name}")
-    return DrillResult.of_outcome(outcome, drill=name, seed=seed)
+    return DrillResult.of_outcome(outcome, drill=name, seed=seed, warnings=warnings)
 
 
 def _steps(name: str, actions: ClusterActions, seed: int, options: DrillOptions) -> Iterable[plan.DrillStep]:

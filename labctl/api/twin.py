@@ -47,6 +47,7 @@ def import_cluster(
     *,
     corosync_conf: Path | str | None = None,
     keep_agents: Sequence[str] = (),
+    stub_attributes: Sequence[str] = (),
     family: str = AUTO,
 ) -> ImportResult:
     """Write a lab file and a CIB into a new directory. The arguments are those of `labctl import`.
@@ -65,7 +66,9 @@ def import_cluster(
         cib = checked(source.root, sandbox, str(file), report)
     if family == AUTO and schema.version(cib.get("validate-with", ""))[0] > COMMON_SCHEMA[0]:
         family = families_with("pacemaker3")[0] if sandbox.family == HOST else sandbox.family
-    twin = convert(cib, report, corosync_conf=conf, keep=keep_agents, family=family)
+    twin = convert(
+        cib, report, corosync_conf=conf, keep=keep_agents, stub_attributes=stub_attributes, family=family
+    )
     account = caller_account() if os.geteuid() == 0 else None
     twin_output.write(
         directory,

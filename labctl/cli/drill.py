@@ -10,7 +10,7 @@ import typer
 
 from labctl.base.errors import FAILED, INTERRUPTED, OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.cli import console
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
@@ -18,6 +18,7 @@ from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, o
 if TYPE_CHECKING:
     from labctl.api.drill_result import DrillFault
     from labctl.api.drills import DrillName, DrillOptions
+    from labctl.labfile.twin.report import DrillFigure
 
 ResourceOption = Annotated[
     str | None,
@@ -146,26 +147,40 @@ def _run(name: DrillName, lab: str, as_json: bool, **options: Unpack[DrillOption
     if as_json:
         console.document(result.document())
     else:
-        console.table(*table(result.faults))
+        codes = list(dict.fromkeys(warning.code for warning in result.warnings))
+        console.table(*table(result.faults, codes))
+        for warning in result.warnings:
+            console.line(Joined(" ", [f"[{codes.index(warning.code) + 1}]", warning.message]))
         console.checks(result.checks)
     if result.interrupted:
         return INTERRUPTED
     return OK if result.ok else FAILED
 
 
-def table(faults: Sequence[DrillFault]) -> tuple[list[str], list[list[str]]]:
-    """The headings and rows. The column of promotions appears only if there were any."""
+def table(faults: Sequence[DrillFault], codes: Sequence[str] = ()) -> tuple[list[str], list[list[str]]]:
+    """The headings and rows. The column of promotions appears only if there were any.
+
+    codes: of a twin's warnings, in the order of their footnotes.
+    """
     has_promotions = any(fault.promoted is not None for fault in faults)
     shown = [has_promotions or column is not PROMOTED for column in COLUMNS]
-    return list(compress(COLUMNS, shown)), [list(compress(_row(fault), shown)) for fault in faults]
+    return list(compress(COLUMNS, shown)), [list(compress(_row(fault, codes), shown)) for fault in faults]
 
 
-def _row(fault: DrillFault) -> list[str]:
+def _row(fault: DrillFault, codes: Sequence[str]) -> list[str]:
     fenced = f"{_seconds(fault.fencing)} {','.join(fault.fenced)}".strip()
     node = next((each.node for each in fault.promotions if each.seconds == fault.promoted), "")
     promoted = f"{_seconds(fault.promoted)} {node}".strip()
-    times = [_seconds(fault.noticed), fenced, promoted, _seconds(fault.gap), _seconds(fault.whole)]
-    return [str(fault.number), fault.test, fault.where, *times]
+    cells: dict[DrillFigure, str] = {
+        "noticed": _seconds(fault.noticed),
+        "fencing": fenced,
+        "promoted": promoted,
+        "gap": _seconds(fault.gap),
+        "whole": _seconds(fault.whole),
+    }
+    for figure, own in fault.warnings.items():
+        cells[figure] += f" [{','.join(str(codes.index(code) + 1) for code in own)}]"
+    return [str(fault.number), fault.test, fault.where, *cells.values()]
 
 
 def _seconds(seconds: float | None) -> str:

@@ -23,9 +23,15 @@ COROSYNC = typer.Option(
 KEEP = typer.Option(
     "--keep-agent", metavar="AGENT", help="Do not replace this resource agent with a stub. Repeatable."
 )
+ATTRIBUTE = typer.Option(
+    "--stub-attribute",
+    metavar="RESOURCE:STATE:NAME=VALUE",
+    help="Let a stub set this node attribute while it is started, promoted or stopped. Repeatable.",
+)
 EXAMPLES = (
     "labctl import cib.xml --output shop && labctl up --file shop/compose.yaml",
     "labctl import backup.tar.bz2 --output shop --keep-agent ocf:heartbeat:IPaddr2",
+    "labctl import cib.xml --output shop --stub-attribute cache:started:has_cache=1",
 )
 
 
@@ -38,6 +44,7 @@ def import_cluster(
     output: Annotated[Path, OUTPUT],
     corosync_conf: Annotated[Path | None, COROSYNC] = None,
     keep_agent: Annotated[list[str] | None, KEEP] = None,
+    stub_attribute: Annotated[list[str] | None, ATTRIBUTE] = None,
     family: FamilyOption = "auto",
     as_json: JsonOption = False,
 ) -> None:
@@ -55,6 +62,7 @@ def import_cluster(
             output,
             corosync_conf=corosync_conf,
             keep_agents=keep_agent or (),
+            stub_attributes=stub_attribute or (),
             family=family or "auto",
         )
     if as_json:

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import tarfile
+from xml.etree import ElementTree as ET
 
 import pytest
 
@@ -13,11 +14,14 @@ from labctl import Context
 from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.errors import BAD_FILE, USAGE
 from labctl.pacemaker import cibfile
+from labctl.pacemaker.scheduler.saved import assume_online
+from tests.rig.cib_states import SAVE_OUTPUT
 from tests.rig.cibs import cib, nodes, pairs, primitive
 from tests.rig.driver import ROOT, labctl, refused
 
 EXAMPLE = ROOT / "examples" / "twin"
 SHOP = (EXAMPLE / "cib.xml").read_text()
+GUEST = pairs("meta_attributes", "m", **{"remote-node": "g1"})
 NO_FENCING = {"stonith-enabled": "false"}
 
 
@@ -69,6 +73,50 @@ def test_the_scheduler_decides_the_same_after_a_node_is_lost(sandbox, tmp_path):
     assert ("db", "promoted", "SHOP-A") in after
 
 
+def test_bundles_become_clones_with_their_placement(run_import, sandbox):
+    """The status is Pacemaker's own. The preferences that led to it are removed before the import."""
+    bundles = (
+        '<bundle id="proxy"><docker image="i" replicas="2" replicas-per-host="2"/></bundle>'
+        '<bundle id="store"><podman image="i" replicas="2" promoted-max="1"/><network control-port="3130"/>'
+        f"{primitive('cache')}</bundle>{primitive('addr')}"
+    )
+    preferences = (
+        '<rsc_location id="p" rsc="proxy" node="c" score="INFINITY"/>'
+        '<rsc_location id="q" rsc="proxy" node="a" score="-INFINITY"/>'
+        '<rsc_location id="r" rsc="proxy" node="b" score="-INFINITY"/>'
+        '<rsc_location id="s" rsc="store" node="a" score="-INFINITY"/>'
+    )
+    together = (
+        '<rsc_colocation id="t" rsc="addr" with-rsc="store" with-rsc-role="Promoted" score="INFINITY"/>'
+    )
+    sticky = pairs("meta_attributes", "d", **{"resource-stickiness": "100"})
+    more = f"<rsc_defaults>{sticky}</rsc_defaults>"
+    text = cib(bundles, nodes("a", "b", "c"), preferences + together, properties=NO_FENCING, more=more)
+    original = ET.fromstring(text)
+    original.attrib.update(admin_epoch="0", epoch="1", num_updates="0", crm_feature_set="3.16.1")
+    assume_online(original)
+    for step in range(3):
+        if step == 2:
+            guest = original.find("status/node_state[@id='store-1']")
+            score = pairs("instance_attributes", "g", **{"master-cache": "10"})
+            guest.append(ET.fromstring(f'<transient_attributes id="store-1">{score}</transient_attributes>'))
+        saved = sandbox.run(["sh", "-c", SAVE_OUTPUT], stdin=ET.tostring(original, "unicode"), timeout=300)
+        original = ET.fromstring(saved.stdout)
+    before = placement(simulate(sandbox, original), "cluster_status")
+    hosts = {name: node for name, _, node in before}
+    assert ("cache", "promoted", "store-1") in before
+    constraints = original.find("configuration/constraints")
+    constraints[:] = constraints.findall("rsc_colocation")
+    result = run_import(ET.tostring(original))
+    assert twin_placement(sandbox, result) == {
+        ("proxy-docker", "started", "c"): 2,
+        ("cache", "started", hosts["store-podman-0"]): 1,
+        ("cache", "promoted", hosts["store-podman-1"]): 1,
+        ("addr", "started", hosts["store-podman-1"]): 1,
+    }
+    assert "import.bundle" in {warning["code"] for warning in json.loads(result.stdout)["warnings"]}
+
+
 def test_a_configuration_of_pacemaker_1_is_upgraded(run_import, sandbox, tmp_path):
     operations = '<operations><op id="o" name="start" interval="0" requires="nothing"/></operations>'
     old = cib(
@@ -116,10 +164,10 @@ def test_rewritten_parts_follow_the_schema(run_import, sandbox):
         (cib(primitive("$(id)")), "cib.invalid", "$(id)"),
         (cib('<swarm id="new"/>', schema="9.1"), "cib.newer_schema", "swarm"),
         (cib(primitive("twice") * 2, schema="9.1"), "cib.invalid", "twice"),
-        (cib('<bundle id="box"/>'), "import.bundle", "box"),
+        (cib(primitive("vm", inside=GUEST)), "import.guest_node", "g1"),
         (SHOP[:3000], "cib.truncated", "input"),
     ],
-    ids=["invalid", "command as id", "newer syntax", "repeated id", "bundle", "cut"],
+    ids=["invalid", "command as id", "newer syntax", "repeated id", "guest node", "cut"],
 )
 def test_a_refusal_names_the_cause_and_writes_nothing(run_import, tmp_path, text, error, word):
     refused(run_import(text), BAD_FILE, word, error=error)

@@ -91,7 +91,13 @@ class TestShop:
         shop.wait_for_idle()
 
     def test_labctl_stub_refuses_what_is_no_stub(self, shop):
-        for words in (["fail", "web"], ["fail", "pdu"], ["fail", "../x"], ["fail", "db", "run"], ["hang"]):
+        for words in (
+            ["fail", "web"],
+            ["fail", "pdu", "start"],
+            ["fail", "../x"],
+            ["fail", "db", "run"],
+            ["hang"],
+        ):
             assert shop.nodes[0].run("labctl-stub", *words, check=False).rc == 2
         assert shop.nodes[0].run("labctl-stub", "list").stdout == ""
 

@@ -17,6 +17,7 @@ from labctl.pacemaker.scheduler.saved import assume_online
 from labctl.pacemaker.scheduler.simulation import simulate
 from tests.rig.audited import NODE1, NODE2, NODE3, NODE4, NODES, AuditedLab
 from tests.rig.cib_states import (
+    SAVE_OUTPUT,
     clone,
     colocation,
     element,
@@ -34,7 +35,6 @@ from tests.rig.driver import ROOT, labctl
 
 POWER, CUT = f"node:{NODE2}", f"split:{NODE2}"
 QDEVICE = section("device", [("model", "net"), ("votes", 1)], [section("net", [("host", "qnetd")])])
-SAVE_OUTPUT = "crm_simulate --xml-pipe --simulate --quiet --save-output out >/dev/null && cat out"
 
 
 @pytest.fixture
@@ -488,6 +488,16 @@ def test_a_missing_corosync_conf_and_status_are_assumptions(audit, started, fami
 def test_markup_after_a_non_ascii_character(audit, kind):
     lab = AuditedLab(2, two_node=1).set("vip", kind, note='<운영> "web" & <db>')
     assert predicted(audit(lab, "node"), POWER).nodes == [NODE1]
+
+
+def test_a_fence_device_of_a_twin_is_judged_as_the_one_that_it_stands_for(audit):
+    dump = device("dump", "fence_labctl", stands_for="kdump", wait=40)
+    lab = AuditedLab(3).add(dump, level(1, "dump"))
+    lab.cib.find(".//fencing-level[@devices='fence-node2']").set("index", "2")
+    result = audit(lab, "node", "fence-device", depth=2)
+    assert predicted(result, POWER).outage.min >= 40
+    [finding] = [own for own in result.findings if own.failure == f"fence-device:fence-node2+{POWER}"]
+    assert "labctl-stub fail fence-node2 off" in finding.reproduce[-2]
 
 
 def test_a_cib_without_a_feature_set(audit):

@@ -8,6 +8,8 @@ DIGESTS = {False: "f2317cad3d54cec5d7d7aa7d0bf35cf8", True: "4811cef7f7f94e3a35a
 AGENT = {"class": "ocf", "provider": "pacemaker", "type": "Dummy"}
 NEVER = "-INFINITY"
 _numbers = itertools.count(1)
+# Prints the CIB of its input after the next transition.
+SAVE_OUTPUT = "crm_simulate --xml-pipe --simulate --quiet --save-output out >/dev/null && cat out"
 
 
 def element(tag, *children, **attributes):

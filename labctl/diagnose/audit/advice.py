@@ -14,6 +14,9 @@ from labctl.diagnose.audit.weaknesses import AT_RISK, EVEN_SPLIT, UNCERTAIN
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.why.suspect import Suspect
 from labctl.diagnose.why.suspects_constraints import listed
+from labctl.labfile.twin.fencing import ADDED_DEVICE
+from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER
+from labctl.pacemaker.fence_methods import WATCHDOG
 
 QUORUM_DEVICE = ""  # its key among the machines
 
@@ -71,12 +74,28 @@ class FaultLab:
         """Empty if the lab cannot have one of the failures."""
         # A device must have failed by the time that it is needed.
         ordered = sorted(failures, key=lambda failure: not failure.kind.endswith("-device"))
-        steps = [list(self._inject(baseline, failure)) for failure in ordered]
+        steps = [self._fail_device(baseline, own) or list(self._inject(baseline, own)) for own in ordered]
         lines = [for_lab(self.lab, line) for step in steps for line in step]
         return [*self.setup, *lines] if all(steps) else []
 
+    def _is_stub(self, baseline: Baseline, name: str) -> bool:
+        """Whether labctl-stub can make a resource or device fail."""
+        agent = baseline.cluster.configuration.agent(baseline.cluster.element_of(name))
+        return bool(self.setup) or agent == FENCE_AGENT or agent.provider == STUB_PROVIDER
+
+    def _fail_device(self, baseline: Baseline, failure: InjectedFailure) -> list[str]:
+        """Empty unless it is a fence device of a twin."""
+        if failure.kind != "fence-device" or not self._is_stub(baseline, failure.target):
+            return []
+        name = ADDED_DEVICE if failure.target == WATCHDOG else failure.target
+        actions = ("off", "monitor") if any(baseline.links.dependents(failure.target)) else ("off",)
+        machine = next(iter(self.machines.values()))
+        return [in_node(machine, "labctl-stub", "fail", name, action) for action in actions]
+
     def _inject(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
         nodes: Sequence[str] = failure.nodes
+        if failure.instance and baseline.cluster.is_bundle(baseline.cluster.top(failure.target)):
+            return  # a twin has no containers
         if failure.kind == "fence-device":
             targets = baseline.fencer.targets
             others = {node for name, own in targets.items() if name != failure.target for node in own}
@@ -94,7 +113,7 @@ class FaultLab:
         elif not failure.instance:
             kind = "bmc-gone" if failure.kind == "fence-device" else "power-off"
             yield f"labctl fault inject {kind} {' '.join(machines)}"
-        elif self.setup:
+        elif self._is_stub(baseline, failure.target):
             if failure.kind != "monitor":
                 yield in_node(machines[0], "labctl-stub", "fail", failure.instance, failure.kind)
             yield in_node(machines[0], "labctl-stub", "fail", failure.instance)

@@ -15,10 +15,9 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib.elements import INFINITY, is_true, milliseconds
 from labctl.pacemaker.cib.policy import FenceSetup, fence_targets
+from labctl.pacemaker.fence_methods import KDUMP_SECONDS, WAIT, WATCHDOG, fence_method
 
 TIMEOUT_FACTOR = 1.2
-KDUMP_SECONDS = 60.0  # the default of its parameter `timeout`
-WATCHDOG = "watchdog"  # the fencer's own device for SBD without disks
 
 
 def seconds(text: str | None, default: float = 0.0) -> float:
@@ -56,6 +55,9 @@ class Fencer:
         self.devices = {device.id: device for device in setup.devices}
         agent = cluster.configuration.agent
         self.agents = {name: agent(cluster.element_of(name)).type for name in self.devices}
+        self._methods = {
+            name: fence_method(self.agents[name], device.options) for name, device in self.devices.items()
+        }
         self.targets = {
             name: set(map(str.lower, fence_targets(device.options, list(cluster.nodes))))
             for name, device in self.devices.items()
@@ -72,7 +74,7 @@ class Fencer:
 
     @property
     def sbd_devices(self) -> list[str]:
-        return [name for name, agent in self.agents.items() if agent in ("fence_sbd", "external/sbd")]
+        return [name for name, method in self._methods.items() if method == "sbd"]
 
     def attempt(self, target: str, members: Collection[str], broken: Collection[str] = ()) -> FenceAttempt:
         """members: the nodes of the partition that fences.  broken: devices that fail."""
@@ -107,7 +109,7 @@ class Fencer:
             if attempt.succeeds is False:
                 return attempt.after(total)
             total = total.after(attempt) if attempt.succeeds else attempt.after(total)
-        if all("heuristics" in self.agents.get(name, "") for name in devices):
+        if all(self._methods.get(name) == "none" for name in devices):
             return replace(total, succeeds=None, obstacle=Text("a heuristics agent alone fences nothing"))
         return total
 
@@ -139,8 +141,15 @@ class Fencer:
             return FenceAttempt(
                 False, Text("fence device {device} fails", device=name), 0, deadline, deadline
             )
-        if self.agents[name] == "fence_kdump":
-            wait = min(seconds(options.get("timeout"), KDUMP_SECONDS), self.timeout(name))
+        method = self._methods[name]
+        if method == "manual":
+            text = Text("fence device {device} waits for an operator", device=name)
+            return FenceAttempt(False, text, earliest + self.timeout(name), deadline, deadline)
+        if method == "in-band":
+            text = Text("fence device {device} works only while its target responds", device=name)
+            return FenceAttempt(None, text, earliest, latest, deadline)
+        if method == "kdump":
+            wait = min(seconds(options.get("timeout", options.get(WAIT)), KDUMP_SECONDS), self.timeout(name))
             text = Text("fence device {device} succeeds only after a kernel crash", device=name)
             return FenceAttempt(False, text, earliest + wait, latest + wait, 2 * deadline)
         if True in others:

@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.fencer import WATCHDOG, seconds
+from labctl.diagnose.audit.fencer import seconds
 from labctl.diagnose.audit.scenario import LEAD_SECONDS
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.suspect import Suspect
@@ -18,6 +18,7 @@ from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.constraints import BY_COMMAND
 from labctl.pacemaker.cib.elements import is_true
 from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts
+from labctl.pacemaker.fence_methods import WATCHDOG
 
 Severity = Literal["error", "warning", "info"]
 # Agents for the management controller of one machine, which cannot list their targets.

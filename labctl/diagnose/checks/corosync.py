@@ -10,6 +10,7 @@ from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, 
 from labctl.diagnose.checks.roster import ClusterMember, Roster
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
+from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.corosync_status import Corosync
 
 PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
@@ -161,10 +162,14 @@ def any_ring(roster: Roster) -> frozenset[Part]:
 
 
 def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
-    """Whether no-quorum-policy is ignore although the lab file does not ask for it."""
+    """Whether no-quorum-policy is ignore although neither the lab file nor its CIB asks for it."""
     own = facts.get(roster.reference or "")
     have = own.configuration.properties if isinstance(own, NodeFacts) and own.configuration else {}
-    return have.get("no-quorum-policy") == "ignore" != roster.lab.cluster.properties.get("no-quorum-policy")
+    if have.get("no-quorum-policy") != "ignore":
+        return False
+    cib = read_configuration(roster.lab.cib_text)
+    wanted = {**(cib.properties() if cib else {}), **roster.lab.cluster.properties}
+    return wanted.get("no-quorum-policy") != "ignore"
 
 
 def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:

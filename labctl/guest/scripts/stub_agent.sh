@@ -3,6 +3,7 @@
 # A running instance is an idle process, and a file with its role and process id.
 # Exit codes and actions: OCF Resource Agent API 1.1.
 
+set -f
 id=${OCF_RESOURCE_INSTANCE:-$AGENT}
 resource=${id%:*}
 state=/run/labctl-stub/$id
@@ -43,13 +44,40 @@ own_attribute() {
     [ -n "$attribute" ] && [ -n "$node" ]
 }
 
+node_attribute() { # NAME LIFETIME OPTION
+    crm_attribute --node="$node" --name="$1" --lifetime="$2" "$3" >/dev/null 2>&1
+}
+
+is_set() { node_attribute "$1" forever --query || node_attribute "$1" reboot --query; }
+
 # A value from the imported cluster, or from the user, takes precedence.
 announce() {
     own_attribute || return 0
-    for lifetime in forever reboot; do
-        crm_attribute --node="$node" --name="$attribute" --lifetime=$lifetime --query >/dev/null 2>&1 && return 0
+    case $handled in *" $attribute "*) return 0 ;; esac # by maintain, whose update may not be in the CIB yet
+    is_set "$attribute" || node_attribute "$attribute" reboot --update="$value" || :
+}
+
+# maintain STATE [missing]: sets the attributes that the meta-attributes declare for this state, and deletes
+# those of the other states. With "missing", it only adds what the node lacks.
+maintain() {
+    started=${OCF_RESKEY_CRM_meta_labctl_started:-} promoted=${OCF_RESKEY_CRM_meta_labctl_promoted:-}
+    stopped=${OCF_RESKEY_CRM_meta_labctl_stopped:-} handled=' '
+    case $1 in started) wanted=$started ;; promoted) wanted="$promoted $started" ;; *) wanted=$stopped ;; esac
+    [ -n "$node" ] || return 0
+    for pair in $wanted - $started $promoted $stopped; do
+        [ "$pair" != - ] || { wanted=''; continue; }
+        name=${pair%%=*} lifetime=reboot
+        case $handled in *" $name "*) continue ;; esac
+        handled="$handled$name "
+        if [ -n "${2:-}" ] && { [ -z "$wanted" ] || is_set "$name"; }; then continue; fi
+        if node_attribute "$name" forever --query; then lifetime=forever; fi
+        if [ -n "$wanted" ]; then
+            node_attribute "$name" $lifetime --update="${pair#*=}"
+        else
+            node_attribute "$name" $lifetime --delete
+        fi
     done
-    crm_attribute --node="$node" --name="$attribute" --lifetime=reboot --update="$value" || :
+    return 0
 }
 
 is_alive() { [ -n "$pid" ] && [ -d "/proc/$pid" ]; }
@@ -64,9 +92,8 @@ become() {
 
 stop() {
     if is_alive; then kill "$pid"; fi
-    if own_attribute; then
-        crm_attribute --node="$node" --name="$attribute" --lifetime=reboot --delete >/dev/null 2>&1
-    fi
+    if own_attribute; then node_attribute "$attribute" reboot --delete; fi
+    maintain stopped
     rm -f "$state"
     [ -z "$role" ] || rm -f "$faults/monitor" # a restart cures it
 }
@@ -74,7 +101,7 @@ stop() {
 monitor() {
     [ -n "$role" ] || exit 7
     if [ -z "$pid" ]; then # `up` has placed it here
-        become "$role" && announce
+        become "$role" && maintain "$role" missing && announce
     elif ! is_alive; then
         echo "ocf-exit-reason:its process has ended" >&2
         exit 1
@@ -96,10 +123,10 @@ case $action in
     meta-data) meta_data ;;
     validate-all) ;;
     notify | reload | reload-agent) obey "$action" ;;
-    start | migrate_from) obey "$action"; become "${role:-started}" && announce ;;
+    start | migrate_from) obey "$action"; become "${role:-started}" && maintain "${role:-started}" && announce ;;
     stop | migrate_to) obey "$action"; stop ;;
-    promote) obey promote; [ -n "$role" ] || exit 7; become promoted ;;
-    demote) obey demote; [ -n "$role" ] || exit 7; become started ;;
+    promote) obey promote; [ -n "$role" ] || exit 7; become promoted && maintain promoted ;;
+    demote) obey demote; [ -n "$role" ] || exit 7; become started && maintain started ;;
     monitor | status) [ -z "$role" ] || obey monitor; monitor ;;
     # A recurring action of the real agent's own.
     *) [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] || exit 3; monitor ;;

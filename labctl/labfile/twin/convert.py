@@ -3,17 +3,28 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text, printable
-from labctl.labfile.twin import agents, corosync, fencing, nodes, passwords, properties, state
+from labctl.labfile.twin import (
+    agents,
+    attributes,
+    bundles,
+    corosync,
+    fencing,
+    limits,
+    nodes,
+    passwords,
+    properties,
+    state,
+)
 from labctl.labfile.twin.lab_file import lab_file
 from labctl.labfile.twin.report import TwinReport
 from labctl.labfile.values import COROSYNC_NAME
 from labctl.pacemaker.cib import schema
-from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 from labctl.pacemaker.cib.policy import is_fencing_on
 
@@ -58,20 +69,19 @@ def convert(
     *,
     corosync_conf: str = "",
     keep: Collection[str] = (),
+    stub_attributes: Sequence[str] = (),
     family: str = "auto",
 ) -> Twin:
-    """Pure, and linear in the size of the CIB, whose configuration it changes. Raises BadFile, UsageError."""
+    """Pure, and linear in the size of the CIB, which it changes. Raises BadFile, UsageError."""
+    bundles.replace(cib, report)
     configuration = CibConfiguration(cib)
     nodes.refuse_unsupported(configuration)
     settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.CorosyncSettings()
     machines = nodes.machines(configuration, settings, report)
+    if settings.has_device_settings:
+        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_DEVICE_SETTINGS)
     if not corosync_conf:
-        report.warn(
-            "import.default_quorum",
-            Text(
-                "Without --corosync-conf, the twin has the quorum options and timers that pcs would choose."
-            ),
-        )
+        configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_COROSYNC_CONF)
     elif sum(machine.role == "member" for machine in machines) == 2:
         settings.quorum.setdefault("two_node", "0")  # labctl's default is 1
     settings.name = _cluster_name(settings.name or configuration.properties().get("cluster-name", ""), report)
@@ -79,13 +89,16 @@ def convert(
     watchdog = properties.adapt(configuration, report)
     names = [machine.name for machine in machines if machine.role != "qnetd"]
     fencing.connect(configuration, names, report, watchdog=watchdog)
+    types = {primitive: configuration.agent(primitive).type for primitive in configuration.primitives()}
     agents.replace(configuration, new_agents, report)
+    attributes.declare(configuration, types, stub_attributes, report)
     agents.silence_alerts(configuration, report)
     twin = schema.document(configuration.element, cib.get("validate-with", ""))
     twin.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
     twin[-1] = state.carry_over(configuration, next(cib.iterfind("status")), machines, report)
     passwords.remove(configuration, report)
     _warn_of_kept(new_agents, report)
+    report.warnings += limits.limits(configuration)
     enabled = is_fencing_on(configuration.properties())
     text = lab_file(machines, settings, fencing=enabled, family=family)
     return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)

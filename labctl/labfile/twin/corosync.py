@@ -28,7 +28,10 @@ SAME = {
 
 @dataclass
 class CorosyncSettings:
-    """cluster: further keys of x-lab.cluster. quorum_device: None without one."""
+    """cluster: further keys of x-lab.cluster. quorum_device: None without one.
+
+    has_device_settings: the quorum device has timeouts or heuristics, which are not kept.
+    """
 
     name: str = ""
     nodes: list[NodelistEntry] = field(default_factory=list)
@@ -36,6 +39,7 @@ class CorosyncSettings:
     quorum: dict[str, str] = field(default_factory=dict)
     totem: dict[str, int] = field(default_factory=dict)
     quorum_device: dict[str, str] | None = None
+    has_device_settings: bool = False
 
     @property
     def links(self) -> int:
@@ -65,6 +69,8 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
             if not _keep(settings, path, key, value) and (f"{path}.{key}", value) not in SAME:
                 # The values stay out of the report: they include keys, and the commands of heuristics.
                 report.add("corosync", f"{path}.{key}")
+                if path.startswith("quorum.device") and ("timeout" in key or key.startswith("exec_")):
+                    settings.has_device_settings = True
     return settings
 
 

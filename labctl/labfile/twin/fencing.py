@@ -1,41 +1,55 @@
 """Connects a CIB's fence devices to the lab's BMCs.
 
 Each device keeps its id, targets, delays, constraints and topology levels. The scheduler counts devices when
-it balances resources, so one device more or less would move other resources.
+it balances resources, so one device more or less would move other resources. Its parameters `stands_for` and
+`wait` make guest/scripts/fence_labctl.sh take as long, and fail, as the original agent does.
 """
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
 from labctl.labfile.twin.passwords import SECRET_NAME
 from labctl.labfile.twin.report import TwinReport
-from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true
-from labctl.pacemaker.cib.policy import fence_targets, is_fencing_on
+from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true, milliseconds
+from labctl.pacemaker.cib.policy import FenceSetup, fence_targets, is_fencing_on, parse_cib
+from labctl.pacemaker.fence_methods import (
+    KDUMP_SECONDS,
+    METHOD,
+    SBD_MSGWAIT_SECONDS,
+    WAIT,
+    WATCHDOG,
+    fence_method,
+)
 
 ADDED_DEVICE = "fence-lab"
+SWITCH_SECONDS = 60  # for the BMC, in addition to a watchdog's wait
 # The parameters of pacemaker-fenced(7) that are independent of the agent, and the agents' common `delay`.
 KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retries))")
 
 
 def connect(
-    configuration: CibConfiguration, nodes: Sequence[str], report: TwinReport, *, watchdog: bool
+    configuration: CibConfiguration, nodes: Sequence[str], report: TwinReport, *, watchdog: float | None
 ) -> None:
-    """Call it before the agents are replaced. watchdog: production relies on self-fencing through SBD."""
-    parameters = {}
+    """Call it before the agents are replaced. watchdog: its timeout, if production relies on one."""
+    in_levels = _using_watchdog(configuration, nodes)
+    devices = [item for item in configuration.primitives() if configuration.agent(item).standard == "stonith"]
+    parameters, watchdog_device = {}, ""
     covered: set[str] = set()
-    for device in configuration.primitives():
+    for device in devices:
         agent, name = configuration.agent(device), device.get("id", "")
-        if agent.standard != "stonith":
-            continue
-        old = configuration.declared(device, "instance_attributes")
+        old = configuration.declared(device, PARAMETERS)
         targets = fence_targets(old, nodes)
         covered.update(map(str.lower, targets))
-        new = {key: value for key, value in old.items() if _is_kept(key, value)}
-        parameters[device] = {"pcmk_host_list": " ".join(targets), **new}
+        if name == WATCHDOG:  # the fencer refuses this id for another agent
+            watchdog_device = configuration.rename(device, ADDED_DEVICE)
+            report.add("fence-device", name, name, watchdog_device)
+        parameters[device] = _identity(device, targets) | _behavior(agent.type, old, watchdog or 0)
         report.add("fence-device", name, str(agent), f"{FENCE_AGENT} ({' '.join(targets)})")
         for key in sorted(old.keys() - parameters[device].keys()):
             report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
@@ -43,9 +57,10 @@ def connect(
     if not is_fencing_on(configuration.properties()):
         return
     uncovered = [node for node in nodes if node.lower() not in covered]
-    if uncovered and watchdog:
-        _add_device(configuration, uncovered, report)
-    elif not parameters:
+    if watchdog is not None and not watchdog_device and (uncovered or in_levels):
+        targets = [node for node in nodes if node in uncovered or node in in_levels]
+        watchdog_device = _add_device(configuration, targets, watchdog, report)
+    elif not devices:
         report.warn(
             "import.no_fence_device",
             Text("Fencing is enabled, but the CIB has no fence device, so Pacemaker starts no resource."),
@@ -55,21 +70,64 @@ def connect(
             "import.unfenced_nodes",
             Text("No fence device can fence these nodes: {nodes}", nodes=", ".join(uncovered)),
         )
+    for level in configuration.element.iter("fencing-level") if watchdog_device else ():
+        names = level.get("devices", "").split(",")
+        level.set("devices", ",".join(watchdog_device if name == WATCHDOG else name for name in names))
+
+
+def _using_watchdog(configuration: CibConfiguration, nodes: Sequence[str]) -> list[str]:
+    """The nodes that have the watchdog in a fencing level."""
+    if configuration.element.find("fencing-topology/*") is None:
+        return []
+    setup = parse_cib(ET.tostring(configuration.element, encoding="unicode")) or FenceSetup(enabled=False)
+    levels = {node: setup.topology.get(setup.target_of(node) or "", ()) for node in nodes}
+    return [node for node in nodes if any(WATCHDOG in level for level in levels[node])]
+
+
+def _identity(device: ET.Element, targets: Sequence[str]) -> dict[str, str]:
+    """The fencer does not tell an agent the device's id, which it needs to find its injected faults."""
+    return {"pcmk_host_list": " ".join(targets), "device": device.get("id", "")}
+
+
+def _behavior(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, str]:
+    """The parameters that decide how long a device takes, and whether it succeeds."""
+    new = {key: value for key, value in old.items() if _is_kept(key, value)}
+    if old.get("action") == "off":  # an old spelling, which the fencer still maps (fenced_commands.c)
+        new.setdefault("pcmk_reboot_action", "off")
+    if agent == FENCE_AGENT.type:  # the CIB is that of a twin
+        return new | {key: old[key] for key in (METHOD, WAIT) if key in old}
+    method = fence_method(agent, old)
+    if method == "watchdog" and not watchdog:  # without a timeout, the others never stop waiting
+        method = "manual"
+    if method != "power":
+        new[METHOD] = method
+    if method == "kdump":
+        new[WAIT] = str(math.ceil((milliseconds(old.get("timeout", "")) or 0) / 1000 or KDUMP_SECONDS))
+    elif method == "sbd":
+        new[WAIT] = str(math.ceil(SBD_MSGWAIT_SECONDS))
+    elif method == "watchdog":
+        limit = str(math.ceil(watchdog) + SWITCH_SECONDS)
+        new |= {WAIT: str(math.ceil(watchdog)), "pcmk_reboot_timeout": limit, "pcmk_off_timeout": limit}
+    return new
 
 
 def _is_kept(name: str, value: str) -> bool:
     if name in ("pcmk_reboot_action", "pcmk_off_action"):
         return value in ("off", "reboot")
+    if name == "power_wait":
+        return re.fullmatch("[1-9][0-9]{0,5}", value) is not None
     return KEPT.fullmatch(name) is not None
 
 
-def _add_device(configuration: CibConfiguration, targets: Sequence[str], report: TwinReport) -> None:
-    """A container has no watchdog, so a BMC takes its place."""
+def _add_device(
+    configuration: CibConfiguration, targets: Sequence[str], watchdog: float, report: TwinReport
+) -> str:
+    """A container has no watchdog, so a BMC takes its place. Returns the device's id."""
     properties = configuration.properties()
     device = configuration.add(configuration.section("resources"), "primitive", ADDED_DEVICE)
     name = device.get("id", "")
     FENCE_AGENT.assign(device)
-    configuration.replace_parameters({device: {"pcmk_host_list": " ".join(targets)}})
+    configuration.replace_parameters({device: _identity(device, targets) | _behavior(WATCHDOG, {}, watchdog)})
     if "priority-fencing-delay" not in properties:  # placed last, it displaces no other resource
         configuration.add_set(device, "meta_attributes", f"{name}-meta", {"priority": "-1"})
     if not is_true(properties.get("symmetric-cluster", "true")):
@@ -78,3 +136,4 @@ def _add_device(configuration: CibConfiguration, targets: Sequence[str], report:
         rule = configuration.add(location, "rule", f"{name}-rule", score="0")
         configuration.add(rule, "expression", f"{name}-expression", attribute="#uname", operation="defined")
     report.add("fence-device", name, "watchdog", f"{FENCE_AGENT} ({' '.join(targets)})")
+    return name

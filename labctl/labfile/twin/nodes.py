@@ -10,7 +10,7 @@ from typing import Literal
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
-from labctl.base.text import Joined, Text, printable
+from labctl.base.text import Text, printable
 from labctl.labfile.sections import MAX_NODES, MIN_NODES
 from labctl.labfile.twin.corosync import CorosyncSettings
 from labctl.labfile.twin.report import TwinReport
@@ -39,24 +39,19 @@ class TwinNode:
 
 
 def refuse_unsupported(configuration: CibConfiguration) -> None:
-    """Raises BadFile for bundles and guest nodes: their nodes are containers and VMs inside of nodes."""
-    bundles = [one.get("id", "") for one in configuration.section("resources").iter("bundle")]
+    """Raises BadFile for guest nodes, which are VMs inside of nodes."""
     guests = [
         f"{value} ({primitive.get('id')})"
         for primitive in configuration.primitives()
         for kind in ("meta_attributes", "instance_attributes")
         if (value := configuration.declared(primitive, kind).get("remote-node"))
     ]
-    found = [
-        *([Text("Bundles: {names}", names=printable(", ".join(bundles)))] if bundles else []),
-        *([Text("Guest nodes: {names}", names=printable(", ".join(guests)))] if guests else []),
-    ]
-    if found:
+    if guests:
         raise BadFile(
-            Text("A twin cannot run bundles or guest nodes."),
-            details=Joined("\n", found),
+            Text("A twin cannot run guest nodes."),
+            details=Text("Guest nodes: {names}", names=printable(", ".join(guests))),
             fix=Text("Remove them from a copy of the CIB: pcs -f cib.xml resource delete NAME"),
-            code="import.bundle" if bundles else "import.guest_node",
+            code="import.guest_node",
         )
 
 

@@ -2,28 +2,29 @@
 
 from __future__ import annotations
 
-import re
-
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib.elements import OLD_NAMES, is_true
+from labctl.pacemaker.cib.elements import OLD_NAMES, is_true, milliseconds
+from labctl.pacemaker.fence_methods import SBD_WATCHDOG_SECONDS
 
 WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 
-def adapt(configuration: CibConfiguration, report: TwinReport) -> bool:
-    """Returns whether the cluster relied on self-fencing with a watchdog."""
+def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
+    """If the cluster relied on self-fencing with a watchdog, returns the seconds that it waits for that."""
     _rename(configuration, report)
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
     has_devices = any(configuration.agent(item).standard == "stonith" for item in configuration.primitives())
     # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
-    watchdog = is_true(values.get("have-watchdog")) and not has_devices
-    watchdog = watchdog or re.fullmatch(r"0+[a-z]*", values.get(WATCHDOG_TIMEOUT, "0")) is None
+    has_watchdog = is_true(values.get("have-watchdog")) and not has_devices
+    timeout = values.get(WATCHDOG_TIMEOUT, "")
+    # A negative value stands for twice SBD's own timeout.
+    seconds = 2 * SBD_WATCHDOG_SECONDS if timeout.startswith("-") else (milliseconds(timeout) or 0) / 1000
     # Pacemaker exits if it has a watchdog timeout and SBD is not running.
     _drop(configuration, {WATCHDOG_TIMEOUT}, report)
     if is_true(values.get("have-watchdog")):
         _drop(configuration, {"have-watchdog"}, report)
-    return watchdog
+    return seconds if seconds or has_watchdog else None
 
 
 def _rename(configuration: CibConfiguration, report: TwinReport) -> None:

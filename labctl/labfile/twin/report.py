@@ -12,8 +12,9 @@ from labctl.base.text import printable
 
 Kind = Literal[
     "schema", "node", "node-id", "corosync", "property", "agent", "fence-device", "parameter", "password",
-    "alert", "recipient", "rule", "attribute", "status",
+    "alert", "recipient", "rule", "attribute", "status", "bundle",
 ]  # fmt: skip
+DrillFigure = Literal["noticed", "fencing", "promoted", "gap", "whole"]
 
 
 class Substitution(Result):
@@ -33,11 +34,14 @@ class Substitution(Result):
 class TwinWarning(Result):
     code: str
     message: Message
+    affects: list[DrillFigure] = Field(
+        default_factory=list, description="The figures of a drill that can differ from production's."
+    )
 
 
 @dataclass
 class TwinReport:
-    """warnings: the things that may keep the twin from working."""
+    """warnings: the things that the twin cannot reproduce, or that may keep it from working."""
 
     substitutions: list[Substitution] = field(default_factory=list)
     warnings: list[TwinWarning] = field(default_factory=list)

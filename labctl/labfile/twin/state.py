@@ -6,10 +6,10 @@ Failures, offline nodes and pending actions are left behind (Pacemaker Explained
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.base.text import Text, printable
+from labctl.labfile.twin import attributes, limits
 from labctl.labfile.twin.nodes import TwinNode
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
@@ -29,7 +29,7 @@ def carry_over(
     states = node_records(status)
     resources = configuration.resources()
     unique = _globally_unique(configuration)
-    offline = set()
+    maintained, offline = attributes.maintained(configuration), set()
     for machine in machines:
         if machine.role == "qnetd":
             continue
@@ -40,7 +40,11 @@ def carry_over(
             offline.add(machine.name)
             continue
         values = _transient(old, unique)
-        _attributes(configuration, values, state, machine, report)
+        kept = {name: values.pop(name) for name in list(values) if stays_transient(name, maintained)}
+        if kept:
+            transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
+            configuration.add_set(transient, PARAMETERS, f"status-{state.get('id')}", kept)
+        _make_permanent(configuration, values, state, machine, report)
         history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
         for resource in old.resources:
             name = re.sub(r":[0-9]+$", "", resource.id)
@@ -53,6 +57,11 @@ def carry_over(
         tickets = ET.SubElement(new, "tickets")
         tickets.extend(ET.Element("ticket_state", id=ticket, granted="true") for ticket in granted)
     return new
+
+
+def stays_transient(attribute: str, maintained: Collection[str]) -> bool:
+    """A permanent promotion score would return the role to a failed node as soon as it is back."""
+    return attribute.startswith("master-") or attribute in maintained
 
 
 def _globally_unique(configuration: CibConfiguration) -> set[str]:
@@ -80,25 +89,18 @@ def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
     return values
 
 
-def _attributes(
+def _make_permanent(
     configuration: CibConfiguration,
     values: dict[str, str],
     state: ET.Element,
     machine: TwinNode,
     report: TwinReport,
 ) -> None:
-    """Transient attributes become permanent: the agents that would set them after a reboot are stubs.
-
-    Promotion scores stay transient, or the role would return to a failed node as soon as it is back.
-    """
+    """The agents that would set these transient attributes after a reboot are stubs, which do not."""
     for name, value in values.items():
         if FAILURE.match(name) and value != "0":
             report.add("status", f"{machine.name}: {name}", value)
-    scores = {name: value for name, value in values.items() if name.startswith("master-")}
-    if scores:
-        transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
-        configuration.add_set(transient, "instance_attributes", f"status-{state.get('id')}", scores)
-    others = {name: value for name, value in values.items() if not (INTERNAL.match(name) or name in scores)}
+    others = {name: value for name, value in values.items() if not INTERNAL.match(name)}
     if not others:
         return
     if (node := configuration.nodes().get(machine.name)) is None:
@@ -106,7 +108,7 @@ def _attributes(
         node = ET.SubElement(nodes, "node", id=machine.name, uname=machine.name, type="remote")
     for block in node.iterfind("instance_attributes"):
         block[:] = [pair for pair in block if pair.get("name") not in others]
-    configuration.add_set(node, "instance_attributes", f"nodes-{state.get('id')}", others)
+    configuration.add_set(node, PARAMETERS, f"{limits.FROZEN}-{state.get('id')}", others)
     for name in others:
         report.add("attribute", f"{machine.name}: {name}", "transient", "permanent")
 
@@ -114,24 +116,12 @@ def _attributes(
 def _warn_of_missing_attributes(
     configuration: CibConfiguration, offline: set[str], report: TwinReport
 ) -> None:
-    """Production's agents set them, but the CIB has no status, or none for a node that was offline."""
-    tested = {test.get("attribute", "") for test in configuration.section("constraints").iter("expression")}
-    for primitive in configuration.primitives():
-        if configuration.agent(primitive).type in ("ping", "pingd", "ethmonitor", "attribute"):
-            tested.discard(configuration.declared(primitive, PARAMETERS).get("name", "pingd"))
+    """Production's agents set them, but the CIB has no status for a node that was offline."""
     nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
-    for name in sorted(tested):
+    for name in limits.unmaintained(configuration):
         lacking = [node for node, values in nodes.items() if name not in values]
-        if len(lacking) < len(nodes):
-            lacking = [node for node in lacking if node in offline]
-        if lacking and not name.startswith(("#", "ethmonitor-", "opa-", "master-")):
-            message = Text(
-                "A rule tests the node attribute {name!r}, which is not set on {nodes}. If an agent sets it"
-                " in production, set it in the twin with `pcs node attribute`.",
-                name=name,
-                nodes=printable(", ".join(lacking)),
-            )
-            report.warn("import.missing_attribute", message)
+        if len(lacking) < len(nodes) and (lacking := [node for node in lacking if node in offline]):
+            report.warn("import.missing_attribute", limits.missing_attribute(name, lacking))
 
 
 def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:

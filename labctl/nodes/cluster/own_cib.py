@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.labfile.model import LabSpec
+from labctl.labfile.twin.attributes import maintained
+from labctl.labfile.twin.state import stays_transient
 from labctl.nodes.cluster.cib import AWAITING, cluster_properties
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, milliseconds
@@ -73,6 +75,7 @@ class NodeState:
 
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
     """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes."""
+    names = maintained(CibConfiguration(cib))
     return {
         name: NodeState(
             roles={
@@ -82,7 +85,9 @@ def initial_state(cib: ET.Element) -> dict[str, NodeState]:
                 if resource.element.get("provider") == STUB_PROVIDER
                 and probe.element.get("crm-debug-origin") == "labctl"
             },
-            attributes={pair.name: pair.value for pair in node.attributes if pair.name.startswith("master-")},
+            attributes={
+                pair.name: pair.value for pair in node.attributes if stays_transient(pair.name, names)
+            },
         )
         for name, node in node_records(cib).items()
     }

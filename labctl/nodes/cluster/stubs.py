@@ -22,7 +22,7 @@ def agent_files(lab: LabSpec) -> list[File]:
     if not lab.cib_text:
         return []
     bmcs = "".join(f"{node.member_name} {lab.bmc_address} {node.bmc_port}\n" for node in lab.nodes)
-    login = f"username={lab.fencing.user}\npassword={lab.fencing.password}\nlanplus=1\npower_wait=0\n"
+    login = f"username={lab.fencing.user}\npassword={lab.fencing.password}\nlanplus=1\n"
     return [
         File(f"/usr/sbin/{FENCE_AGENT.type}", scripts.source("fence_labctl.sh").encode(), mode=0o755),
         File("/etc/labctl-bmcs", bmcs.encode()),

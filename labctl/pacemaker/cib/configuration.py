@@ -213,12 +213,27 @@ class CibConfiguration:
 
     def add(self, parent: ET.Element, tag: str, wanted_id: str, **attributes: str) -> ET.Element:
         """Append an element with this id, or with a number after it if the id is taken."""
+        name = self._free_id(wanted_id)
+        self._by_id[name] = ET.SubElement(parent, tag, {"id": name, **attributes})
+        return self._by_id[name]
+
+    def rename(self, resource: ET.Element, wanted_id: str) -> str:
+        """Give a resource another id, as add() chooses it, also in constraints, tags and ACLs."""
+        old, new = resource.get("id", ""), self._free_id(wanted_id)
+        for element in self.element.iter():
+            is_named = element is resource or element.tag in ("resource_ref", "obj_ref")
+            for key in ("id",) if is_named else ("rsc", "with-rsc", "first", "then", "reference"):
+                if element.get(key) == old:
+                    element.set(key, new)
+        self._by_id[new] = self._by_id.pop(old)
+        return new
+
+    def _free_id(self, wanted_id: str) -> str:
         name, number = wanted_id, 1
         while name in self._by_id:
             number += 1
             name = f"{wanted_id}-{number}"
-        self._by_id[name] = ET.SubElement(parent, tag, {"id": name, **attributes})
-        return self._by_id[name]
+        return name
 
     def add_set(self, parent: ET.Element, kind: str, wanted_id: str, values: Mapping[str, str]) -> ET.Element:
         """Append a set of name-value pairs."""

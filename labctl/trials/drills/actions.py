@@ -6,7 +6,8 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from labctl.base.deadline import scaled
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
@@ -14,6 +15,7 @@ from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
 from labctl.bubble.faults.registry import KINDS
+from labctl.nodes.cluster.state import cluster_views
 from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills.cleanup import Undo, undo_on_failure
@@ -26,6 +28,7 @@ from labctl.trials.drills.watchlist import Watchlist, resource_of
 
 REJOIN_SECONDS = 240.0  # for a fenced node to boot and rejoin
 MAX_SECONDS = 300.0  # the longest duration of a fault
+FENCING_POLL_SECONDS = 15.0
 # Like `pcs cluster start`: systemd stops corosync-qdevice with corosync, but does not restart it.
 QDEVICE = "systemctl --quiet is-enabled corosync-qdevice && systemctl start corosync-qdevice"
 START = ("sh", "-c", f"systemctl start corosync pacemaker && {{ {QDEVICE}; :; }}")
@@ -96,12 +99,25 @@ class ClusterActions:
             )
 
     def await_recovery(self, *, timeout: float) -> None:
-        """Wait until the cluster has recovered from losing a node. A timeout is not an error."""
-        self.reader.await_(
+        """Wait until the cluster has recovered from losing a node. A timeout is not an error.
+
+        It waits longer while a fencing is pending, because a node that returned would shorten the outage.
+        """
+        deadline, grace = Deadline(MAX_SECONDS - timeout, self.members.engine), False
+        while not self.reader.await_(
             Text("the cluster to recover"),
             lambda traces: recovered(traces, self.service, self.began, len(self.service_nodes)),
             timeout=timeout,
-        )
+        ):
+            is_fencing = self._is_fencing()
+            if deadline.expired or not (is_fencing or grace):
+                return
+            timeout, grace = FENCING_POLL_SECONDS, is_fencing  # one more wait, for the recovery
+
+    def _is_fencing(self) -> bool:
+        with contextlib.suppress(LabError):
+            return any(view.being_fenced for _, view in cluster_views(self.members.engine, self.nodes))
+        return False
 
     def await_leaving(self, node: str, *, timeout: float) -> None:
         """Wait until the service runs on other nodes only. A timeout is not an error."""

@@ -18,6 +18,10 @@ from labctl.trials.drills.members import Members
 # the configuration under test: only what ran before a fault must run after it.
 # After a healed split, chronyd reaches its server only at the next poll; time.agree checks the clocks.
 TOLERATED_FAILURES = frozenset({"fencing.enabled", "resources.running", "resources.moved", "time.source"})
+# A twin is tested as it is: these checks judge its configuration, or a device that was told to fail.
+TOLERATED_IN_TWIN = frozenset(
+    {"cluster.properties", "fencing.devices", "fencing.running", "resources.failed"}
+)
 
 
 def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
@@ -54,7 +58,12 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
     say(Text("checking lab health"))
     examined = examine(members.engine, record, active_tests=False)
     tolerated = set(TOLERATED_FAILURES)
-    if all(map(_is_complete, rosters(record.lab, examined.facts))):
+    clusters = rosters(record.lab, examined.facts)
+    if record.lab.cib_text:
+        tolerated |= TOLERATED_IN_TWIN
+        if all(cluster.view and cluster.view.quorate for cluster in clusters):
+            tolerated.add("quorum")  # no-quorum-policy
+    if all(map(_is_complete, clusters)):
         tolerated.add("nodes.online")  # a node is in standby, or a remote node is not connected
     if failures := [one for one in examined.failures if one.id not in tolerated]:
         raise ActionFailed(

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
+import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from dataclasses import dataclass
+from datetime import datetime
 
 from labctl.trials.drills import instances
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.ledger import OUTAGE_SECONDS, Gap
 from labctl.trials.drills.plan import DrillStep
-from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, quorate
+from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, TracedView, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
 
@@ -73,13 +76,17 @@ def figures(
     everyone = frozenset(each.node for each in traces)
     failed = {name for view in before for name in view.failed}
     fenced = {one for view in before for one in view.fenced}
-    noticing = [view.at for view in after if view.healthy != everyone or view.failed - failed]
+    noticing = [view for view in after if view.healthy != everyone or view.failed - failed]
     fencing = [view for view in after if view.fenced - fenced]
+    noticed_at = noticing[0].at if noticing else None
+    fenced_at = max(began, _first_fencing(fencing, fenced)) if fencing else None
+    if noticing and fenced_at is not None and noticing[0].before <= fenced_at + 1:
+        noticed_at = min(noticing[0].at, fenced_at)  # both happened between two samples
     return Round(
         step,
         began,
-        noticed=noticing[0] - began if noticing else None,
-        fencing=fencing[0].at - began if fencing else None,
+        noticed=None if noticed_at is None else noticed_at - began,
+        fencing=None if fenced_at is None else fenced_at - began,
         fenced=tuple(sorted({target for view in fencing for target, _ in view.fenced - fenced})),
         gap=outage.seconds,
         recovered=outage.end - began if outage.seconds >= OUTAGE_SECONDS else None,
@@ -88,6 +95,19 @@ def figures(
         overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),
         excesses=tuple(instances.excesses(traces, watchlist, clock_skew=clock_skew)),
     )
+
+
+def _first_fencing(views: Sequence[TracedView], known: Set[tuple[str, str]]) -> float:
+    """When the first new fencing ended, at the earliest.
+
+    A view shows it up to seconds late, when the recovery that waited for it has already been recorded. The
+    fencer's own time is exact, except that Pacemaker 2.1.5 omits the fraction of the second.
+    """
+    first, times = views[0], []
+    for _, completed in first.fenced - known:
+        with contextlib.suppress(ValueError):
+            times.append(datetime.fromisoformat(re.sub(r" (?=[+-]|Z)", "", completed)).timestamp())
+    return min([first.at, *times])
 
 
 def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: str) -> float | None:

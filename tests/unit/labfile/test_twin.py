@@ -17,6 +17,7 @@ from labctl.lab.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
 from labctl.labfile.twin import output, passwords
 from labctl.labfile.twin.convert import convert
+from labctl.labfile.twin.limits import limits
 from labctl.labfile.twin.report import TwinReport
 from labctl.nodes.cluster import own_cib, stubs
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -51,7 +52,14 @@ def parameters(twin, name):
 
 
 def warnings(twin):
-    return {warning.code for warning in twin.report.warnings} - {"import.default_quorum"}
+    """Without those of nearly every twin."""
+    usual = {"import.default_quorum", "import.instant_stubs", "import.fast_hardware"}
+    return {warning.code for warning in twin.report.warnings} - usual
+
+
+def meta(twin, name):
+    configuration = CibConfiguration(twin.cib)
+    return configuration.meta(configuration.resources()[name])
 
 
 def test_names_ids_and_quorum_options_reach_corosync(tmp_path):
@@ -159,7 +167,7 @@ def test_other_parameters_stay():
 def test_a_fence_device_keeps_its_targets_and_delays(given, targets):
     device = primitive("f", "stonith:fence_x", ip="192.0.2.1", pcmk_delay_base="a:5s", **given)
     twin = twin_of(cib(device, nodes("a", "b", "c")))
-    assert parameters(twin, "f") == {"pcmk_host_list": targets, "pcmk_delay_base": "a:5s"}
+    assert parameters(twin, "f") == {"pcmk_host_list": targets, "device": "f", "pcmk_delay_base": "a:5s"}
     assert warnings(twin) == (set() if targets == "a b c" else {"import.unfenced_nodes"})
 
 
@@ -170,14 +178,124 @@ def test_templates_are_replaced_too():
     twin = twin_of(cib(f'{templates}<primitive id="f" template="t"/><primitive id="r" template="u"/>'))
     assert [one.get("type") for one in twin.cib.iter("template")] == [FENCE_AGENT.type, "app"]
     assert twin.cib.find(".//template[@id='u']").get("provider") == "stub"
-    assert parameters(twin, "f") == {"pcmk_host_list": "a"}
+    assert parameters(twin, "f") == {"pcmk_host_list": "a", "device": "f"}
 
 
-@pytest.mark.parametrize("name", ["stonith-watchdog-timeout", "fencing-watchdog-timeout", "have-watchdog"])
-def test_a_bmc_takes_the_place_of_the_watchdog(name):
-    twin = twin_of(cib(properties={name: "1"}))
-    assert parameters(twin, "fence-lab") == {"pcmk_host_list": "a b"}
+@pytest.mark.parametrize(
+    ("agent", "given", "expected", "warned"),
+    [
+        ("fence_ilo4", {"power_wait": "4"}, {"power_wait": "4"}, "import.fast_hardware"),
+        ("fence_apc", {"action": "off"}, {"pcmk_reboot_action": "off"}, "import.fast_hardware"),
+        ("fence_kdump", {"timeout": "40"}, {"stands_for": "kdump", "wait": "40"}, "import.kdump"),
+        ("fence_kdump", {}, {"stands_for": "kdump", "wait": "60"}, "import.kdump"),
+        ("external/sbd", {}, {"stands_for": "sbd", "wait": "10"}, "import.sbd"),
+        ("fence_scsi", {"devices": "/dev/sdb"}, {"stands_for": "fabric"}, "import.fabric_fencing"),
+        ("fence_heuristics_ping", {}, {"stands_for": "none"}, "import.fence_helper"),
+        ("external/ssh", {}, {"stands_for": "in-band"}, "import.in_band_fencing"),
+        (
+            "fence_labctl",
+            {"stands_for": "sbd", "wait": "7"},
+            {"stands_for": "sbd", "wait": "7"},
+            "import.sbd",
+        ),
+    ],
+)
+def test_a_fence_device_keeps_its_wait_and_its_way_of_failing(agent, given, expected, warned):
+    twin = twin_of(cib(primitive("f", f"stonith:{agent}", **given)), corosync_conf="totem {\n}\n")
+    assert parameters(twin, "f") == {"pcmk_host_list": "a b", "device": "f", **expected}
+    assert [(own.code, own.affects[0]) for own in twin.report.warnings] == [(warned, "fencing")]
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "method", "wait"),
+    [
+        ("stonith-watchdog-timeout", "2min", "watchdog", "120"),
+        ("fencing-watchdog-timeout", "-1", "watchdog", "10"),
+        ("have-watchdog", "1", "manual", None),  # without a timeout, fencing never ends
+    ],
+)
+def test_a_bmc_takes_the_place_of_the_watchdog(name, value, method, wait):
+    twin = twin_of(cib(properties={name: value}))
+    device = parameters(twin, "fence-lab")
+    assert (device["pcmk_host_list"], device["stands_for"], device.get("wait")) == ("a b", method, wait)
+    assert wait is None or int(device["pcmk_reboot_timeout"]) > int(wait)
     assert CibConfiguration(twin.cib.find("configuration")).properties() == {}
+
+
+@pytest.mark.parametrize("is_configured", [False, True])
+def test_the_watchdog_stays_in_its_fencing_level(is_configured):
+    levels = "".join(
+        f'<fencing-level id="l{index}" target-pattern="^a" index="{index}" devices="{name}"/>'
+        for index, name in ((1, "pdu"), (2, "watchdog"))
+    )
+    own = primitive("watchdog", "stonith:fence_watchdog", pcmk_host_list="a") * is_configured
+    text = cib(
+        primitive("pdu", "stonith:fence_apc") + own,
+        constraints='<rsc_location id="l" rsc="watchdog" node="b" score="1"/>' * is_configured,
+        properties={"stonith-watchdog-timeout": "20"},
+        more=f"<fencing-topology>{levels}</fencing-topology>",
+    )
+    twin = twin_of(text)
+    assert [level.get("devices") for level in twin.cib.iter("fencing-level")] == ["pdu", "fence-lab"]
+    assert parameters(twin, "fence-lab").items() >= {"pcmk_host_list": "a", "wait": "20"}.items()
+    assert [own.get("rsc") for own in twin.cib.iter("rsc_location")] == ["fence-lab"] * is_configured
+
+
+def depending_on(attribute, resource):
+    """`app` follows an attribute that is transient on node a."""
+    test = f'<expression id="e" attribute="{attribute}" operation="defined"/>'
+    values = pairs("instance_attributes", "s", **{attribute: "now"})
+    return cib(
+        primitive("app") + resource,
+        constraints=f'<rsc_location id="l" rsc="app"><rule id="r" score="1">{test}</rule></rsc_location>',
+        properties={"stonith-enabled": "false"},
+        status=f'<node_state uname="a" crmd="online"><transient_attributes>{values}</transient_attributes>'
+        '</node_state><node_state uname="b" crmd="online"/>',
+    )
+
+
+@pytest.mark.parametrize(
+    ("agent", "given", "attribute", "values"),
+    [
+        ("SAPInstance", {"InstanceName": "ABC_ERS20_x", "IS_ERS": "true"}, "runs_ers_ABC", ["1", None, "0"]),
+        ("SAPHana", {"SID": "HA1"}, "hana_ha1_sync_state", ["SOK", "PRIM", "SFAIL"]),
+        ("SAPHanaController", {"SID": "HA1"}, "hana_ha1_clone_state", ["DEMOTED", "PROMOTED", "UNDEFINED"]),
+        ("pgsql", {"rep_mode": "sync"}, "db-status", ["HS:sync", "PRI", "STOP"]),
+    ],
+)
+def test_stubs_maintain_the_attributes_of_common_agents(agent, given, attribute, values):
+    twin = twin_of(depending_on(attribute, primitive("db", f"ocf:x:{agent}", **given)))
+    lists = [meta(twin, "db").get(f"labctl-{state}", "") for state in ("started", "promoted", "stopped")]
+    assert [dict(word.split("=") for word in own.split()).get(attribute) for own in lists] == values
+    assert own_cib.initial_state(twin.cib)["a"].attributes == {attribute: "now"}
+    assert warnings(twin) == (set() if agent == "SAPInstance" else {"import.replication"})
+
+
+def test_another_attribute_is_frozen_until_it_is_declared():
+    text = depending_on("warm", primitive("cache"))
+    frozen, declared = twin_of(text), twin_of(text, stub_attributes=["cache:started:warm=a:b=c"])
+    assert (warnings(frozen), warnings(declared)) == ({"import.frozen_attribute"}, set())
+    assert meta(declared, "cache")["labctl-started"] == "warm=a:b=c"
+    assert declared.cib.find("configuration/nodes//nvpair") is None
+
+
+@pytest.mark.parametrize(
+    "wrong", ["cache:warm=1", "cache:up:warm=1", "cache:started:warm=a b", "x:started:a=1"]
+)
+def test_a_wrong_declaration_is_refused(wrong):
+    with raises_code("import.invalid_attribute", UsageError):
+        twin_of(cib(primitive("cache")), stub_attributes=[wrong])
+
+
+def test_the_warnings_of_import_follow_from_the_twin_alone():
+    device = "quorum {\ndevice {\nmodel: net\nsync_timeout: 9000\n}\n}\n"
+    for twin, code in (
+        (example(corosync_conf=""), "import.default_quorum"),
+        (example(corosync_conf=CONF + device), "import.quorum_device"),
+    ):
+        again = limits(CibConfiguration(ET.fromstring(twin.cib_text)))
+        assert again == twin.report.warnings
+        assert (again[0].code, again[0].affects[0]) == (code, "noticed")
 
 
 def test_new_property_names_get_their_old_ones(tmp_path):
@@ -201,7 +319,7 @@ def test_keep_agent(name):
     twin = example(keep=[name])
     providers = {one.get("id"): one.get("provider") for one in twin.cib.iter("primitive")}
     assert (providers["address"], providers["files"]) == ("heartbeat", "stub")
-    assert warnings(twin) == {"import.agent_kept"}
+    assert warnings(twin) == {"import.agent_kept", "import.frozen_attribute"}
 
 
 @pytest.mark.parametrize("name", ["IPaddr", "fence_apc"])
@@ -256,7 +374,6 @@ def test_a_remote_node_gets_a_machine(tmp_path):
 @pytest.mark.parametrize(
     ("text", "conf", "code", "naming"),
     [
-        (cib('<bundle id="box"/>'), "", "import.bundle", "box"),
         (cib(primitive("vm", inside=GUEST)), "", "import.guest_node", "g1"),
         (cib(listed=nodes("solo")), "", "import.node_count", "solo"),
         (cib(listed=nodes(*(f"n{number}" for number in range(17)))), "", "import.node_count", "n16"),

@@ -13,6 +13,7 @@ from junitparser import JUnitXml
 from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.cli.drill import table
 from labctl.diagnose.checks.report import write_junit
+from labctl.labfile.twin.report import TwinWarning
 from labctl.trials.drills import ledger, plan, power_restorer, rounds, trace
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.ledger import Gap, Run, ServiceReply
@@ -192,6 +193,31 @@ def test_the_figures_of_a_failover() -> None:
         ).recovered
         is None
     )
+
+
+@pytest.mark.parametrize("completed", ["1970-01-01 00:01:51Z", "1970-01-01 09:01:51.000000 +09:00"])
+@pytest.mark.parametrize(("sampled", "noticed"), [(109.0, 9.0), (111.4, 11.0)])
+def test_fencing_has_its_own_time_and_follows_the_detection(completed, sampled, noticed) -> None:
+    rest = ("node2", "node3")
+    lost = {"at": sampled, "before": sampled - 1, "view": seen(healthy=rest)}
+    late = {"at": 113.0, "view": seen(healthy=rest, fenced=[["node1.example.com", completed]])}
+    found = [trace.parse(node, record(130.0, lost, late), HOSTS) for node in NODES]
+    made = rounds.figures(FAILOVER, 100.0, found, Gap(100, 112), Watchlist(), service="web", clock_skew=0.0)
+    assert (made.noticed, made.fencing) == (noticed, 11.0)
+
+
+def test_a_twins_warning_stands_beside_the_figures_that_it_affects() -> None:
+    warnings = [
+        TwinWarning(code="import.kdump", message="", affects=["fencing", "gap"]),
+        TwinWarning(code="import.sbd", message="", affects=["fencing", "gap"]),
+        TwinWarning(code="import.instant_stubs", message="", affects=["promoted", "gap"]),
+    ]
+    unfenced = rounds.Round(FAILOVER, 0.0, noticed=1.0, gap=3.0)
+    outcome = DrillOutcome("x", rounds=(replace(unfenced, fencing=2.0), unfenced))
+    result = DrillResult.of_outcome(outcome, drill="failover", seed=None, warnings=warnings)
+    assert result.warnings == warnings[1:]  # only a crash could have ended the wait for a dump
+    _, rows = table(result.faults, [warning.code for warning in result.warnings])
+    assert [row[3:6] for row in rows] == [["1.0 s", "2.0 s [1]", "3.0 s [1,2]"], ["1.0 s", "", "3.0 s [2]"]]
 
 
 def test_missing_nodes_and_stopped_resources() -> None:

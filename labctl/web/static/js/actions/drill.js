@@ -166,7 +166,7 @@ function Outcome({ operation }) {
     `}
     ${result &&
     html`
-      <${Figures} figures=${result.figures} />
+      <${Figures} ...${result} />
       <${Checks} checks=${result.checks} />
     `}
   `;
@@ -193,9 +193,14 @@ function Verdict({ result: { failed, interrupted, figures, seed } }) {
   `;
 }
 
-function Figures({ figures }) {
+/** warnings: what a twin cannot reproduce. Each is a footnote of the figures that it affects. */
+function Figures({ figures, faults, warnings }) {
   const rows = measures().filter(({ figure }) => figures[figure]);
   if (!rows.length) return null;
+  const codes = [...new Set(warnings.map(({ code }) => code))];
+  const mark = (code) => `[${codes.indexOf(code) + 1}]`;
+  const marks = (key) =>
+    codes.filter((code) => faults.some((fault) => fault.warnings[key]?.includes(code))).map(mark);
   return html`
     <table>
       <thead>
@@ -207,9 +212,9 @@ function Figures({ figures }) {
       </thead>
       <tbody>
         ${rows.map(
-          ({ figure, name }) => html`
+          ({ key, figure, name }) => html`
             <tr data-figure=${figure}>
-              <th scope="row">${name}</th>
+              <th scope="row">${[name, ...marks(key)].join(" ")}</th>
               <td>${seconds(figures[figure].median)}</td>
               <td>${seconds(figures[figure].max)}</td>
             </tr>
@@ -217,6 +222,11 @@ function Figures({ figures }) {
         )}
       </tbody>
     </table>
+    ${warnings.map(
+      ({ code, message }) => html`
+        <p class="small muted" data-warning=${code}><${Prose} text=${`${mark(code)} ${message}`} /></p>
+      `,
+    )}
   `;
 }
 

@@ -1,0 +1,73 @@
+"""Replaces each bundle with a clone of the same id that has an instance for each replica.
+
+The defaults and the names of a bundle's implicit resources are those of pe__unpack_bundle() in Pacemaker's
+lib/pengine/bundle.c.
+"""
+
+from __future__ import annotations
+
+from xml.etree import ElementTree as ET
+
+from labctl.labfile.twin.report import TwinReport
+from labctl.pacemaker.cib.building import child
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import META, PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import ResourceAgent, is_true, score
+from labctl.pacemaker.cib.status import NodeRecord, node_records
+
+STANDS_FOR = "labctl-stands-for"  # a meta-attribute of the clone
+ENGINES = ("podman", "docker", "rkt")
+CONTAINER_MONITOR = "60s"
+
+
+def replace(cib: ET.Element, report: TwinReport) -> None:
+    """Changes the configuration, and moves the replicas' histories to the nodes that run them."""
+    configuration, states = CibConfiguration(cib), node_records(cib)
+    for bundle in configuration.element.findall("resources/bundle"):
+        name = bundle.get("id", "")
+        container = next((part for part in bundle if part.tag in ENGINES), ET.Element(ENGINES[0]))
+        promoted = max(0, score(container.get("promoted-max", container.get("masters", "0"))))
+        replicas = max(1, score(container.get("replicas", str(promoted))))
+        per_host = max(1, score(container.get("replicas-per-host", "1")))
+        meta = {STANDS_FOR: "bundle", "clone-max": str(replicas), "clone-node-max": str(per_host)}
+        meta["globally-unique"] = str(per_host > 1).lower()
+        primitive = bundle.find("primitive")
+        has_guests = primitive is not None
+        if primitive is None:
+            primitive = _container(configuration, bundle, container.tag)
+        else:
+            meta |= {"ordered": "true"}
+            meta |= {"promotable": "true", "promoted-max": str(promoted)} if promoted else {}
+            meta |= {"notify": "true"} if is_true(configuration.meta(primitive).get("notify")) else {}
+        bundle.tag = "clone"
+        bundle[:] = [part for part in bundle if part.tag in (META, PARAMETERS, "primitive")]
+        configuration.add_set(bundle, META, f"{name}-replicas", meta).set("score", "INFINITY")
+        report.add("bundle", name, container.tag, f"clone of {primitive.get('id')}")
+        for host in states.values():
+            for history in host.resources:
+                number = history.id.removeprefix(f"{name}-{container.tag}-")
+                if number == history.id or not number.isdecimal() or not history.last_result:
+                    continue
+                instance = primitive.get("id", "") + (f":{number}" if per_host > 1 else "")
+                if not has_guests:
+                    history.element.set("id", instance)
+                elif guest := states.get(f"{name}-{number}".lower()):
+                    _move(guest, host, instance)
+
+
+def _container(configuration: CibConfiguration, bundle: ET.Element, engine: str) -> ET.Element:
+    primitive = configuration.add(bundle, "primitive", f"{bundle.get('id')}-{engine}")
+    ResourceAgent("ocf", "heartbeat", engine).assign(primitive)
+    operations, op_id = child(primitive, "operations"), f"{primitive.get('id')}-monitor"
+    configuration.add(operations, "op", op_id, name="monitor", interval=CONTAINER_MONITOR)
+    return primitive
+
+
+def _move(guest: NodeRecord, host: NodeRecord, instance: str) -> None:
+    """The host gets the history and the promotion score of the instance in the guest node."""
+    for history in guest.resources:
+        if primitive_of(history.id) == primitive_of(instance) and history.last_result:
+            history.element.set("id", instance)
+            child(child(host.element, "lrm"), "lrm_resources").append(history.element)
+    block = child(child(host.element, "transient_attributes"), "instance_attributes")
+    block.extend(pair.element for pair in guest.attributes if pair.name.startswith("master-"))

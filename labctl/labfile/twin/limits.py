@@ -1,0 +1,168 @@
+"""What a twin cannot reproduce, and which figures of a drill that changes.
+
+It reads the twin's own configuration, so `import` and a drill give the same warnings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from labctl.base.text import Text, printable
+from labctl.labfile.twin import attributes, bundles
+from labctl.labfile.twin.report import DrillFigure, TwinWarning
+from labctl.pacemaker.cib.configuration import META, PARAMETERS, CibConfiguration
+from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER
+from labctl.pacemaker.fence_methods import fence_method
+
+# The ids of empty property sets that record what the lab file lacks.
+NO_COROSYNC_CONF, NO_DEVICE_SETTINGS = "labctl-default-quorum", "labctl-default-quorum-device"
+FROZEN = "labctl-frozen"  # begins the id of a node's set of attributes that were transient
+KDUMP = "import.kdump"
+FROM_DETECTION: tuple[DrillFigure, ...] = ("noticed", "fencing", "promoted", "gap", "whole")
+FROM_FENCING, FROM_RECOVERY = FROM_DETECTION[1:], FROM_DETECTION[2:]
+SHOWN_NAMES = 10
+SETTERS = ("ping", "pingd", "ethmonitor", "attribute")  # their stubs set one attribute without being told
+
+Limit = tuple[str, str, Sequence[DrillFigure]]
+
+
+def limits(configuration: CibConfiguration) -> list[TwinWarning]:
+    kinds = (_of_corosync, _of_fencing, _of_resources, _of_attributes)
+    return [
+        TwinWarning(code=code, message=message, affects=list(affects))
+        for kind in kinds
+        for code, message, affects in kind(configuration)
+    ]
+
+
+def _of_corosync(configuration: CibConfiguration) -> Iterator[Limit]:
+    if configuration.has_id(NO_COROSYNC_CONF):
+        text = Text(
+            "Without --corosync-conf, the twin has the quorum options and timers that pcs would choose."
+        )
+        yield "import.default_quorum", text, FROM_DETECTION
+    if configuration.has_id(NO_DEVICE_SETTINGS):
+        text = Text("The twin's quorum device has the default timeouts, and no heuristics.")
+        yield "import.quorum_device", text, FROM_DETECTION
+
+
+def _of_fencing(configuration: CibConfiguration) -> Iterator[Limit]:
+    devices: dict[str, list[str]] = {}
+    for primitive in configuration.primitives():
+        if configuration.agent(primitive) == FENCE_AGENT:
+            method = fence_method(FENCE_AGENT.type, configuration.declared(primitive, PARAMETERS))
+            devices.setdefault(method, []).append(primitive.get("id", ""))
+    for method, names in devices.items():
+        if limit := _of_method(method, _listed(names)):
+            yield *limit, FROM_FENCING
+
+
+def _of_method(method: str, names: str) -> tuple[str, str] | None:
+    texts = {
+        "power": Text(
+            "{names}: the lab's BMCs switch at once, and its nodes boot in seconds. The device's parameter"
+            " wait adds the seconds that your hardware needs to fence.",
+            names=names,
+        ),
+        "sbd": Text(
+            "{names}: SBD's msgwait is not in the CIB. The device's parameter wait stands for it, and is 10 s"
+            " unless you change it. A node that loses its SBD disks or hangs does not reset itself.",
+            names=names,
+        ),
+        "watchdog": Text(
+            "{names}: a BMC stands in for the watchdog. The others wait as long as in production, but a node"
+            " that loses quorum or hangs does not reset itself, and a failed device has no fallback.",
+            names=names,
+        ),
+        "kdump": Text(
+            "{names}: the lab's nodes save no crash dump, so the device waits in vain also after a crash.",
+            names=names,
+        ),
+        "fabric": Text(
+            "{names}: production cuts a node off from its storage or network, and leaves it running. The"
+            " twin powers it off, and leaves it off.",
+            names=names,
+        ),
+        "none": Text("{names}: the device's own test or call is taken to succeed at once.", names=names),
+        "in-band": Text(
+            "{names}: the device fails if its target has no power, but not if it is unreachable.", names=names
+        ),
+    }
+    codes = {
+        "power": "import.fast_hardware", "sbd": "import.sbd", "watchdog": "import.watchdog", "kdump": KDUMP,
+        "fabric": "import.fabric_fencing", "none": "import.fence_helper", "in-band": "import.in_band_fencing",
+    }  # fmt: skip
+    return (codes[method], texts[method]) if method in texts else None
+
+
+def _of_resources(configuration: CibConfiguration) -> Iterator[Limit]:
+    def marked(mark: str) -> list[str]:
+        resources = configuration.resources().items()
+        return [name for name, resource in resources if mark in configuration.declared(resource, META)]
+
+    if any(configuration.agent(item).provider == STUB_PROVIDER for item in configuration.primitives()):
+        text = Text("Stubs start, stop and promote at once. Add the times of your real services.")
+        yield "import.instant_stubs", text, FROM_RECOVERY
+    if names := marked(attributes.REPLICATES):
+        text = Text(
+            "{names}: an instance is taken to be in sync as soon as it has started. The real agent may refuse"
+            " to promote it, or to start a former primary.",
+            names=_listed(names),
+        )
+        yield "import.replication", text, FROM_RECOVERY
+    if names := marked(bundles.STANDS_FOR):
+        text = Text(
+            "{names}: a clone stands in for the bundle. It has no containers, guest nodes or addresses, so a"
+            " failed stop fences the host, and ties between equal nodes can be decided differently.",
+            names=_listed(names),
+        )
+        yield "import.bundle", text, FROM_RECOVERY
+
+
+def _of_attributes(configuration: CibConfiguration) -> Iterator[Limit]:
+    nodes = configuration.nodes()
+    blocks = [block for node in nodes.values() for block in node.iterfind(PARAMETERS)]
+    present = {pair.get("name") for block in blocks for pair in block}
+    frozen = {
+        pair.get("name") for block in blocks if block.get("id", "").startswith(FROZEN) for pair in block
+    }
+    expected = set(unmaintained(configuration))
+    for name in sorted(_tested(configuration) - attributes.maintained(configuration)):
+        if name in frozen:
+            text = Text(
+                "A constraint depends on the node attribute {name!r}, which changes in production but"
+                " keeps its value in the twin. Change it with `pcs node attribute`, or import with"
+                " --stub-attribute.",
+                name=name,
+            )
+            yield "import.frozen_attribute", text, FROM_RECOVERY
+        elif name in expected and name not in present:
+            yield "import.missing_attribute", missing_attribute(name, list(nodes)), FROM_RECOVERY
+
+
+def unmaintained(configuration: CibConfiguration) -> list[str]:
+    """The attributes that constraints depend on, and that neither Pacemaker nor a stub sets."""
+    names = _tested(configuration) - attributes.maintained(configuration)
+    for primitive in configuration.primitives():
+        if configuration.agent(primitive).type in SETTERS:
+            names.discard(configuration.declared(primitive, PARAMETERS).get("name", "pingd"))
+    return sorted(name for name in names if not name.startswith(("#", "ethmonitor-", "opa-", "master-")))
+
+
+def missing_attribute(name: str, nodes: Sequence[str]) -> Text:
+    return Text(
+        "A rule tests the node attribute {name!r}, which is not set on {nodes}. If an agent sets it in"
+        " production, import with --stub-attribute, or set it in the twin with `pcs node attribute`.",
+        name=name,
+        nodes=printable(", ".join(nodes)),
+    )
+
+
+def _tested(configuration: CibConfiguration) -> set[str]:
+    elements = configuration.element.iterfind("constraints//*")
+    keys = ("attribute", "score-attribute", "node-attribute")
+    return {name for element in elements for key in keys if (name := element.get(key))}
+
+
+def _listed(names: Sequence[str]) -> str:
+    return printable(", ".join([*names[:SHOWN_NAMES], *(["…"] if names[SHOWN_NAMES:] else [])]))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
-from ci.corpus.incident_cases import make_case
+from ci.corpus.random_clusters import random_cluster
 from labctl.api.audit_result import ServicePrediction
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.building import child, option_set, primitive
@@ -48,12 +48,12 @@ class ObservedService(NamedTuple):
 
 
 def make_cluster(seed: int, number: int) -> GeneratedCluster:
-    """It has the first resources of an incident's cluster, with fencing, short timers and one weakness."""
+    """It has the first resources of a random cluster, with fencing, short timers and one weakness."""
     chance = random.Random(f"{seed}/{number}/audit")  # noqa: S311
     layout, weakness = list(LAYOUTS)[number % len(LAYOUTS)], chance.choice(WEAKNESSES)
     nodes = [f"n{index + 1}" for index in range(LAYOUTS[layout])]
-    case, root = make_case(seed, number, nodes), ET.Element("configuration")
-    resources, constraints = case.resources, case.constraints
+    generated, root = random_cluster(chance, nodes), ET.Element("configuration")
+    resources, constraints = generated.resources, generated.constraints
     del resources[SERVICES:]  # dependencies lead only to earlier resources
     tops = {resource.get("id") for resource in resources}
     constraints[:] = [item for item in constraints if item.get("rsc", item.get("then")) in tops]

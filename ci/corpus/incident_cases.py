@@ -56,11 +56,15 @@ KINDS = {
 
 @dataclass(frozen=True)
 class IncidentCase:
-    """resource: a primitive outside the clones; the incident hits it, or the node that runs it."""
+    """resource: a primitive outside the clones; the incident hits it, or the node that runs it.
+
+    has_log_files: the report has pacemaker.log and corosync.log besides the journal.
+    """
 
     kind: str
     resource: str
     cluster: RandomCluster
+    has_log_files: bool
 
 
 def kind_of(seed: int, number: int) -> str:
@@ -78,7 +82,7 @@ def make_case(seed: int, number: int, nodes: Sequence[str]) -> IncidentCase:
         cluster.operation(resource, "monitor").set("interval", "2s")
     if kind.endswith("-timeout"):
         cluster.operation(resource, kind.removesuffix("-timeout")).set("timeout", "4s")
-    return IncidentCase(kind, resource, cluster)
+    return IncidentCase(kind, resource, cluster, has_log_files=chance.random() < 0.5)
 
 
 def score_incidents(case: Document, overview: Document) -> Score:

@@ -37,11 +37,11 @@ ON_OTHER = {
 }
 # The kinds after which the node is fenced, and joins again by itself.
 REBOOTING = ("stop-failure", "stop-timeout", "corosync-crash", "fence-request", "crash")
-# The options only spare crm_report the search for these files, which includes a sleep and a `find /`.
+# As sos calls it. The other options spare crm_report its search for files, with a sleep and a `find /`.
 REPORT = """
-crm_report --single-node --from "$(date -d "@$0" '+%F %T')" --dest /root/report --max-depth 3 -M \
-    --logfile /var/log/pacemaker/pacemaker.log --logfile /var/log/corosync/corosync.log >&2
+crm_report --sos-mode --from "$(date -d "@$0" '+%F %T')" --dest /root/report --max-depth 3 -M "$@" >&2
 """
+LOG_FILES = ("--logfile", "/var/log/pacemaker/pacemaker.log", "--logfile", "/var/log/corosync/corosync.log")
 ARCHIVE = "/root/report.tar.bz2"
 # With an empty journal, the live `why` does not run the scheduler for all earlier cases again.
 CLEAR = f"""
@@ -81,7 +81,7 @@ class IncidentLab:
         with self._step("heal"):
             self._heal(case, victim, other)
         with self._step("crm_report"):
-            self._on_all(REPORT, str(int(configured)))
+            self._on_all(REPORT, str(int(configured)), *(LOG_FILES if case.has_log_files else ()))
             for node in self._nodes:
                 (directory / f"{node.name}.tar.bz2").write_bytes(node.read_bytes(ARCHIVE))
         facts = {

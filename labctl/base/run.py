@@ -58,8 +58,14 @@ class RunResult:
     def required(self) -> RunResult:
         """This result. Raises CommandFailed when the exit code is not zero."""
         if not self.ok:
-            raise CommandFailed(Text("{tool} failed.", tool=self.argv[0]), details=self.describe())
+            raise CommandFailed(Text("{tool} failed.", tool=program(self.argv)), details=self.describe())
         return self
+
+
+def program(argv: Sequence[str]) -> str:
+    """The name for a message: not `env`, if that only sets variables for the program."""
+    words = argv[1:] if argv[0] == "env" else argv[:1]
+    return next((word for word in words if "=" not in word and not word.startswith("-")), argv[0])
 
 
 def python_module(module: str, *arguments: str) -> list[str]:
@@ -102,7 +108,7 @@ def run(
         kill_group(process)
         out, err = _remaining_output(process)
         raise TimedOut(
-            Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=program(args), seconds=timeout),
             details=RunResult(args, -1, out, err).describe(),
         ) from None
     except BaseException:
@@ -171,7 +177,7 @@ def stream(
     cancellation().check()
     if late.is_set():
         raise TimedOut(
-            Text("{tool} did not finish within {seconds:.0f} s.", tool=args[0], seconds=timeout),
+            Text("{tool} did not finish within {seconds:.0f} s.", tool=program(args), seconds=timeout),
             details="\n".join(tail[-20:]),
         )
     return RunResult(args, process.returncode, "\n".join(tail), "")

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
 from labctl.base.errors import CommandFailed, TimedOut
-from labctl.base.run import RunResult
+from labctl.base.run import RunResult, program
 from labctl.base.text import Text
 from labctl.nodes.engine.base import TIMEOUT_CODES, File
 
@@ -57,7 +57,7 @@ class EngineNode:
             raise TimedOut(
                 Text(
                     "{tool} on {node} did not finish within {seconds:.0f} s.",
-                    tool=argv[0],
+                    tool=program(argv),
                     node=self.name,
                     seconds=limit,
                 ),
@@ -65,6 +65,7 @@ class EngineNode:
             )
         if check and rc != 0:
             raise CommandFailed(
-                Text("{tool} failed on {node}.", tool=argv[0], node=self.name), details=result.describe()
+                Text("{tool} failed on {node}.", tool=program(argv), node=self.name),
+                details=result.describe(),
             )
         return result

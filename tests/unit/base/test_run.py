@@ -13,13 +13,18 @@ from pathlib import Path
 import pytest
 
 from labctl.api.logs import UNTIL_END_OF_INPUT
-from labctl.base.errors import TimedOut
+from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import Process, attach, python_module, run, spawn, stream
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
 from labctl.lab.transport import MARKED
 
 ROOT = Path(__file__).parents[3]
+
+
+def test_a_failure_names_the_program_behind_env() -> None:
+    with pytest.raises(CommandFailed, match=r"^false "):
+        run(["env", "A=1", "false"], timeout=10)
 
 
 def test_a_command_whose_output_somebody_holds_times_out_all_the_same() -> None:

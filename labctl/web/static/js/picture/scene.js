@@ -25,7 +25,7 @@ export function sceneOf(live) {
         live.clusters.find((one) => one.nodes.includes(node.name)),
       ),
     );
-    frames.push({ key: "", tone: "neutral", labels: [{ text: t("other machines") }], cards });
+    frames.push({ key: "", tone: "neutral", labels: [{ text: t("others") }], cards });
   }
   const stopped = live.clusters.flatMap((cluster) => stoppedOf(cluster, live.clusters.length > 1));
   assignKeys([...frames.flatMap((frame) => frame.cards.flatMap((card) => card.chips)), ...stopped]);

@@ -12,7 +12,8 @@ from pydantic import Field
 from labctl.api.result import CheckReport, Message, Result
 from labctl.base.events import Event
 from labctl.labfile.twin.limits import KDUMP
-from labctl.labfile.twin.report import DrillFigure, TwinWarning
+from labctl.labfile.twin.report import DrillFigure as DrillFigure  # noqa: PLC0414 (for the front ends)
+from labctl.labfile.twin.report import TwinWarning
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.verdict import DrillOutcome, verdict

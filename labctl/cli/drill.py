@@ -16,9 +16,8 @@ from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, JunitOption, LabOption, WaitOption, open_lab, showing_progress
 
 if TYPE_CHECKING:
-    from labctl.api.drill_result import DrillFault
+    from labctl.api.drill_result import DrillFault, DrillFigure
     from labctl.api.drills import DrillName, DrillOptions
-    from labctl.labfile.twin.report import DrillFigure
 
 ResourceOption = Annotated[
     str | None,

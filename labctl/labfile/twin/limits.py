@@ -12,7 +12,7 @@ from labctl.labfile.twin import attributes, bundles
 from labctl.labfile.twin.report import DrillFigure, TwinWarning
 from labctl.pacemaker.cib.configuration import META, PARAMETERS, CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER
-from labctl.pacemaker.fence_methods import fence_method
+from labctl.pacemaker.fence_methods import FenceMethod, fence_method
 
 # The ids of empty property sets that record what the lab file lacks.
 NO_COROSYNC_CONF, NO_DEVICE_SETTINGS = "labctl-default-quorum", "labctl-default-quorum-device"
@@ -47,7 +47,7 @@ def _of_corosync(configuration: CibConfiguration) -> Iterator[Limit]:
 
 
 def _of_fencing(configuration: CibConfiguration) -> Iterator[Limit]:
-    devices: dict[str, list[str]] = {}
+    devices: dict[FenceMethod, list[str]] = {}
     for primitive in configuration.primitives():
         if configuration.agent(primitive) == FENCE_AGENT:
             method = fence_method(FENCE_AGENT.type, configuration.declared(primitive, PARAMETERS))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Causes incidents of known kinds in random clusters of a real lab, and scores the answers about them.
+"""Causes incidents of known kinds in random clusters of real labs, and scores the answers about them.
 
     ci/corpus/incident_corpus.py run DIRECTORY CASE… [--seed N] [--family NAME]
     ci/corpus/incident_corpus.py score DIRECTORY
@@ -14,6 +14,7 @@ from __future__ import annotations
 import argparse
 import json
 import sys
+import time
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
@@ -55,25 +56,22 @@ def case_range(text: str) -> range:
 
 
 def run_cases(name: str, directory: Path, seed: int, numbers: Sequence[int], family: str) -> bool:
-    """Whether all cases have run. name: of the lab, which is replaced after an error."""
+    """Whether all cases have run. name: of the lab, which is new for each case."""
     paths = {number: directory / f"{seed}-{number:02}-{kind_of(seed, number)}" for number in numbers}
     for path in paths.values():
         path.mkdir(parents=True, exist_ok=True)  # so that `score` misses a case that has not run
-    pending = [number for number, path in paths.items() if not (path / "case.json").exists()]
-    while pending:
-        if (leftover := Lab(name)).exists:
-            leftover.down()
-        with Lab.up(name, nodes=3, family=family, storage="none", snapshot=False) as lab:
-            runner = IncidentLab(lab, family)
-            try:
-                while pending:
-                    number = pending.pop(0)
-                    runner.run(make_case(seed, number, runner.hostnames), paths[number])
-                    print(paths[number].name, runner.seconds, flush=True)
-                    if pending:
-                        runner.reset()
-            except LabError as error:
-                print(f"{paths[number].name}: {error.message} {error.details}", file=sys.stderr, flush=True)
+    if (leftover := Lab(name)).exists:
+        leftover.down()
+    for number, path in paths.items():
+        if (path / "case.json").exists():
+            continue
+        try:
+            with Lab.up(name, nodes=3, family=family, storage="none", snapshot=False) as lab:
+                runner = IncidentLab(lab, family)
+                runner.run(make_case(seed, number, runner.hostnames), path)
+            print(time.strftime("%T"), path.name, runner.seconds, flush=True)
+        except LabError as error:
+            print(f"{path.name}: {error.message} {error.details}", file=sys.stderr, flush=True)
     return all((path / "case.json").exists() for path in paths.values())
 
 

@@ -11,7 +11,6 @@ from pathlib import Path
 from ci.corpus.incident_cases import FORMAT, IncidentCase
 from ci.corpus.random_clusters import AGENT_PATH, AGENT_TEXT
 from labctl import Lab, LabError, Node
-from labctl.api.cib_reset import record_baseline, reset_cib
 from labctl.api.result import Result
 from labctl.base.files import write
 from labctl.base.threads import in_parallel
@@ -39,25 +38,19 @@ ON_OTHER = {
 REBOOTING = ("stop-failure", "stop-timeout", "corosync-crash", "fence-request", "crash")
 # As sos calls it. The other options spare crm_report its search for files, with a sleep and a `find /`.
 REPORT = """
-crm_report --sos-mode --from "$(date -d "@$0" '+%F %T')" --dest /root/report --max-depth 3 -M "$@" >&2
+crm_report --sos-mode --from "$(date -d -1hour '+%F %T')" --dest /root/report --max-depth 3 -M "$@" >&2
 """
 LOG_FILES = ("--logfile", "/var/log/pacemaker/pacemaker.log", "--logfile", "/var/log/corosync/corosync.log")
 ARCHIVE = "/root/report.tar.bz2"
-# With an empty journal, the live `why` does not run the scheduler for all earlier cases again.
-CLEAR = f"""
-rm -f {ARCHIVE}
-journalctl --quiet --rotate --vacuum-size=1
-"""
 
 
 class IncidentLab:
-    """A new lab of three nodes. Its methods raise LabError, after which the lab is of no further use."""
+    """A new lab of three nodes, for one case. Its methods raise LabError."""
 
     def __init__(self, lab: Lab, family: str) -> None:
         self._lab, self._family, self._nodes = lab, family, lab.nodes
         self._on_all('mkdir -p "${0%/*}" && cat >"$0" && chmod +x "$0"', AGENT_PATH, stdin=AGENT_TEXT)
-        self._baseline = record_baseline(lab)
-        self.seconds: dict[str, float] = {}  # for each step of the last case, and the reset before it
+        self.seconds: dict[str, float] = {}  # for each step
 
     @property
     def hostnames(self) -> list[str]:
@@ -65,7 +58,7 @@ class IncidentLab:
 
     def run(self, case: IncidentCase, directory: Path) -> None:
         """Writes case.json last, so a directory without it is incomplete."""
-        lab, configured = self._lab, time.time()
+        lab = self._lab
         with self._step("configure"):
             victim, other, third = self._configure(case)
         time.sleep(1 - time.time() % 1)  # some logs have whole seconds
@@ -81,7 +74,7 @@ class IncidentLab:
         with self._step("heal"):
             self._heal(case, victim, other)
         with self._step("crm_report"):
-            self._on_all(REPORT, str(int(configured)), *(LOG_FILES if case.has_log_files else ()))
+            self._on_all(REPORT, "sh", *(LOG_FILES if case.has_log_files else ()))
             for node in self._nodes:
                 (directory / f"{node.name}.tar.bz2").write_bytes(node.read_bytes(ARCHIVE))
         facts = {
@@ -89,11 +82,6 @@ class IncidentLab:
             "node": victim.hostname, "began": began, "asked": asked, "seconds": self.seconds,
         }  # fmt: skip
         write(directory / "case.json", json.dumps(facts, indent=1))
-
-    def reset(self) -> None:
-        with self._step("reset"):
-            reset_cib(self._lab, self._baseline)
-            self._on_all(CLEAR)
 
     @contextmanager
     def _step(self, name: str) -> Iterator[None]:

@@ -1,4 +1,4 @@
-"""Six generated incidents in one real lab (docs/development/corpus.md#incidents)."""
+"""Six generated incidents in real labs (docs/development/corpus.md#incidents)."""
 
 import pytest
 

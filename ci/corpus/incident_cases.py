@@ -40,7 +40,7 @@ KINDS = {
     "cut": IncidentKind("split", "node", "node", vaguer=("node-lost", "node-left")),
     "controller-crash": IncidentKind("daemon-crashed", "node"),
     "start-failure": IncidentKind("operation-failed", "resource", "resource", "failed"),
-    "failed-fencing": IncidentKind("node-lost", "node", "node", "offline", ("node-left",)),
+    "failed-fencing": IncidentKind("node-lost", "node", "node", "unfenced", ("node-left",)),
     "ban": IncidentKind("ban", "node", "resource"),
     "corosync-crash": IncidentKind("daemon-crashed", "node", vaguer=("node-lost", "node-left")),
     "monitor-timeout": IncidentKind("operation-timeout", "resource node", "resource"),

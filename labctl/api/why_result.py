@@ -13,6 +13,7 @@ from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, optional
 from labctl.base.text import Text
 from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount, not_examined
+from labctl.diagnose.why.suspect import Suspect
 
 Hint = Callable[[Sequence[str]], str]  # turns a command in a node into one that the user can type
 
@@ -23,7 +24,7 @@ class Reason(Result):
 
 
 class Cause(Result):
-    """A root cause that the scheduler has confirmed, or the code "unknown" or "not-examined"."""
+    """A cause that the scheduler has confirmed or waits for, or the code "unknown" or "not-examined"."""
 
     effect: Effect
     code: str
@@ -78,7 +79,10 @@ def account_fields(account: ResourceAccount, hint: Hint = shlex.join) -> dict[st
             Reason(message=one.text, hint=hint(one.argv) if one.argv else "") for one in account.lines
         ],
         "nodes": list(account.places),
-        "causes": [cause for finding in account.findings for cause in _causes(finding, hint)],
+        "causes": [
+            *(cause for finding in account.findings for cause in _causes(finding, hint)),
+            *(_cause("stopped", wait, hint) for wait in account.waits),
+        ],
     }
 
 
@@ -96,14 +100,21 @@ def _causes(finding: GoalFinding, hint: Hint) -> Iterator[Cause]:
             hint="",
         )
     for cause in finding.causes:
-        suspect = cause.suspect
-        yield Cause(
-            effect=finding.effect,
-            code=suspect.code,
-            resource=cause.resource,
-            nodes=list(suspect.nodes),
-            id=suspect.id,
-            through=[step.target for step in cause.path],
-            message=suspect.text,
-            hint=hint(suspect.argv) if suspect.argv else "",
+        yield _cause(
+            finding.effect, cause.suspect, hint, cause.resource, [step.target for step in cause.path]
         )
+
+
+def _cause(
+    effect: Effect, suspect: Suspect, hint: Hint, resource: str = "", through: Sequence[str] = ()
+) -> Cause:
+    return Cause(
+        effect=effect,
+        code=suspect.code,
+        resource=resource,
+        nodes=list(suspect.nodes),
+        id=suspect.id,
+        through=list(through),
+        message=suspect.text,
+        hint=hint(suspect.argv) if suspect.argv else "",
+    )

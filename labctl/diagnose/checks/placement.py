@@ -316,8 +316,9 @@ def _failed(view: ClusterView, name: str, host: str) -> str:
 
 
 def _lost(view: ClusterView, host: str) -> str:
-    tried = [one for one in view.fencings if one.target == host]
-    last = max(tried, key=lambda one: (one.status == "pending", one.at), default=None)
+    """After a failure the cluster tries again at once, so a pending attempt says nothing."""
+    ended = [event for event in view.fencings if event.target == host and event.status != "pending"]
+    last = max(ended, key=lambda event: event.at, default=None)
     if last and last.status == "failed" and last.reason:
         values = {"node": short(host), "reason": last.reason}
         return Text(

@@ -147,6 +147,8 @@ class _Sweep:
             self._claims[resource] = NodeClaim(incident, "crashed", at, at + NOTICE_SECONDS)
         if record.task == "stop" and not self._claim(node, at, "to-fence", "lost", "fenced"):
             self._claims[node] = NodeClaim(incident, "to-fence", at, at + NOTICE_SECONDS)  # the default
+        if record.task == "start":
+            self._tracker.start_failed(resource)
         if record.task in ("start", "monitor", "stop", "promote", "demote"):
             self._tracker.down((resource, record.task in ("promote", "demote")), node, at, incident)
 

@@ -18,15 +18,23 @@ class OutageTracker:
         self._active: dict[Role, dict[str, bool]] = {}  # a node is missing while its state is unknown
         self._dead: dict[str, tuple[float, IncidentDraft]] = {}
         self.open: dict[Role, Outage] = {}
+        self._intended: dict[Role, Outage] = {}  # those that go on as the open ones of a fault
 
     def up(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
         """Returns the outage that this ends."""
         self._active.setdefault(role, {})[node] = True
         self._dead.pop(node, None)
-        if outage := self.open.pop(role, None):
-            outage.end, outage.node = max(at, outage.start), node
-            outage.is_exact &= is_exact
+        outage = self.open.pop(role, None)
+        for ended in filter(None, (outage, self._intended.pop(role, None))):
+            ended.end, ended.node = max(at, ended.start), node
+            ended.is_exact &= is_exact
         return outage
+
+    def start_failed(self, resource: str) -> None:
+        """If it was stopped on purpose, the failure begins an outage of its own."""
+        role = resource, False
+        if role in self.open and self.open[role].incident.is_intended:
+            self._intended[role] = self.open.pop(role)
 
     def down(self, role: Role, node: str, at: float, incident: IncidentDraft) -> None:
         resource, promoted = role

@@ -70,7 +70,7 @@ def clause(record: LogRecord) -> str:
 def outage_clause(outage: Outage) -> str:
     if outage.end is None:
         if not outage.is_exact:
-            return Text("the logs do not show when {resource} recovered", resource=outage.resource)
+            return Text("the available logs show no later start of {resource}", resource=outage.resource)
         if outage.promoted:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)
         return Text("the logs show no later start of {resource}", resource=outage.resource)

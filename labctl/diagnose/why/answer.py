@@ -54,7 +54,10 @@ class NodeScore(Result):
 
 @dataclass(frozen=True)
 class ResourceAccount:
-    """runs, promoted: the nodes, now.  will_run, will_promote: after the scheduler's transition."""
+    """runs, promoted: the nodes, now.  will_run, will_promote: after the scheduler's transition.
+
+    waits: the fencing or unfencing that the planned start is waiting for, in a running cluster.
+    """
 
     lines: tuple[AnswerLine, ...]
     runs: tuple[str, ...]
@@ -63,6 +66,7 @@ class ResourceAccount:
     will_promote: tuple[str, ...] = ()
     places: tuple[NodeScore, ...] = ()
     findings: tuple[GoalFinding, ...] = ()
+    waits: tuple[Suspect, ...] = ()
 
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:

@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.placement import BUSY, anywhere
+from labctl.diagnose.checks.placement import BUSY, PlacementReason, anywhere
 from labctl.diagnose.checks.resource_state import find, is_held
 from labctl.diagnose.why.answer import (
     AnswerLine,
@@ -24,6 +24,7 @@ from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.places import Places
 from labctl.diagnose.why.search import Goal
+from labctl.diagnose.why.suspect import Suspect
 from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
@@ -118,8 +119,9 @@ class Story:
                 line for line in (*self._places.preferences(places), *promotion) if line.text not in named
             ]
         lines += [*causes, *self._remarks(findings), *self._dependents()]
+        waits = (wait,) if self._is_live and (wait := self._wait()) else ()
         return ResourceAccount(
-            tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings
+            tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings, waits
         )
 
     def _state(self) -> Iterator[AnswerLine]:
@@ -218,18 +220,11 @@ class Story:
             yield reason(Text("the resource has been removed from the configuration"))
         if self._is_multiply_active and set(self._now) != set(self._after):
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
-        states = {
-            obstacle.code: obstacle
-            for resource in self._matches
-            if resource.blocked or is_held(cluster.view, resource)
-            for obstacle in anywhere(cluster.view, ClusterPolicy(), resource)
-        }
-        if "lost" in states:
-            yield reason(states["lost"].text)
-        elif self._is_live and any(
-            cluster.after.nodes(part) and not cluster.now.nodes(part) for part in self._parts
-        ):
-            yield self._unfencing() or reason(BUSY.text, BUSY.argv)
+        states = self._states()
+        if wait := self._wait():
+            yield reason(wait.text, wait.argv)
+        elif self._is_starting:
+            yield reason(BUSY.text, BUSY.argv)
         if not set(self._now) & set(self._after):
             return
         if "blocked" in states:
@@ -247,7 +242,28 @@ class Story:
                 ):
                     yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
-    def _unfencing(self) -> AnswerLine | None:
+    def _states(self) -> dict[str, PlacementReason]:
+        view = self._cluster.view
+        return {
+            obstacle.code: obstacle
+            for resource in self._matches
+            if resource.blocked or is_held(view, resource)
+            for obstacle in anywhere(view, ClusterPolicy(), resource)
+        }
+
+    @property
+    def _is_starting(self) -> bool:
+        cluster = self._cluster
+        return self._is_live and any(cluster.after.nodes(p) and not cluster.now.nodes(p) for p in self._parts)
+
+    def _wait(self) -> Suspect | None:
+        """What the scheduler takes for granted."""
+        if lost := self._states().get("lost"):
+            nodes = (item.nodes[0] for item in self._matches if is_held(self._cluster.view, item))
+            return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
+        return self._unfencing() if self._is_starting else None
+
+    def _unfencing(self) -> Suspect | None:
         """The scheduler assumes that unfencing succeeds, so only the fencing history tells."""
         cluster = self._cluster
         history = sorted(cluster.view.fencings, key=lambda event: (event.status == "pending", event.at))
@@ -260,12 +276,13 @@ class Story:
             "nodes": self._names([event.target for event in waiting]),
             "devices": listed(devices) or "?",
         }
+        nodes = tuple(event.target for event in waiting)
         if waiting[0].status == "pending":
-            return reason(
-                Text("the unfencing of {nodes} with {devices} has not finished", **values), BUSY.argv
-            )
+            text = Text("the unfencing of {nodes} with {devices} has not finished", **values)
+            return Suspect("unfencing", text, (), nodes=nodes, argv=BUSY.argv)
         text = Text("the unfencing of {nodes} with {devices} has failed", **values)
-        return reason(Joined(": ", filter(None, (text, waiting[0].reason))), ("pcs", "stonith", "history"))
+        failure = Joined(": ", filter(None, (text, waiting[0].reason)))
+        return Suspect("unfencing", failure, (), nodes=nodes, argv=("pcs", "stonith", "history"))
 
     def _dependents(self) -> Iterator[AnswerLine]:
         """The stopped resources that cannot run without this one."""

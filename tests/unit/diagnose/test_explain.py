@@ -166,8 +166,9 @@ def test_a_start_that_waits_for_unfencing_names_the_device(status, command):
     history = (FenceEvent("n1", "on", "failed", at=1), FenceEvent("n1", "on", status, at=2))
     view = replace(view_of(root), fencings=history)
     cluster = ExplainedCluster(root, view, Placement.of(view_of(root, app="n1")))
-    lines = Story(Inquiry(cluster, {}), "app", is_live=True).account().lines
-    assert "".join(line.argv[0] for line in lines if "gate" in line.text) == command
+    account = Story(Inquiry(cluster, {}), "app", is_live=True).account()
+    assert "".join(line.argv[0] for line in account.lines if "gate" in line.text) == command
+    assert [(wait.code, wait.nodes) for wait in account.waits] == [("unfencing", ("n1",))] * bool(command)
 
 
 @pytest.mark.parametrize(("other", "is_named"), [(5, False), (20, True)])

@@ -194,6 +194,16 @@ def test_an_orderly_shutdown_is_an_incident_only_if_a_service_stops(incidents):
     assert causes(incidents(*running("b", "a"), *leaves, stop)) == [("shutdown", "", "b")]
 
 
+def test_a_failed_start_after_an_intended_stop_has_an_outage_of_its_own(incidents):
+    stopped, failed = incidents(
+        *running("a"),
+        (0, "a", result("stop", "db", "a")),
+        (100, "a", result("start", "db", "a", "error")),
+        (130, "a", result("start", "db", "a")),
+    )
+    assert (downtime(stopped), downtime(failed)) == ({("db", False): 130}, {("db", False): 30})
+
+
 def test_the_log_of_a_node_that_was_reset_shows_only_that(incidents):
     assert causes(incidents(*running("a"), (0, "a", BOOT))) == [("node-restarted", "", "a")]
 

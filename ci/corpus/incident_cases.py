@@ -22,7 +22,7 @@ class IncidentKind(NamedTuple):
 
     trace: what `status` must name afterwards; empty if the cluster is healthy again.
     obstacle: the cause that `why RESOURCE` must give, if the resource stays down.
-    vaguer: codes that are true of the incident, but say less.
+    vaguer: codes that are true of the incident, but say less.  nodes: the size of the lab.
     """
 
     code: str
@@ -30,6 +30,7 @@ class IncidentKind(NamedTuple):
     trace: str = ""
     obstacle: str = ""
     vaguer: tuple[str, ...] = ()
+    nodes: int = 3
 
 
 KINDS = {
@@ -51,6 +52,9 @@ KINDS = {
     "reconfigure": IncidentKind("reconfigured", "resource"),
     "quorum-loss": IncidentKind("node-lost", "", "node", "quorum", ("isolated",)),
     "crash": IncidentKind("node-lost", "node", vaguer=("node-left", "node-restarted")),
+    "fence-race": IncidentKind("split", "", vaguer=("node-lost",), nodes=2),
+    "failed-unfencing": IncidentKind("unfencing-failed", "", "node"),
+    "fence-loop": IncidentKind("split", "", vaguer=("node-lost",), nodes=2),
 }
 
 

@@ -23,7 +23,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from ci.corpus import incident_cases
 from ci.corpus.incident_cases import FORMAT, Document, Score, kind_of, make_case
-from ci.corpus.incident_lab import IncidentLab, save_answer
+from ci.corpus.incident_lab import IncidentLab, new_lab, save_answer
 from labctl import Context, Lab, LabError
 from labctl.api.why_report import why_report
 
@@ -66,7 +66,7 @@ def run_cases(name: str, directory: Path, seed: int, numbers: Sequence[int], fam
         if (path / "case.json").exists():
             continue
         try:
-            with Lab.up(name, nodes=3, family=family, storage="none", snapshot=False) as lab:
+            with new_lab(name, kind_of(seed, number), family, path) as lab:
                 runner = IncidentLab(lab, family)
                 runner.run(make_case(seed, number, runner.hostnames), path)
             print(time.strftime("%T"), path.name, runner.seconds, flush=True)

@@ -8,13 +8,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ci.corpus.incident_cases import FORMAT, IncidentCase
+from ci.corpus.incident_cases import FORMAT, KINDS, IncidentCase
 from ci.corpus.random_clusters import AGENT_PATH, AGENT_TEXT
 from labctl import Lab, LabError, Node
 from labctl.api.result import Result
 from labctl.base.files import write
 from labctl.base.threads import in_parallel
-from labctl.pacemaker.idle import IDLE
+from labctl.base.wait import wait_until
+from labctl.pacemaker.idle import DC_IDLE, IDLE
 
 SECONDS = 120.0
 DAEMONS = {"corosync-crash": "corosync", "controller-crash": "pacemaker-controld"}
@@ -33,7 +34,18 @@ ON_OTHER = {
     "reconfigure": 'crm_resource -r "$0" --set-parameter=setting --parameter-value=new',
     "standby": 'crm_standby --node "$1" -v on',
     "fence-request": 'stonith_admin --reboot "$1"',
+    # fence_dummy cannot write its state, so it cannot switch anything on.
+    "failed-unfencing": """cibadmin --create --scope=resources --xml-text="
+        <primitive id='gate' class='stonith' type='fence_dummy'><instance_attributes id='gate-i'>
+        <nvpair id='gate-file' name='status_file' value='/absent/state'/>
+        <nvpair id='gate-hosts' name='pcmk_host_list' value='$1'/></instance_attributes>
+        <meta_attributes id='gate-m'><nvpair id='gate-p' name='provides' value='unfencing'/></meta_attributes>
+        </primitive>"
+    """,
 }
+# How many nodes are fenced before the cut between two nodes is healed.
+FENCINGS = {"fence-race": 1, "fence-loop": 2}
+NO_WAIT_FOR_ALL = "x-lab: {cluster: {quorum: {two_node: 1, wait_for_all: 0}}}\n"
 # The kinds after which the node is fenced, and joins again by itself.
 REBOOTING = ("stop-failure", "stop-timeout", "corosync-crash", "fence-request", "crash")
 # As sos calls it. The other options spare crm_report its search for files, with a sleep and a `find /`.
@@ -44,8 +56,17 @@ LOG_FILES = ("--logfile", "/var/log/pacemaker/pacemaker.log", "--logfile", "/var
 ARCHIVE = "/root/report.tar.bz2"
 
 
+def new_lab(name: str, kind: str, family: str, directory: Path) -> Lab:
+    """Raises LabError."""
+    overrides = [directory / "override.yaml"] if kind == "fence-loop" else []
+    for path in overrides:
+        write(path, NO_WAIT_FOR_ALL)
+    nodes = KINDS[kind].nodes
+    return Lab.up(name, nodes=nodes, family=family, storage="none", overrides=overrides, snapshot=False)
+
+
 class IncidentLab:
-    """A new lab of three nodes, for one case. Its methods raise LabError."""
+    """A new lab, for one case. Its methods raise LabError."""
 
     def __init__(self, lab: Lab, family: str) -> None:
         self._lab, self._family, self._nodes = lab, family, lab.nodes
@@ -60,11 +81,11 @@ class IncidentLab:
         """Writes case.json last, so a directory without it is incomplete."""
         lab = self._lab
         with self._step("configure"):
-            victim, other, third = self._configure(case)
+            victim, other, *rest = self._configure(case)
         time.sleep(1 - time.time() % 1)  # some logs have whole seconds
         began = int(time.time())
         with self._step("incident"):
-            self._inject(case, victim, other, third)
+            self._inject(case, victim, other, rest)
             self._await_reaction(case, victim, other)
         asked = time.time()
         with self._step("answers"):
@@ -110,7 +131,7 @@ class IncidentLab:
         position = self.hostnames.index(host)
         return [*self._nodes[position:], *self._nodes[:position]]
 
-    def _inject(self, case: IncidentCase, victim: Node, other: Node, third: Node) -> None:
+    def _inject(self, case: IncidentCase, victim: Node, other: Node, rest: list[Node]) -> None:
         lab, kind = self._lab, case.kind
         if kind == "start-failure":
             self._on_all('touch "/run/fail-$0-start"', case.resource)
@@ -118,14 +139,32 @@ class IncidentLab:
             lab.inject_fault("bmc-gone", victim)
             lab.inject_fault("power-off", victim)
         elif kind == "quorum-loss":
-            lab.inject_fault("power-off", victim, third)
+            lab.inject_fault("power-off", victim, *rest)
         elif kind in ("power-off", "cut", "crash"):
             lab.inject_fault(kind, victim)
+        elif kind in FENCINGS:
+            self._split(FENCINGS[kind])
         elif kind in DAEMONS:
             lab.inject_fault("kill-daemon", victim, daemon=DAEMONS[kind])
         for node, scripts in ((victim, ON_VICTIM), (other, ON_OTHER)):
             if kind in scripts:
                 node.run("sh", "-c", scripts[kind], case.resource, victim.hostname)
+
+    def _split(self, fencings: int) -> None:
+        """Cuts two nodes off from each other, until so many have been reset."""
+        names = [node.name for node in self._nodes]
+        with self._lab.engine() as engine:
+            before = engine.observe()
+            self._lab.inject_fault("cut", between="/".join(names))
+
+            def have_rebooted() -> bool:
+                machines = engine.observe()
+                return sum(machines[name].started != before[name].started for name in names) >= fencings
+
+            wait_until("the fencing", have_rebooted, timeout=SECONDS, every=0.5)
+        self._lab.heal_faults()
+        for name in names:
+            self._lab.wait_for_node(name, timeout=SECONDS)
 
     def _await_reaction(self, case: IncidentCase, victim: Node, other: Node) -> None:
         """Asks only Pacemaker's own tools whether the cluster has noticed the incident."""
@@ -134,6 +173,9 @@ class IncidentLab:
         if case.kind == "failed-fencing":
             _until(other, f"""{history} | grep -q 'status="failed"'""")
             return  # the cluster keeps trying
+        if case.kind == "failed-unfencing":
+            _until(other, f"""{history} | grep -q 'status="failed"' && {DC_IDLE}""")
+            return  # the cluster has given up
         if case.kind in (*REBOOTING, "power-off", "cut"):
             _until(other, f"""{history} | grep -q 'status="success"'""")
         elif case.kind in ("monitor-failure", "monitor-timeout", "start-failure"):

@@ -57,11 +57,11 @@ announce() {
     is_set "$attribute" || node_attribute "$attribute" reboot --update="$value" || :
 }
 
-# maintain STATE [missing]: sets the attributes that the meta-attributes declare for this state, and deletes
+# maintain STATE [missing]: sets the attributes that the parameters declare for this state, and deletes
 # those of the other states. With "missing", it only adds what the node lacks.
 maintain() {
-    started=${OCF_RESKEY_CRM_meta_labctl_started:-} promoted=${OCF_RESKEY_CRM_meta_labctl_promoted:-}
-    stopped=${OCF_RESKEY_CRM_meta_labctl_stopped:-} handled=' '
+    started=${OCF_RESKEY_labctl_started:-} promoted=${OCF_RESKEY_labctl_promoted:-}
+    stopped=${OCF_RESKEY_labctl_stopped:-} handled=' '
     case $1 in started) wanted=$started ;; promoted) wanted="$promoted $started" ;; *) wanted=$stopped ;; esac
     [ -n "$node" ] || return 0
     for pair in $wanted - $started $promoted $stopped; do

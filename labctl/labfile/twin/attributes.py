@@ -1,8 +1,9 @@
 """The node attributes that stubs maintain in place of their agents.
 
-They are meta-attributes of each primitive, which guest/scripts/stub_agent.sh reads: for each state, a list of
-NAME=VALUE. The values are those of heartbeat/SAPInstance and heartbeat/pgsql in resource-agents, and of
-ra/SAPHana and ra/SAPHanaController in SAPHanaSR, while replication is healthy.
+They are parameters of each primitive, which guest/scripts/stub_agent.sh reads: for each state, a list of
+NAME=VALUE. Pacemaker would not pass meta-attributes to it. The values are those of heartbeat/SAPInstance and
+heartbeat/pgsql in resource-agents, and of ra/SAPHana and ra/SAPHanaController in SAPHanaSR, while replication
+is healthy.
 """
 
 from __future__ import annotations
@@ -14,11 +15,11 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import UsageError, unknown
 from labctl.base.text import Text
 from labctl.labfile.twin.report import TwinReport
-from labctl.pacemaker.cib.configuration import META, CibConfiguration
+from labctl.pacemaker.cib.configuration import META, PARAMETERS, CibConfiguration
 from labctl.pacemaker.cib.elements import STUB_PROVIDER, is_true
 
 STATES = ("started", "promoted", "stopped")
-PREFIX = "labctl-"
+PREFIX = "labctl_"
 REPLICATES = "labctl-replicates"  # marks the stub of an agent whose attributes depend on replication
 PAIR = r"[^\s=]+=\S+"
 DECLARATION = re.compile(rf"([^:]+):({'|'.join(STATES)}):({PAIR})")
@@ -64,21 +65,21 @@ def declare(
         pairs = [*wanted.get(name, ()), *pairs]  # the stub takes the first value of a name
         if not pairs:
             continue
-        present, meta = configuration.declared(primitive, META), {}
+        present, lists = configuration.declared(primitive, PARAMETERS), {}
         for state in STATES:
             own = (pair for each, pair in pairs if each == state)
             if words := " ".join(dict.fromkeys([*present.get(PREFIX + state, "").split(), *own])):
-                meta[PREFIX + state] = words
+                lists[PREFIX + state] = words
                 report.add("attribute", f"{name}: {state}", "", words)
+        configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", lists).set("score", "INFINITY")
         if f"master-{name}" in table:
-            meta[REPLICATES] = "true"
-        configuration.add_set(primitive, META, f"{name}-attributes", meta).set("score", "INFINITY")
+            configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
 
 
 def maintained(configuration: CibConfiguration) -> set[str]:
     """The names of the attributes that the stubs of a twin are told to maintain."""
     lists = {PREFIX + state for state in STATES}
-    pairs = configuration.element.iterfind("resources//meta_attributes/nvpair")
+    pairs = configuration.element.iterfind("resources//instance_attributes/nvpair")
     words = (word for pair in pairs if pair.get("name") in lists for word in pair.get("value", "").split())
     return {word.partition("=")[0] for word in words}
 

@@ -265,7 +265,9 @@ def depending_on(attribute, resource):
 )
 def test_stubs_maintain_the_attributes_of_common_agents(agent, given, attribute, values):
     twin = twin_of(depending_on(attribute, primitive("db", f"ocf:x:{agent}", **given)))
-    lists = [meta(twin, "db").get(f"labctl-{state}", "") for state in ("started", "promoted", "stopped")]
+    lists = [
+        parameters(twin, "db").get(f"labctl_{state}", "") for state in ("started", "promoted", "stopped")
+    ]
     assert [dict(word.split("=") for word in own.split()).get(attribute) for own in lists] == values
     assert own_cib.initial_state(twin.cib)["a"].attributes == {attribute: "now"}
     assert warnings(twin) == (set() if agent == "SAPInstance" else {"import.replication"})
@@ -275,7 +277,7 @@ def test_another_attribute_is_frozen_until_it_is_declared():
     text = depending_on("warm", primitive("cache"))
     frozen, declared = twin_of(text), twin_of(text, stub_attributes=["cache:started:warm=a:b=c"])
     assert (warnings(frozen), warnings(declared)) == ({"import.frozen_attribute"}, set())
-    assert meta(declared, "cache")["labctl-started"] == "warm=a:b=c"
+    assert parameters(declared, "cache")["labctl_started"] == "warm=a:b=c"
     assert declared.cib.find("configuration/nodes//nvpair") is None
 
 

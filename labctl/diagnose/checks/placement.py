@@ -22,7 +22,7 @@ FATAL = frozenset({"not configured"})
 ORDER = (
     "quorum", "lost", "stop-all", "maintenance", "disabled", "ticket", "unmanaged", "ban", "blocked",
     "failed", "promotion", "standby", "node-maintenance", "health", "constraint", "opt-in", "with",
-    "after", "apart", "room", "offline", "busy",
+    "after", "apart", "room", "offline", "unfencing", "busy",
 )  # fmt: skip
 
 
@@ -272,9 +272,29 @@ def why_stopped(view: ClusterView, config: ClusterPolicy, resource: Resource) ->
     if found := list(anywhere(view, config, resource)):
         return found
     nodes = [list(on_node(view, config, resource, node.name)) for node in view.nodes]
-    if view.busy and not all(nodes):
+    able = [node.name for node, reasons in zip(view.nodes, nodes, strict=True) if not reasons]
+    if waiting := unfencing(view, able):
+        return [waiting]
+    if view.busy and able:
         return [BUSY]
     return [reason for reasons in nodes for reason in reasons]
+
+
+def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> PlacementReason | None:
+    """A start on these nodes waits for it. The scheduler assumes success, so only the history tells."""
+    history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
+    last = {event.target: event for event in history if event.action == "on"}
+    waiting = [last[node] for node in nodes if node in last and last[node].status != "success"]
+    if not waiting:
+        return None
+    names = ", ".join(short(event.target) for event in waiting)
+    subject = Text("{nodes} with {devices}", nodes=names, devices=devices) if devices else names
+    if waiting[0].status == "pending":
+        text = Text("the unfencing of {subject} has not finished", subject=subject)
+        return PlacementReason("unfencing", text, BUSY.argv)
+    text = Text("the unfencing of {subject} has failed", subject=subject)
+    failure = Joined(": ", filter(None, (text, waiting[0].reason)))
+    return PlacementReason("unfencing", failure, ("pcs", "stonith", "history"))
 
 
 def missing_instances(

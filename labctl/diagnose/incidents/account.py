@@ -159,7 +159,8 @@ def _main_effects(draft: IncidentDraft, code: str) -> Iterator[str]:
     if unfenced := [record.about for record in draft.of("not-fenced", "gave-up")]:
         yield Text("the fencing of {nodes} failed", nodes=names(unfenced))
     if fenced and code != "unknown":
-        yield Text("{nodes} was fenced", nodes=names(fenced))
+        text = Text("{nodes} were fenced") if len(set(fenced)) > 1 else Text("{nodes} was fenced")
+        yield text.with_values(nodes=names(fenced))
 
 
 def _main_outages(draft: IncidentDraft) -> Iterator[str]:

@@ -9,6 +9,7 @@ from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.incidents.draft import RESTARTS, IncidentDraft, node_of
 from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.losses import NodeLoss
+from labctl.diagnose.incidents.plans import awaits_unfencing
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.incidents.sentences import clause, duration, is_timeout, names
 from labctl.pacemaker.cib.clones import primitive_of
@@ -59,6 +60,9 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
         "fence-requested": "fence-requested", "not-unfenced": "unfencing-failed", "shutdown": "shutdown",
         "quorum-lost": "quorum-lost",
     }  # fmt: skip
+    if origin.kind not in codes and any(map(awaits_unfencing, draft.plans[:1])):
+        text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
+        return _cause("unfencing", text)
     if origin.kind not in codes:
         return _of_change(origin, index)
     result = _cause(codes[origin.kind], clause(origin), node)

@@ -66,9 +66,8 @@ class IncidentDraft:
         """
         first = self.records[0]
         if first.kind in INTENDED:
-            first = next(
-                (record for record in self.records if record.kind in ("failed", "fence-requested")), first
-            )
+            during = ("failed", "fence-requested", "not-unfenced")
+            first = next((record for record in self.records if record.kind in during), first)
         near = (record for record in self.records[:200] if abs(record.at - first.at) <= SIMULTANEOUS_SECONDS)
         if first.kind in ("crashed", "corosync-gone"):
             crashes = [record for record in near if record.kind in ("crashed", "corosync-gone")]

@@ -16,7 +16,14 @@ from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, find_failures
 from labctl.diagnose.incidents.index import ORDER, RecordIndex
 from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS, NodeLoss, find_losses, membership
 from labctl.diagnose.incidents.outages import OutageTracker
-from labctl.diagnose.incidents.plans import LoggedPlan, destination, find_plans, is_blocked, was_promoted
+from labctl.diagnose.incidents.plans import (
+    LoggedPlan,
+    awaits_unfencing,
+    destination,
+    find_plans,
+    is_blocked,
+    was_promoted,
+)
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import LogRecord
@@ -372,6 +379,10 @@ class _Sweep:
         same = (
             incident
             for incident in reversed(self.incidents[-8:])
-            if incident.records[0].kind == record.kind and record.at - incident.last <= RECOVERY_SECONDS
+            if record.at - incident.last <= RECOVERY_SECONDS
+            and (
+                incident.origin.kind == record.kind
+                or (incident.is_intended and any(map(awaits_unfencing, incident.plans[-1:])))
+            )
         )
         self._add(next(same, None), record, is_fault=True)

@@ -65,3 +65,8 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
                 files[record.host] = record.about, record.at + record.skew
             plan.saved, plan.written = record, files.get(record.host, ("", 0.0))[1]
     return plans
+
+
+def awaits_unfencing(plan: LoggedPlan) -> bool:
+    """Whether it restarts resources around an unfencing, as for a new device or new parameters of one."""
+    return any(action.task == "Restart" and action.reason == "required stonith" for action in plan.actions)

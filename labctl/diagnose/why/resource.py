@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.placement import BUSY, PlacementReason, anywhere
+from labctl.diagnose.checks.placement import BUSY, PlacementReason, anywhere, unfencing
 from labctl.diagnose.checks.resource_state import find, is_held
 from labctl.diagnose.why.answer import (
     AnswerLine,
@@ -261,28 +261,11 @@ class Story:
         if lost := self._states().get("lost"):
             nodes = (item.nodes[0] for item in self._matches if is_held(self._cluster.view, item))
             return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
-        return self._unfencing() if self._is_starting else None
-
-    def _unfencing(self) -> Suspect | None:
-        """The scheduler assumes that unfencing succeeds, so only the fencing history tells."""
         cluster = self._cluster
-        history = sorted(cluster.view.fencings, key=lambda event: (event.status == "pending", event.at))
-        last = {event.target: event for event in history if event.action == "on"}
-        waiting = [last[node] for node in self._after if node in last and last[node].status != "success"]
-        if not waiting:
-            return None
         devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
-        values = {
-            "nodes": self._names([event.target for event in waiting]),
-            "devices": listed(devices) or "?",
-        }
-        nodes = tuple(event.target for event in waiting)
-        if waiting[0].status == "pending":
-            text = Text("the unfencing of {nodes} with {devices} has not finished", **values)
-            return Suspect("unfencing", text, (), nodes=nodes, argv=BUSY.argv)
-        text = Text("the unfencing of {nodes} with {devices} has failed", **values)
-        failure = Joined(": ", filter(None, (text, waiting[0].reason)))
-        return Suspect("unfencing", failure, (), nodes=nodes, argv=("pcs", "stonith", "history"))
+        if self._is_starting and (waiting := unfencing(cluster.view, self._after, listed(devices))):
+            return Suspect("unfencing", waiting.text, (), nodes=self._after, argv=waiting.argv)
+        return None
 
     def _dependents(self) -> Iterator[AnswerLine]:
         """The stopped resources that cannot run without this one."""

@@ -54,6 +54,7 @@ PROMOTED = frozenset({"promoted", "master"})
 ABSENT = ("not running", "not installed", "invalid parameter", "cancelled")
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave", "Promoted", "Unpromoted"})
 VERBS = ("Start", "Stop", "Move", "Recover", "Restart", "Demote", "Promote", "Migrate")
+UNSEEN = "peer has not been seen by the cluster"
 OPERATION = r"(?P<about>\S+?)_(?P<task>migrate_to|migrate_from|[a-z]+)_(?P<interval>\d+)"
 
 
@@ -119,6 +120,11 @@ def _of_plan(match: re.Match[str]) -> Statement | None:
     return Statement("planned", resource, nodes[0], verb, reason, f"{role} {nodes[-1]}")
 
 
+def _of_startup_fencing(match: re.Match[str]) -> Statement:
+    """Every other decision has a message and a reason of its own (schedule_fencing() in the scheduler)."""
+    return Statement("to-fence", match[1], task="will be fenced", reason=UNSEEN)
+
+
 def _of_ring(match: re.Match[str]) -> Statement:
     """about: the ring's id.  task, reason: the ids of the nodes that have joined and left."""
     return Statement("ring", match[1], task=(match[2] or "").strip(), reason=(match[3] or "").strip())
@@ -175,6 +181,11 @@ FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         MessageForm(
             ("Node ",), r"Node (?P<about>\S+) (?P<task>will be fenced) because (?P<reason>.*)", "to-fence"
+        ),
+        MessageForm(
+            ("Actions: ", "* Fence "),
+            r"(?:Actions: |\* )Fence \((?:reboot|off)\) (\S+) 'node is unclean'",
+            _of_startup_fencing,
         ),
         MessageForm(
             ("Actions: ", *(f"* {verb} " for verb in VERBS), *(f"{verb:<7} " for verb in VERBS)),

@@ -204,6 +204,15 @@ def test_a_failed_start_after_an_intended_stop_has_an_outage_of_its_own(incident
     assert (downtime(stopped), downtime(failed)) == ({("db", False): 130}, {("db", False): 30})
 
 
+@pytest.mark.parametrize(
+    ("name", "code", "fenced_nodes"), [("fence-loop", "split", 2), ("new-unfencing", "unfencing-failed", 0)]
+)
+def test_a_recorded_chain_of_fence_actions_is_one_incident(tmp_path, name, code, fenced_nodes):
+    [incident] = overview_of(tmp_path, recording(name)).incidents
+    assert (incident.cause.code, kinds(incident).count("fenced")) == (code, fenced_nodes)
+    assert incident.downtime
+
+
 def test_the_log_of_a_node_that_was_reset_shows_only_that(incidents):
     assert causes(incidents(*running("a"), (0, "a", BOOT))) == [("node-restarted", "", "a")]
 

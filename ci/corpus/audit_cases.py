@@ -18,7 +18,8 @@ from labctl.pacemaker.corosync_conf import section
 
 # The number of nodes. They take turns.
 LAYOUTS = {"levels": 3, "two-node": 2, "quorum-device": 2, "four-node": 4}
-WEAKNESSES = ("none", "no-device", "pinned", "blocks", "threshold")
+# They take turns, too.
+WEAKNESSES = ("no-device", "no-fencing", "pinned", "blocks", "threshold", "none")
 MONITOR_SECONDS, TOKEN_MS, SERVICES = 2, 2000, 3
 
 
@@ -50,7 +51,7 @@ class ObservedService(NamedTuple):
 def make_cluster(seed: int, number: int) -> GeneratedCluster:
     """It has the first resources of a random cluster, with fencing, short timers and one weakness."""
     chance = random.Random(f"{seed}/{number}/audit")  # noqa: S311
-    layout, weakness = list(LAYOUTS)[number % len(LAYOUTS)], chance.choice(WEAKNESSES)
+    layout, weakness = list(LAYOUTS)[number % len(LAYOUTS)], WEAKNESSES[(seed - 1 + number) % len(WEAKNESSES)]
     nodes = [f"n{index + 1}" for index in range(LAYOUTS[layout])]
     generated, root = random_cluster(chance, nodes), ET.Element("configuration")
     resources, constraints = generated.resources, generated.constraints
@@ -59,7 +60,8 @@ def make_cluster(seed: int, number: int) -> GeneratedCluster:
     constraints[:] = [item for item in constraints if item.get("rsc", item.get("then")) in tops]
     first = resources[0]  # a primitive
     # The audit assumes that a fenced node stays off.
-    child(root, "crm_config").append(option_set(PROPERTIES, "options", {"stonith-action": "off"}))
+    options = {"stonith-action": "off", "stonith-enabled": str(weakness != "no-fencing").lower()}
+    child(root, "crm_config").append(option_set(PROPERTIES, "options", options))
     for index, node in enumerate(nodes, 1):
         ET.SubElement(child(root, "nodes"), "node", id=str(index), uname=node)
     root.extend([resources, constraints])

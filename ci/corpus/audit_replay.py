@@ -33,6 +33,8 @@ from labctl.bubble.faults.record import active
 
 LAB = "corpus-audit"
 KINDS = ("node", "split", "stop", "monitor", "start")
+# Most failures touch no service, and would fill the sample.
+WEIGHTS = {"recovers": 3, "uncertain": 3, "down": 10, "at-risk": 10}
 ERRORS = ("wrong outcome", "outage out of range")
 SECONDS, QUIET_SECONDS = 120.0, 2.0
 FAULTS = "/var/lib/labctl-stub"
@@ -105,7 +107,9 @@ def replay(seed: int, number: int, scenarios: int, family: str, name: str = LAB)
             for index in range(scenarios):
                 twin.restore()
                 audit = lab.audit(kinds=[kinds[index % len(kinds)]])
-                scenario = chance.choice(sorted(audit.scenarios, key=lambda scenario: scenario.key))
+                choices = sorted(audit.scenarios, key=lambda scenario: scenario.key)
+                weights = [max(WEIGHTS.get(own.outcome, 1) for own in each.services) for each in choices]
+                [scenario] = chance.choices(choices, weights)
                 began = twin.inject(scenario.failures[0])
                 working = twin.settle(scenario.failures[0], began)
                 found = {own.id: observe(cluster.cib, own.id, working, began) for own in scenario.services}

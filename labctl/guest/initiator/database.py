@@ -65,8 +65,6 @@ def new_node(target: str, address: str, port: int, tpgt: int, iface: Record, **m
         "node.tpgt": str(tpgt),
         "node.conn[0].address": address,
         "node.conn[0].port": str(port),
-        # iscsid.conf only has node.startup; the connection's follows it.
-        "node.conn[0].startup": conf.get("node.conn[0].startup", conf.get("node.startup", "manual")),
         **{f"node.{name}": value for name, value in more.items()},
     }
     return records.complete(records.NODE, conf, iface, own)

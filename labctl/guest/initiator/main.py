@@ -44,9 +44,10 @@ def login_all() -> int:
     The exit code: 0, also if some are still logging in; 21 without records; else that of the first failure.
     """
     from labctl.guest.initiator import database, login, sysfs
+    from labctl.guest.initiator.records import starts_as
 
     sysfs.refresh()
-    records = [record for record in database.nodes() if record["node.startup"] == "automatic"]
+    records = [record for record in database.nodes() if starts_as(record, "automatic")]
     if not records:
         return NO_RECORDS
     began: list[tuple[int, str]] = []

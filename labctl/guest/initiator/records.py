@@ -178,7 +178,6 @@ def record_text(
         "node.name": target,
         "node.tpgt": str(tpgt),
         "node.startup": startup,
-        "node.conn[0].startup": startup,
         "node.conn[0].address": address,
         "node.conn[0].port": str(port),
     }
@@ -194,3 +193,8 @@ def record_path(
     """The path for record_text(); its mode must be 0600. root: the family's directory of records."""
     address, port, _ = split_portal(portal)
     return f"{root}/nodes/{target}/{address},{port},{tpgt}/{iface}"
+
+
+def starts_as(record: Record, mode: str) -> bool:
+    """Either of two settings selects a record (match_startup_mode() in usr/iscsiadm.c)."""
+    return mode in ("all", record.get("node.startup", "manual"), record.get("node.conn[0].startup"))

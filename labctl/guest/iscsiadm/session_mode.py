@@ -120,7 +120,7 @@ def login_all(options: IscsiadmOptions) -> int:
     mode = options.login_all
     if mode not in ("all", "manual", "automatic", "onboot"):
         raise Wrong(f"Invalid loginall option {mode}.", hint=True)
-    found = [record for record in database.nodes() if mode in ("all", record["node.startup"])]
+    found = [record for record in database.nodes() if records.starts_as(record, mode)]
     if not found:
         raise Wrong("No records found", code=NO_OBJECTS)
     return log_in(found, wait="W" not in options.flags)
@@ -134,8 +134,8 @@ def logout_all(mode: str) -> int:
     for session in state.listed("sessions"):
         record = (state.load("request", int(session["sid"])) or {}).get("record", {})
         now = database.read(database.node_file(record)) if record else {}
-        startup = (now or record).get("node.startup", "manual")
-        if startup != "onboot" and mode in ("all", startup):
+        current = now or record
+        if current.get("node.startup") != "onboot" and records.starts_as(current, mode):
             chosen.append(session)
     return log_out(chosen)
 

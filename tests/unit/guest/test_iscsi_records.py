@@ -96,7 +96,7 @@ def test_record_text_is_a_record() -> None:
 
 def test_record_text_with_chap_and_automatic() -> None:
     found = records.parse(records.record_text(BLOCKS, "10.0.0.1:3261", 2, chap=("me", "secret secret")))
-    assert found["node.startup"] == found["node.conn[0].startup"] == "automatic"
+    assert (found["node.startup"], found["node.conn[0].startup"]) == ("automatic", "manual")
     assert found["node.session.auth.authmethod"] == "CHAP"
     assert (found["node.session.auth.username"], found["node.session.auth.password"]) == (
         "me",

@@ -116,7 +116,7 @@ def test_iscsid_conf_is_what_records_start_with(cli: Cli) -> None:
     )
     cli.new()
     shown = records.parse(cli("-m node -S -o show"))
-    assert shown["node.startup"] == shown["node.conn[0].startup"] == "automatic"
+    assert (shown["node.startup"], shown["node.conn[0].startup"]) == ("automatic", "manual")
     assert shown["node.session.auth.password"] == "password"
     assert "nonsense" not in shown
 
@@ -249,14 +249,17 @@ def test_mutual_chap_is_refused(cli: Cli) -> None:
     cli("-m node -l", 7, err=told)
 
 
-def test_login_and_logout_by_startup_mode(cli: Cli) -> None:
+@pytest.mark.parametrize("name", ["node.startup", "node.conn[0].startup"])
+def test_login_and_logout_by_startup_mode(cli: Cli, name: str) -> None:
     cli.new()
     cli.new("10.0.0.1:3260,1", "iqn.other")
-    cli("-m node -T iqn.other -o update -n node.startup -v automatic")
+    cli(f"-m node -T iqn.other -o update -n {name} -v automatic")
     assert "iqn.other" in cli("-m node -L automatic")
     assert len(cli("-m session").splitlines()) == 1
-    cli("-m node -U manual", 21, err=("No matching sessions found",))
     assert "iqn.other" in cli("-m node -U automatic")
+    cli(f"-m node -T {BLOCKS} --login")
+    cli("-m node -U automatic", 21, err=("No matching sessions found",))
+    assert BLOCKS in cli("-m node -U manual")
 
 
 def test_a_boot_goes_on_while_a_target_is_away(

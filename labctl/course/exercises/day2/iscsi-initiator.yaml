@@ -157,10 +157,11 @@ checks:
     type: command
     task: 3
     run: |
-      iscsiadm -m node -T {target.name} -p {node4.storage} | grep -x 'node.startup = automatic' &&
+      iscsiadm -m node -T {target.name} -p {node4.storage} |
+        grep -Eq '^node\.(conn\[0\]\.)?startup = automatic$' &&
       systemctl is-enabled {unit.iscsi_login}
     rc: null
-    matches: '^node.startup = automatic$.*^(enabled|static|indirect|alias|generated)'
+    matches: '^(enabled|static|indirect|alias|generated)'
     requires: [session]
     found:
       en: the record has node.startup = manual, or the service {unit.iscsi_login} is disabled
@@ -195,6 +196,20 @@ also_right:
           echo 'node.startup = automatic' >>/etc/iscsi/iscsid.conf
           systemctl restart {unit.iscsi_initiator}
           iscsiadm -m discovery -t sendtargets -p {node4.storage}
+          iscsiadm -m node --login
+          systemctl enable {unit.iscsi_login}
+  - why:
+      en: automatic is set for the connection, which iscsiadm also honors.
+      ko: automatic을 연결(connection)에 설정했습니다. iscsiadm은 이 설정도 따릅니다.
+    proofs: true
+    steps:
+      - on: all
+        run: |
+          echo "InitiatorName=iqn.2023-02.com.example:$(hostname -s).init" >{path.initiatorname}
+          systemctl restart {unit.iscsi_initiator}
+          iscsiadm -m discovery -t sendtargets -p {node4.storage}
+          iscsiadm -m node -o update -n node.startup -v manual
+          iscsiadm -m node -o update -n 'node.conn[0].startup' -v automatic
           iscsiadm -m node --login
           systemctl enable {unit.iscsi_login}
 near_miss:

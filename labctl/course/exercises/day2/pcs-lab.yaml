@@ -266,7 +266,7 @@ checks:
     task: 3
     run: systemctl --quiet is-enabled {unit.iscsi_login} && iscsiadm -m node -T {target.name} -p {node4.storage}
     rc: null
-    contains: node.startup = automatic
+    matches: '^node\.(conn\[0\]\.)?startup = automatic$'
     found:
       en: the record lacks node.startup = automatic, or the service {unit.iscsi_login} is disabled
       ko: 레코드에 node.startup = automatic이 없거나 {unit.iscsi_login} 서비스가 disable되어 있습니다

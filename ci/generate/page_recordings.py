@@ -142,6 +142,16 @@ def failed_start(lab: Lab) -> None:
         )
 
 
+def new_node(lab: Lab) -> None:
+    """One node is added; another is removed, and added again."""
+    lab.course().start("day1/add-remove")
+    with recording(lab, "new-node") as recorder:
+        recorder.until(is_whole)
+        recorder.step("solve")
+        lab.course().solve()
+        recorder.until(lambda state: is_whole(state) and len(state.clusters[0].sides[0].nodes) == 4)
+
+
 def first_start(lab: Lab) -> None:
     lab.course().start("day1/cluster")
     with recording(lab, "first-start") as recorder:
@@ -150,7 +160,7 @@ def first_start(lab: Lab) -> None:
         recorder.until(is_whole)
 
 
-SEQUENCES = (restart, fencing, split, fenced_split, failed_start, first_start)
+SEQUENCES = (restart, fencing, split, fenced_split, failed_start, new_node, first_start)
 
 
 def main(names: list[str]) -> None:

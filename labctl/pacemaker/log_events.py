@@ -14,7 +14,7 @@ from labctl.pacemaker.logs.messages import DONE, Statement, statement_of
 # A node sends only the lines that contain one of the markers of the function that is to read them.
 EVENT_MARKERS = (
     "Result of ", " was terminated", " was not terminated", " will be fenced", " is unclean: ",
-    "[QUORUM] Members", "primary component", "starting up",
+    "[QUORUM] Members", "A new membership", "primary component", "starting up",
 )  # fmt: skip
 PLACEMENT_MARKERS = ("Result of probe", "Actions: ")
 TRANSITION_MARKERS = ("S_IDLE",)
@@ -86,6 +86,11 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
     """The events of one journal, from its lines with EVENT_MARKERS."""
     members: frozenset[str] | None = None
     lost = False  # a node without quorum has left the others, not they it
+    arrivals: set[str] | None = None  # according to the memberships after the last list of members
+
+    def named(ids: str) -> frozenset[str]:
+        return frozenset(names.get(int(number), f"node {number}") for number in ids.split())
+
     for at, host, statement in _statements(lines):
         if statement.kind in REPORTED:
             yield LogEvent(at, *statement.key[:5])
@@ -96,14 +101,17 @@ def read_events(lines: Iterable[str], names: Mapping[int, str]) -> Iterator[LogE
         elif statement.kind == "quorum-lost":
             lost = True
             yield LogEvent(at, "quorum-lost", host, host)
+        elif statement.kind == "ring":
+            arrivals = {*(arrivals or ()), *named(statement.task)}
         elif statement.kind == "members":
-            ids = statement.reason.split()
-            present = frozenset(names.get(int(number), f"node {number}") for number in ids)
+            present = named(statement.reason)
+            # A journal can lack lines, and a node that came in such a gap has not joined just now.
+            new, arrivals = present if arrivals is None else present & arrivals, None
             if members is None and len(present) < 2:
                 continue  # it has found nobody yet
             if members is not None and not lost:
                 yield from (LogEvent(at, "left", name) for name in sorted(members - present))
-                yield from (LogEvent(at, "joined", name) for name in sorted(present - members))
+                yield from (LogEvent(at, "joined", name) for name in sorted(new - members))
             members = present
 
 

@@ -53,6 +53,11 @@ def test_a_restart_raises_no_alarm(headlines):
     assert (starting[:2], starting[-1]) == (["stopped", "starting"], "healthy")
 
 
+def test_a_node_is_added_without_a_network_fault(headlines):
+    said = codes(headlines(states_of("new-node", "solve")))
+    assert (said[-1], {"link", "split"} & set(said)) == ("healthy", set())
+
+
 def test_a_fencing_is_told_step_by_step(headlines):
     said = codes(headlines(states_of("fencing", "freeze", "return")))
     steps = ["unnoticed", "fencing", "offline", "healthy"]

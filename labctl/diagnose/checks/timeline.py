@@ -30,7 +30,7 @@ def sentence(event: LogEvent) -> str:
         "reason": why_fenced(event.reason) if event.kind == "to-fence" else event.reason,
     }
     if event.kind == "fenced" and event.reason:
-        return Text("node {about} was fenced by {node} (action: {task}) on request ({reason})", **values)
+        return Text("{about} was fenced by {node} (action: {task}) on request ({reason})", **values)
     return {
         "started": Text("{about} started on {node}", **values),
         "stopped": Text("{about} stopped on {node}", **values),
@@ -41,8 +41,8 @@ def sentence(event: LogEvent) -> str:
         "left": Text("{about} left the cluster", **values),
         "quorum-lost": Text("{about} lost quorum", **values),
         "to-fence": Text("{about} is scheduled for fencing: {reason}", **values),
-        "fenced": Text("node {about} was fenced by {node} (action: {task})", **values),
-        "not-fenced": Text("node {about} could not be fenced (action: {task}): {reason}", **values),
+        "fenced": Text("{about} was fenced by {node} (action: {task})", **values),
+        "not-fenced": Text("{about} could not be fenced (action: {task}): {reason}", **values),
     }[event.kind]
 
 

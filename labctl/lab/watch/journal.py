@@ -29,7 +29,12 @@ class ReportedJournals:
 
     def events(self, rosters: Sequence[Roster]) -> list[LogEvent]:
         """The events of all clusters, with the lab's names for nodes; also the kinds "busy" and "idle"."""
-        names = [{member.id: member.name for member in roster.members} for roster in rosters]
+        # The events of a node that has been removed keep its name.
+        earlier = self._names if len(self._names) == len(rosters) else [{}] * len(rosters)
+        names = [
+            known | {member.id: member.name for member in roster.members}
+            for known, roster in zip(earlier, rosters, strict=True)
+        ]
         if self._events is None or names != self._names:
             self._names, self._events = names, []
             for roster, by_id in zip(rosters, names, strict=True):

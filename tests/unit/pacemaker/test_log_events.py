@@ -88,6 +88,21 @@ def test_a_reader_misses_nothing_in_the_lines_with_its_markers(reader, markers, 
     assert {event.kind for event in events} == set(kinds.split())
 
 
+def test_a_node_that_came_in_a_gap_of_the_journal_does_not_join_later():
+    messages = (
+        "[QUORUM] Members[3]: 1 2 3",
+        "[TOTEM ] A new membership (1.e) was formed. Members left: 3",
+        "[QUORUM] Members[3]: 1 2 4",
+        "[TOTEM ] A new membership (1.12) was formed. Members joined: 3",
+        "[QUORUM] Members[4]: 1 2 3 4",
+    )
+    lines = [f"{at}.0 a corosync[1]:   {message}" for at, message in enumerate(messages)]
+    assert [(event.kind, event.about) for event in read_events(lines, {3: "c"})] == [
+        ("left", "c"),
+        ("joined", "c"),
+    ]
+
+
 def test_an_exercise_gets_the_events_of_the_probe_and_its_own_programs(tools):
     def in_node(argv, *, timeout):
         return run(["env", f"PATH={tools}:{os.environ['PATH']}", *argv], timeout=timeout)

@@ -7,11 +7,11 @@ minutes: 10
 path: 30
 aim:
   en: >-
-    In this course you work mostly on node4. With an SSH key, node4 reaches every node without a password, so one
+    Administrators often work from one machine, here node4. With an SSH key, node4 reaches every node without a password, so one
     line can run a command on all nodes. You can revoke a key for one person; a shared password you would have to
     change for everybody.
   ko: >-
-    이 과정에서는 주로 node4에서 작업합니다. SSH 키가 있으면 node4에서 암호 없이 모든 노드에 접속할 수 있어, 모든
+    관리자는 흔히 한 서버에서 작업하며, 여기서는 node4를 씁니다. SSH 키가 있으면 node4에서 암호 없이 모든 노드에 접속할 수 있어, 모든
     노드에서 실행할 명령을 한 줄로 끝낼 수 있습니다. 키는 한 사람 것만 폐기할 수 있지만, 함께 쓰는 암호는 모두가
     바꿔야 합니다.
 tasks:

@@ -37,9 +37,10 @@ hints:
       옵션은 `pcs stonith describe fence_ipmilan` 명령으로 볼 수 있습니다. 먼저 `fence_ipmilan -P
       -a 주소 -u 포트 -l 사용자 -p 암호 -o status` 명령으로 BMC를 직접 시험해 보세요.
   - en: >-
-      Set the options ip, ipport, username, password and lanplus=1. Set pcmk_host_list to the full name of the
-      node that the device fences.
+      `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options ip, ipport,
+      username, password and lanplus=1. Set pcmk_host_list to the full name of the node that the device fences.
     ko: >-
+      `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다.
       ip, ipport, username, password, lanplus=1 옵션을 지정하세요. pcmk_host_list에는 장치가 펜싱할 노드의 전체
       이름을 적습니다.
   - en: >-
@@ -114,11 +115,11 @@ checks:
     timeout: 30
     found:
       en: >-
-        another node has no fence device that uses its BMC, or has one with another agent, another port or an
-        action other than reboot. Does pcmk_host_list have the full name of the node, and no other?
+        at least one node still has no fence device that uses its BMC. If you have created all four, look for
+        a wrong agent, port or pcmk_host_list, or an action other than reboot
       ko: >-
-        자기 BMC를 쓰는 펜스 장치가 없는 노드가 있거나, 에이전트나 포트가 다르거나 동작이 reboot가 아닌 장치가
-        있습니다. pcmk_host_list에 그 노드의 전체 이름만 있는지 확인하세요
+        자기 BMC를 쓰는 펜스 장치가 아직 없는 노드가 있습니다. 네 장치를 모두 만들었다면 에이전트, 포트,
+        pcmk_host_list가 맞는지, 동작이 reboot인지 확인하세요
     point:
       en: Each node has a fence device that uses its own BMC
       ko: 노드마다 자기 BMC를 쓰는 펜스 장치가 있습니다

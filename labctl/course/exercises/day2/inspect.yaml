@@ -24,10 +24,11 @@ tasks:
     ko: corosync에서 node4의 번호(node_id)와 node4가 링크 0에서 쓰는 주소(ring0)를 찾으세요.
   - en: >-
       Find the address of member number 3 on link 0 (member3), and the time in milliseconds after which corosync
-      treats the token as lost (token).
+      treats the token as lost (token). The token is a message that goes from node to node; when it stays away,
+      a node has failed.
     ko: >-
       3번 구성원의 링크 0 주소(member3)와 corosync가 토큰을 잃었다고 판단하기까지의 밀리초 단위 시간(token)을
-      찾으세요.
+      찾으세요. 토큰은 노드에서 노드로 도는 메시지이며, 돌아오지 않으면 어느 노드에 장애가 난 것입니다.
   - en: >-
       Find the number of votes that the cluster expects (expected), and the number of votes needed for quorum
       (quorum).

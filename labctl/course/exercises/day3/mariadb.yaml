@@ -43,16 +43,21 @@ hints:
       바꾸고, `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt` 명령을 실행한 뒤
       마운트를 해제합니다.
   - en: >-
-      On every node, create a file in {path.mariadb_dropins} with the lines [mysqld] and
-      bind-address={vip.mariadb}. Which resource must then start before the server?
+      On every node, create the file {path.mariadb_dropins}/99-cluster.cnf with the lines [mysqld] and
+      bind-address={vip.mariadb}. The files are read in the order of their names, and the last value counts. Which
+      resource must then start before the server?
     ko: >-
-      모든 노드의 {path.mariadb_dropins}에 [mysqld]와 bind-address={vip.mariadb} 두 줄이 있는
-      파일을 만드세요. 그러면 서버보다 먼저 시작해야 하는 리소스는 무엇일까요?
+      모든 노드에 [mysqld]와 bind-address={vip.mariadb} 두 줄이 있는 {path.mariadb_dropins}/99-cluster.cnf
+      파일을 만드세요. 파일은 이름 순서대로 읽히며 마지막 값이 적용됩니다. 그러면 서버보다 먼저 시작해야 하는 리소스는 무엇일까요?
   - en: >-
-      Create the user on the node where the server is running: `mariadb -e "CREATE USER course@'%' IDENTIFIED BY
+      On the node where the server is running, `mariadb -e "CREATE DATABASE course"` creates the database, and
+      `mariadb -e "CREATE TABLE course.visits (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(80))"` the table.
+      For the user, run `mariadb -e "CREATE USER course@'%' IDENTIFIED BY
       'course'"`, then `mariadb -e "GRANT ALL ON course.* TO course@'%'"`.
     ko: >-
-      사용자는 서버가 실행 중인 노드에서 만듭니다. `mariadb -e "CREATE USER course@'%' IDENTIFIED BY
+      서버가 실행 중인 노드에서 `mariadb -e "CREATE DATABASE course"` 명령으로 데이터베이스를, `mariadb -e
+      "CREATE TABLE course.visits (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(80))"` 명령으로 테이블을
+      만듭니다. 사용자를 만들려면 `mariadb -e "CREATE USER course@'%' IDENTIFIED BY
       'course'"` 명령과 `mariadb -e "GRANT ALL ON course.* TO course@'%'"` 명령을 차례로
       실행합니다.
   - en: >-

@@ -9,6 +9,7 @@ import { html } from "../ui/html.js";
 import { Loaded } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
 import { Revealed, Steps } from "./help.js";
+import { PathPassed } from "./listing.js";
 import { nextOf, startExercise } from "./start.js";
 
 export function Debrief({ exercise, listing }) {
@@ -23,6 +24,10 @@ export function Debrief({ exercise, listing }) {
     <${Revealed} cause=${`pass of ${state.course.started}`} block="end">
       <${Notice} tone="good" role="status" data-grade="passed"><b>${t("Passed. Well done!")}</b><//>
     <//>
+    ${listing.data?.beginners_path.some((one) => one.id === exercise.id) &&
+    html`
+      <${PathPassed} listing=${listing.data} />
+    `}
     <${Loaded} query=${debrief}>
       ${(data) => html`
         <${Review} ...${data} />

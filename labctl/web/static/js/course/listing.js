@@ -18,6 +18,7 @@ export function CourseView({ listing }) {
     <${Panel} title=${t("Course")}>
       <${Loaded} query=${listing}>
         ${(data) => html`
+          <${PathPassed} listing=${data} />
           <${NextUp} listing=${data} />
           ${data.beginners_path.length > 0 &&
           html`
@@ -36,13 +37,22 @@ export function CourseView({ listing }) {
   `;
 }
 
+export function PathPassed({ listing: { beginners_path: path } }) {
+  if (!path.length || passed(path) < path.length) return null;
+  return html`
+    <${Notice} tone="good" data-path="passed">
+      ${t("You have completed the beginners' path. The other exercises go further, in any order.")}
+    <//>
+  `;
+}
+
 export function NextUp({ listing }) {
   const active = listing.exercises.find((one) => one.id === listing.active);
   const next = [nextOf(listing, "path"), ...listing.days.map((day) => nextOf(listing, day.id))].find(Boolean);
   if (active) {
     return html`
       <div class="hero stack">
-        <span class="eyebrow">${t("In progress")}</span>
+        <span class="eyebrow">${state.course.passed ? t("Passed") : t("In progress")}</span>
         <h2>${active.title}</h2>
         <${Button} kind="primary large" icon="forward" onClick=${() => showView("exercise")}>
           ${t("Continue")}

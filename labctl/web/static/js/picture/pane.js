@@ -3,6 +3,7 @@ import { CommandPreview } from "../actions/confirm.js";
 import { Progress } from "../actions/progress.js";
 import { openLab } from "../state/connection.js";
 import { t } from "../state/language.js";
+import { runningOperation } from "../state/operations.js";
 import { run, runningOperation } from "../state/operations.js";
 import { prefer, preferences } from "../state/preferences.js";
 import { isLarge, labRuns, state, update } from "../state/store.js";
@@ -102,7 +103,10 @@ function Summary({ live }) {
   const { course, connection, uncovered } = state;
   // An exercise whose start was killed leaves the lab concealed, but is not active.
   const concealed = live.concealed && !course?.passed && (!uncovered || Boolean(course?.active));
-  const { code, tone, text } = summaryOf(live, { connected: connection === "open", concealed });
+  const { code, tone, text: own } = summaryOf(live, { connected: connection === "open", concealed });
+  // The check moves resources and fences nodes, which the learner has not caused.
+  const isTested = runningOperation("course.check") && ["warn", "bad"].includes(tone);
+  const text = isTested ? t("Your work is being tested. {state}", { state: own }) : own;
   const busy =
     live.busy &&
     html`

@@ -20,17 +20,27 @@ const states = (values) => ({
   stopped: ["warn", t("The cluster is configured, but Pacemaker is not running.")],
   offline: ["warn", t("The cluster works without {names}.", values)],
   pending: ["warn", t("Corosync runs on {names}, but Pacemaker is not ready there.", values)],
+  joining: ["warn", t("Corosync runs on {names}, but the cluster does not list it yet.", values)],
   off: ["warn", t("Powered off or frozen: {names}.", values)],
   link: ["warn", t("Some nodes cannot reach each other over this Corosync link: {names}.", values)],
   maintenance: ["warn", t("The cluster is in maintenance mode and does not act on failures.")],
-  standby: ["warn", t("In standby or maintenance: {names}.", values)],
+  unmanaged: ["warn", t("In maintenance: {names}. The cluster leaves the resources there alone.", values)],
+  standby: ["warn", t("In standby: {names}. Resources run only on the other nodes.", values)],
   devices: ["warn", t("Fence devices that are not running: {names}.", values)],
   silent: ["warn", t("Waiting for an answer from {names}…", values)],
   fault: ["warn", t("A fault is active: {names}", values)],
   starting: ["info", t("The cluster is starting.")],
   none: ["neutral", t("The nodes are running, but they do not form a cluster yet.")],
-  healthy: ["good", t("The cluster is healthy. All {count} nodes are online.", values)],
+  healthy: ["good", healthyText(values)],
 });
+
+/** A first cluster has no fencing yet. That is no fault, but it is not all well either. */
+function healthyText(values) {
+  if (values.fencing === "off") return t("All {count} nodes are online. Fencing is off.", values);
+  if (values.fencing === "no device")
+    return t("All {count} nodes are online. Resources can start once there is a fence device.", values);
+  return t("The cluster is healthy. All {count} nodes are online.", values);
+}
 
 const said = (code, tone, text) => ({ code, tone, text });
 
@@ -51,7 +61,7 @@ export function summaryOf(live, { connected = true, concealed = false } = {}) {
     const several = cluster && live.clusters.length > 1;
     if (several && code === "healthy") return said(code, "good", t("All clusters are healthy."));
     const names = facts[code] === true ? "" : [...new Set(facts[code])].join(", ");
-    const [tone, text] = states({ names, count: facts.count })[code];
+    const [tone, text] = states({ names, count: facts.count, fencing: facts.protection })[code];
     return said(code, tone, several ? `${cluster.name}: ${text}` : text);
   }
 }
@@ -78,12 +88,13 @@ function factsOf(live, cluster) {
   const isIdle = (one) => !one.disabled && !running.includes(one.id);
   const hasFailed = (one) => side.failures.some((failure) => failure.resource === one.id);
   const unclean = side.fencing_enabled && side.dc ? membersIn(side, "unclean") : [];
+  const hasDevice = side.resources.some((one) => one.fence_device);
   const lastFencing = (name) => side.fencing.findLast((one) => one.target === name);
   return {
     split: isSplit(cluster),
     fencing: beingFenced(cluster),
     inquorate: !side.quorate,
-    unfenceable: side.resources.some((one) => one.fence_device) ? [] : unclean,
+    unfenceable: hasDevice ? [] : unclean,
     unfenced: unclean.filter((name) => lastFencing(name)?.status === "failed"),
     unclean,
     unnoticed: off.filter((name) => membersIn(side, "online", "standby", "maintenance").includes(name)),
@@ -92,12 +103,16 @@ function factsOf(live, cluster) {
     idle: resources((one) => isIdle(one) && !one.fence_device),
     offline: membersIn(side, "offline", "unclean"),
     pending: membersIn(side, "pending"),
+    joining: nodes((node) => node.corosync && node.power === "on" && !(node.name in side.nodes)),
     link: cluster.links.filter((link) => link.down.length).map((link) => link.network ?? link.number),
     maintenance: side.maintenance,
-    standby: membersIn(side, "standby", "maintenance"),
+    unmanaged: membersIn(side, "maintenance"),
+    standby: membersIn(side, "standby"),
     devices: resources((one) => isIdle(one) && one.fence_device),
     silent,
     healthy: true,
     count: Object.keys(side.nodes).length,
+    // With a watchdog, resources run without a device.
+    protection: !side.fencing_enabled ? "off" : hasDevice || side.resources.length ? "on" : "no device",
   };
 }

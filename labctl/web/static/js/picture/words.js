@@ -77,7 +77,16 @@ export const beingFenced = (cluster) =>
 export const isForming = (side) =>
   !side.dc && Object.values(side.nodes).every((state) => ["unclean", "offline", "pending"].includes(state));
 
-export const formedSides = (cluster) => cluster.sides.filter((side) => !isForming(side));
+/** A node that has just been added is alone for a moment, and the others have not heard of it yet. */
+const isNewcomer = (side, cluster) =>
+  !side.quorate &&
+  cluster.sides.some(
+    (other) =>
+      other.quorate && side.observers.every((name) => [undefined, "pending"].includes(other.nodes[name])),
+  );
+
+export const formedSides = (cluster) =>
+  cluster.sides.filter((side) => !isForming(side) && !isNewcomer(side, cluster));
 
 export const isSplit = (cluster) => formedSides(cluster).length > 1;
 

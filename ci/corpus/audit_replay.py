@@ -3,8 +3,8 @@
 
     ci/corpus/audit_replay.py [NUMBER …] [--seed N] [--clusters 12] [--scenarios 5] [--family NAME]
 
-Needs root. The twins run one at a time, as the lab corpus-audit. Exits with 1 if a prediction is wrong, or
-more than a tenth are uncertain.
+Needs root. The twins run one at a time, as the labs corpus-audit-NUMBER. Exits with 1 if a prediction is
+wrong, or more than a tenth are uncertain.
 """
 
 from __future__ import annotations
@@ -31,7 +31,6 @@ from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.bubble.faults.record import active
 
-LAB = "corpus-audit"
 KINDS = ("node", "split", "stop", "monitor", "start")
 # Most failures touch no service, and would fill the sample.
 WEIGHTS = {"recovers": 3, "uncertain": 3, "down": 10, "at-risk": 10}
@@ -78,7 +77,8 @@ def main() -> int:
     counts = Counter(dict.fromkeys(("scenarios", "uncertain", *ERRORS), 0))
     try:
         for number in arguments.numbers or range(arguments.clusters):
-            for result in replay(arguments.seed, number, arguments.scenarios, arguments.family):
+            lab = f"corpus-audit-{number}"
+            for result in replay(arguments.seed, number, arguments.scenarios, arguments.family, lab):
                 counts.update(["scenarios", *{kind for kind, _ in result.differences}])
                 counts.update({f"services predicted as {name}": n for name, n in result.outcomes.items()})
                 counts["outages measured"] += result.outages
@@ -90,7 +90,7 @@ def main() -> int:
     return int(any(counts[name] for name in ERRORS) or 10 * counts["uncertain"] > counts["scenarios"])
 
 
-def replay(seed: int, number: int, scenarios: int, family: str, name: str = LAB) -> Iterator[Replay]:
+def replay(seed: int, number: int, scenarios: int, family: str, name: str) -> Iterator[Replay]:
     """Each scenario is predicted from the state that the previous one has left."""
     cluster, chance = make_cluster(seed, number), random.Random(f"{seed}/{number}/failures")  # noqa: S311
     kinds = [*KINDS[:2], *chance.sample(KINDS[2:], len(KINDS) - 2)]

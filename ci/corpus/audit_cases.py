@@ -120,8 +120,17 @@ def _conf(layout: str, nodes: list[str]) -> str:
     return section("totem", [("token", TOKEN_MS)]) + section("nodelist", (), entries) + quorum
 
 
-def observe(cib: ET.Element, service: str, working: list[StubInstance], began: float) -> ObservedService:
-    """The outcome as docs/how-to/audit.md defines it. working: the instances in the end."""
+def observe(
+    cib: ET.Element,
+    service: str,
+    working: list[StubInstance],
+    began: float,
+    unfenced: Mapping[str, list[StubInstance]],
+) -> ObservedService:
+    """The outcome as docs/how-to/audit.md defines it. working: the instances in the end.
+
+    unfenced: for each node, the former instances on nodes that are cut off from it, and still have power.
+    """
     configuration = CibConfiguration(cib)
     resource = configuration.resources()[service]
     parts, is_promotable = configuration.members(resource), "promotable" in configuration.meta(resource)
@@ -131,8 +140,15 @@ def observe(cib: ET.Element, service: str, working: list[StubInstance], began: f
     nodes = frozenset(set.union(*places))
     if not all(places):
         return ObservedService("down")
-    if len(nodes) > 1 and (is_promotable or resource.tag != "clone"):
-        return ObservedService("at-risk", nodes)
+    # The other side may have stopped its instance in time, but this side cannot have waited for that.
+    rivals = {
+        rival.node
+        for instance in serving
+        for rival in unfenced.get(instance.node, ())
+        if (rival.resource, rival.role) == (instance.resource, instance.role)
+    }
+    if len(nodes | rivals) > 1 and (is_promotable or resource.tag != "clone"):
+        return ObservedService("at-risk", nodes | rivals)
     if all(instance.since < began for instance in own):
         return ObservedService("unaffected", nodes)
     return ObservedService("recovers", nodes, max(instance.since for instance in serving) - began)

@@ -105,14 +105,18 @@ def replay(seed: int, number: int, scenarios: int, family: str, name: str) -> It
         with Lab.up(name, file=imported.lab_file, snapshot=False) as lab:
             twin = ReplayedTwin(lab, imported.nodes)
             for index in range(scenarios):
-                twin.restore()
+                before = twin.restore()
                 audit = lab.audit(kinds=[kinds[index % len(kinds)]])
                 choices = sorted(audit.scenarios, key=lambda scenario: scenario.key)
                 weights = [max(WEIGHTS.get(own.outcome, 1) for own in each.services) for each in choices]
                 [scenario] = chance.choices(choices, weights)
                 began = twin.inject(scenario.failures[0])
                 working = twin.settle(scenario.failures[0], began)
-                found = {own.id: observe(cluster.cib, own.id, working, began) for own in scenario.services}
+                unfenced = twin.unfenced(scenario.failures[0], before)
+                found = {
+                    own.id: observe(cluster.cib, own.id, working, began, unfenced)
+                    for own in scenario.services
+                }
                 outages = sum(bool(own.outage and found[own.id].outage) for own in scenario.services)
                 outcomes = Counter[str](own.outcome for own in scenario.services)
                 yield Replay(scenario.key, outcomes, outages, list(differences(scenario.services, found)))
@@ -155,7 +159,20 @@ class ReplayedTwin:
         wait_until("the cluster to settle", is_settled, timeout=SECONDS, every=0.7)
         return [instance for report in last or () for instance in report.instances]
 
-    def restore(self) -> None:
+    def unfenced(self, failure: AuditFailure, before: list[StubInstance]) -> dict[str, list[StubInstance]]:
+        """After a split: for each node, the instances that were on a running node of the other side."""
+        running = self._running() if failure.kind == "split" else []
+        return {
+            node: [
+                own
+                for own in before
+                if own.node in running and (own.node in failure.nodes) != (node in failure.nodes)
+            ]
+            for node in running
+        }
+
+    def restore(self) -> list[StubInstance]:
+        """Returns the instances of the healthy cluster."""
         lab = self._lab
         lab.heal_faults()
         for node in set(self._members) - set(self._running()):
@@ -172,7 +189,7 @@ class ReplayedTwin:
 
         wait_until("all votes", has_all_votes, timeout=SECONDS, every=0.5)
         first.run("crm_resource", "--cleanup")
-        self.settle(AuditFailure(kind="monitor", target="", nodes=[]), 0)
+        return self.settle(AuditFailure(kind="monitor", target="", nodes=[]), 0)
 
     def _running(self) -> list[str]:
         with self._lab.engine() as engine:

@@ -128,6 +128,8 @@ def score_status(case: Document, status: Document) -> Score:
     if "problems" not in status:
         return "unknown"
     roots = [f"{own['node']} {own['message']}" for own in status["problems"] if not own.get("caused_by")]
+    if case["kind"] == "disable" and roots:  # its dependents have stopped, too
+        trace = "resource"
     if not trace:
         return "wrong" if roots else "right"
     name = case["resource"] if trace == "resource" else short(case["node"])

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import is_held, names_of, short, where
+from labctl.diagnose.checks.resource_state import find, is_held, names_of, short, where
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterNode, ClusterView, Resource
@@ -74,9 +74,12 @@ def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> 
     """Reasons from resources that this one depends on and that are stopped or not promoted."""
     for other, promoted in dict.fromkeys(_before(view, config, resource)):
         if not where(view, other):
-            yield PlacementReason(
-                "after", Text("the resource must start after {other}, which is stopped", other=other)
+            text = (
+                Text("the resource must start after {other}, which is disabled", other=other)
+                if _is_disabled(view, other)
+                else Text("the resource must start after {other}, which is stopped", other=other)
             )
+            yield PlacementReason("after", text)
         elif promoted and not where(view, other, promoted=True):
             yield PlacementReason(
                 "after",
@@ -91,9 +94,12 @@ def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> 
         if not must_follow or tie.other in names_of(resource):
             continue
         if not where(view, tie.other):
-            yield PlacementReason(
-                "with", Text("the resource is colocated with {other}, which is stopped", other=tie.other)
+            text = (
+                Text("the resource is colocated with {other}, which is disabled", other=tie.other)
+                if _is_disabled(view, tie.other)
+                else Text("the resource is colocated with {other}, which is stopped", other=tie.other)
             )
+            yield PlacementReason("with", text)
         elif not where(view, tie.other, promoted=tie.promoted):
             text = Text(
                 "the resource is colocated with the promoted instance of {other}, but no instance is"
@@ -101,6 +107,11 @@ def _by_others(view: ClusterView, config: ClusterPolicy, resource: Resource) -> 
                 other=tie.other,
             )
             yield PlacementReason("with", text)
+
+
+def _is_disabled(view: ClusterView, name: str) -> bool:
+    resources = find(view, name)
+    return bool(resources) and all(resource.disabled for resource in resources)
 
 
 def _by_cluster_state(view: ClusterView, resource: Resource) -> Iterator[PlacementReason]:

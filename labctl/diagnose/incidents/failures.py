@@ -27,7 +27,10 @@ def find_failures(index: RecordIndex) -> list[LogRecord]:
         if before is None or bisect(known, record.at - before) == bisect(
             known, record.at + SAME_FAILURE_SECONDS
         ):
-            failures.append(replace(record, kind="failed", about=resource, reason=_reason(index, record)))
+            failure = replace(record, kind="failed", about=resource, reason=_reason(index, record))
+            if not known or record.at - known[-1] > SAME_FAILURE_SECONDS:
+                failure.position = _before_recovery(index, failure)
+            failures.append(failure)
         insort(known, record.at)
 
     for record in index.all("failed", "probe-failed"):
@@ -46,6 +49,14 @@ def find_failures(index: RecordIndex) -> list[LogRecord]:
         if any(_acts_on(decision, record) for decision in decisions):
             add(record, RECOVERY_SECONDS)
     return sorted(failures, key=ORDER)
+
+
+def _before_recovery(index: RecordIndex, failure: LogRecord) -> int:
+    """Its position. In logs with whole seconds, the DC's reaction can be merged ahead of the failure."""
+    decisions = index.between(failure.at, failure.at, "planned", "to-fence")
+    if any(_acts_on(decision, failure) for decision in decisions):
+        return min(failure.position, decisions[0].position - 1)
+    return failure.position
 
 
 def _acts_on(decision: LogRecord, failure: LogRecord) -> bool:

@@ -213,6 +213,18 @@ def test_a_recorded_chain_of_fence_actions_is_one_incident(tmp_path, name, code,
     assert incident.downtime
 
 
+def test_a_failure_precedes_its_recovery_within_a_second(incidents):
+    recovery = (0, "a", "s: Actions: Recover db ( b )", transition(1), IDLE)
+    failure = (
+        0,
+        "b",
+        result("monitor", "db", "b", "error"),
+        result("stop", "db", "b"),
+        result("start", "db", "b"),
+    )
+    assert causes(incidents(*running("b", "a"), recovery, failure)) == [("operation-failed", "db", "b")]
+
+
 def test_the_log_of_a_node_that_was_reset_shows_only_that(incidents):
     assert causes(incidents(*running("a"), (0, "a", BOOT))) == [("node-restarted", "", "a")]
 

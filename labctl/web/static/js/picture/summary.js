@@ -104,7 +104,10 @@ function factsOf(live, cluster) {
     offline: membersIn(side, "offline", "unclean"),
     pending: membersIn(side, "pending"),
     joining: nodes((node) => node.corosync && node.power === "on" && !(node.name in side.nodes)),
-    link: cluster.links.filter((link) => link.down.length).map((link) => link.network ?? link.number),
+    // A node is in corosync.conf before it starts, and a moment after it has been removed.
+    link: cluster.links
+      .filter((link) => link.down.some((pair) => pair.every((name) => name in side.nodes)))
+      .map((link) => link.network ?? link.number),
     maintenance: side.maintenance,
     unmanaged: membersIn(side, "maintenance"),
     standby: membersIn(side, "standby"),

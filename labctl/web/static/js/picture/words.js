@@ -77,16 +77,15 @@ export const beingFenced = (cluster) =>
 export const isForming = (side) =>
   !side.dc && Object.values(side.nodes).every((state) => ["unclean", "offline", "pending"].includes(state));
 
-/** A node that has just been added is alone for a moment, and the others have not heard of it yet. */
-const isNewcomer = (side, cluster) =>
-  !side.quorate &&
-  cluster.sides.some(
+/** A new member can report the cluster's DC before the others have reported that it has joined. */
+const isNewcomer = (side, sides) =>
+  sides.some(
     (other) =>
-      other.quorate && side.observers.every((name) => [undefined, "pending"].includes(other.nodes[name])),
+      other !== side && other.dc === side.dc && side.observers.every((name) => !(name in other.nodes)),
   );
 
-export const formedSides = (cluster) =>
-  cluster.sides.filter((side) => !isForming(side) && !isNewcomer(side, cluster));
+export const formedSides = ({ sides }) =>
+  sides.filter((side) => !isForming(side) && !isNewcomer(side, sides));
 
 export const isSplit = (cluster) => formedSides(cluster).length > 1;
 

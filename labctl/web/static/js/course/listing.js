@@ -52,7 +52,7 @@ export function NextUp({ listing }) {
   if (active) {
     return html`
       <div class="hero stack">
-        <span class="eyebrow">${state.course.passed ? t("Passed") : t("In progress")}</span>
+        <span class="eyebrow">${state.course?.passed ? t("Passed") : t("In progress")}</span>
         <h2>${active.title}</h2>
         <${Button} kind="primary large" icon="forward" onClick=${() => showView("exercise")}>
           ${t("Continue")}

@@ -3,7 +3,6 @@ import { CommandPreview } from "../actions/confirm.js";
 import { Progress } from "../actions/progress.js";
 import { openLab } from "../state/connection.js";
 import { t } from "../state/language.js";
-import { runningOperation } from "../state/operations.js";
 import { run, runningOperation } from "../state/operations.js";
 import { prefer, preferences } from "../state/preferences.js";
 import { isLarge, labRuns, state, update } from "../state/store.js";

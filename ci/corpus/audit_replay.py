@@ -200,10 +200,11 @@ class ReplayedTwin:
             try:
                 output = self._lab.node(node).run("sh", "-c", REPORT, "sh", node).stdout
                 controller, members, *lines = output.splitlines()
-            except (LabError, ValueError):  # it is being fenced
+                rows = map(str.split, lines)
+                stubs = tuple(StubInstance(name, node, role, float(at)) for name, role, at in rows)
+            except (LabError, ValueError):  # it is being fenced, or a stub is changing its file
                 return NodeReport("none", 0, ())
-            stubs = (StubInstance(name, node, role, float(at)) for name, role, at in map(str.split, lines))
-            return NodeReport(controller, len(members.split()), tuple(stubs))
+            return NodeReport(controller, len(members.split()), stubs)
 
         return list(in_parallel(report, self._running()))
 

@@ -178,9 +178,13 @@ class ReplayedTwin:
         for node in set(self._members) - set(self._running()):
             lab.power("on", node)
         for node in self._members:
-            lab.wait_for_node(node)
+            lab.wait_for_node(node, state="booted")
             lab.node(node).run("umount", FAULTS, check=False)
         first = lab.node(self._members[0])
+        # After a failed stop, a node that cannot be fenced is unclean until the failure is cleared.
+        first.run("crm_resource", "--cleanup", check=False)
+        for node in self._members:
+            lab.wait_for_node(node)
 
         def has_all_votes() -> bool:
             status = first.run("corosync-quorumtool", "-s", check=False).stdout

@@ -92,6 +92,14 @@ def test_the_cause_of_a_move_that_no_log_shows_comes_from_the_input(explain):
     assert incident.hints == ["pcs node unstandby n1"]
 
 
+def test_each_part_of_a_change_is_named(explain):
+    stops = [(4, "n2", "s: Actions: Stop db ( n1 )", "s: Actions: Stop web ( n1 )", logs.transition(1))]
+    resources = (primitive(name, target_role="Stopped") for name in ("db", "web"))
+    root = cib(*resources, node("n1", result("db"), result("web")), node("n2"))
+    incident = explain([*stops, (5, "n1", logs.result("stop", "db", "n1"))], root)
+    assert incident.hints == ["pcs resource enable db", "pcs resource enable web"]
+
+
 def test_the_cause_is_found_behind_the_restarts_of_its_dependents(explain):
     apps = [f"app{number}" for number in range(4)]
     orders = [element("rsc_order", id=f"after-{app}", first="db", then=app) for app in apps]

@@ -131,11 +131,16 @@ def _explain_change(
     devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     actions = [action for action in plan.disruptions if primitive_of(action.about) not in devices]
     actions.sort(key=is_dependent)
-    cause = next(
-        filter(None, (_cause_of(action, saved, verdict) for action in actions[:MOST_RESOURCES])), None
-    )
-    if cause is None:
+    causes: dict[str, IncidentCause] = {}
+    for action in actions[:MOST_RESOURCES]:
+        # One change of the configuration can have several parts.
+        if not (causes and is_dependent(action)) and (own := _cause_of(action, saved, verdict)):
+            causes.setdefault(own.message, own)
+    if not causes:
         return
+    cause, *others = causes.values()
+    if others:
+        cause = cause.model_copy(update={"message": Joined("; ", list(causes))})
     if not is_cause:
         verdict.remedies.clear()
         verdict.findings.append(

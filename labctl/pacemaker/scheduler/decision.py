@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import html
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
@@ -11,7 +9,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import parse_xml, xml_or_none
+from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.schema import EXIT_IF_BROKEN, CommandRunner
 from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.placement import Placement
@@ -73,9 +71,8 @@ class Transition:
 
 def decide(runner: CommandRunner, cib: ET.Element) -> Decision:
     """Raises LabError; its code is scheduler.failed if Pacemaker rejects the CIB."""
-    text = ET.tostring(cib, encoding="unicode")
-    result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=text)
-    output, graph, upgraded = (_parsed(part, text) for part in (*result.stdout.split(SEPARATOR), "", "")[:3])
+    result = runner.run(["sh", "-c", ONE], timeout=SECONDS, stdin=ET.tostring(cib, encoding="unicode"))
+    output, graph, upgraded = map(xml_or_none, (*result.stdout.split(SEPARATOR), "", "")[:3])
     if output is None or graph is None or upgraded is None or (view := _view(output)) is None:
         errors = [] if output is None else output.findall("status/errors/error")
         lines = [*result.stderr.strip().splitlines(), *(error.text or "" for error in errors)]
@@ -103,25 +100,10 @@ def transitions(
     parts = runner.run(["sh", "-c", MANY], timeout=timeout, stdin=lines).stdout.split(SEPARATOR)
     results: list[Transition | None] = [None] * len(cibs)
     for index in range(min(len(cibs), len(parts) // 2)):
-        output, graph = (_parsed(part, cibs[index]) for part in parts[2 * index : 2 * index + 2])
+        output, graph = xml_or_none(parts[2 * index]), xml_or_none(parts[2 * index + 1])
         if output is not None and graph is not None and (view := _view(output)):
             results[index] = Transition(view, graph)
     return results
-
-
-def _parsed(output: str, cib: str) -> ET.Element | None:
-    """A document that the scheduler has written for this CIB.
-
-    Pacemaker 2.1.5 stops escaping a value at its first non-ASCII character (crm_xml_escape() in
-    lib/common/xml.c). The CIB tells which text that leaves unescaped.
-    """
-    root = xml_or_none(output)
-    if root is not None or output.isascii():
-        return root
-    values = (value for element in parse_xml(cib).iter() for value in element.attrib.values())
-    rests = {match[0] for value in values if (match := re.search(r"(?s)[^\0-\x7f].*", value))}
-    pattern = "|".join(map(re.escape, sorted(rests, key=len, reverse=True)))
-    return xml_or_none(re.sub(f'(?:{pattern})(?=")', lambda match: html.escape(match[0]), output))
 
 
 def _view(output: ET.Element) -> ClusterView | None:

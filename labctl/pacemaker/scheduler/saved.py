@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, BadFile
@@ -41,6 +42,17 @@ def use_old_words(cib: ET.Element) -> None:
             pair.attrib.update(name=name, value=renamed[name].get("value", ""))
 
 
+def _replace_markup(cib: ET.Element) -> None:
+    """Pacemaker 2.1.5 stops escaping a value at its first non-ASCII character, and cannot read that again.
+
+    crm_xml_escape() in lib/common/xml.c.
+    """
+    for element in cib.iter():
+        for name, value in element.items():
+            if not value.isascii():
+                element.set(name, re.sub('[<>&"]', "_", value))
+
+
 def decide_saved(runner: CommandRunner, cib: ET.Element, path: str) -> Decision:
     """The decision for a CIB, also if it declares a schema that the runner lacks. Raises BadFile."""
     for is_last in (False, True):
@@ -51,6 +63,7 @@ def decide_saved(runner: CommandRunner, cib: ET.Element, path: str) -> Decision:
                 raise
             details = error.details
         if not is_last:
+            _replace_markup(cib)
             declared = cib.get("validate-with", "")
             cib.set("validate-with", schema.accepted(runner, next(cib.iter("configuration")), declared, path))
     raise BadFile(

@@ -12,6 +12,7 @@ from labctl.pacemaker.cibfile import ASSUMED_SCHEMA, CibFile, encoding, parse, u
 
 MAX_CHARACTERS = 2**20
 SHOWN_ERRORS = 5
+OLD_NOTES = ("expected-quorum-votes", "cluster-infrastructure")  # written by the cluster, and without effect
 # The first words of crmsh's statements (crmsh/parse.py, parser_for).
 KEYWORDS = (
     "node|primitive|group|clone|ms|master|rsc_template|bundle|location|coll?ocation|order|rsc_ticket|monitor"
@@ -44,6 +45,7 @@ subprocess.Popen.__init__ = restricted
 os.system = lambda command: 256
 try:
     from crmsh import log
+    log.CRMSH_LOG_FILE = "crmsh.log"  # version 5 opens it even with only_help
     log.setup_logging(only_help=True)
 except ImportError:
     pass
@@ -114,4 +116,7 @@ def converted(runner: CommandRunner, text: str, name: str) -> CibFile:
         )
     cib = parse(result.stdout.encode(), name)
     cib.root.attrib.pop("crm_feature_set", None)  # that of the converter says nothing about the cluster
+    # crmsh 5 writes roles that need schema 3, which forbids these notes of Pacemaker 1.1 (options-3.9.rng).
+    for block in cib.root.iterfind("configuration/crm_config/cluster_property_set"):
+        block[:] = [pair for pair in block if pair.get("name") not in OLD_NOTES]
     return cib

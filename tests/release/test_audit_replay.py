@@ -8,7 +8,7 @@ from tests.rig.driver import FAMILY
 pytestmark = pytest.mark.minutes(4)
 
 
-@pytest.mark.parametrize("number", [0, 2], ids=["levels and a promotable clone", "quorum device"])
+@pytest.mark.parametrize("number", [4, 2], ids=["levels and a promotable clone", "quorum device"])
 def test_three_failures_end_as_predicted(make_lab, number):
     results = list(replay(1, number, 3, FAMILY, make_lab("t-replay").name))
     assert [facts for result in results for kind, facts in result.differences if kind in ERRORS] == []

@@ -7,6 +7,7 @@ import time
 from collections.abc import AsyncIterator
 
 from starlette.routing import WebSocketRoute
+from starlette.types import Message
 from starlette.websockets import WebSocket, WebSocketDisconnect
 
 from labctl.base.errors import LabError, UsageError
@@ -28,11 +29,31 @@ async def _accepted(socket: WebSocket) -> AsyncIterator[None]:
             yield
         except LabError as error:
             await _send(socket, type="error", error=protocol.ErrorMessage.of(error))
-            await socket.close(protocol.CLOSE_REFUSED)
+            await _close(socket, protocol.CLOSE_REFUSED)
+
+
+async def _deliver(socket: WebSocket, message: Message) -> None:
+    """Raises WebSocketDisconnect.
+
+    uvicorn closes a socket itself after an oversized message or an unanswered ping. Until the connection is
+    gone, its send() raises RuntimeError instead of ASGI's OSError (websockets_sansio_impl.py).
+    """
+    try:
+        await socket.send(message)
+    except RuntimeError:
+        raise WebSocketDisconnect from None
+
+
+async def _close(socket: WebSocket, code: int) -> None:
+    await _deliver(socket, {"type": "websocket.close", "code": code})
+
+
+async def _write(socket: WebSocket, data: str | bytes) -> None:
+    await _deliver(socket, {"type": "websocket.send", "text" if isinstance(data, str) else "bytes": data})
 
 
 async def _send(socket: WebSocket, **message: object) -> None:
-    await socket.send_text(protocol.encoded(message, site_of(socket).language(socket)))
+    await _write(socket, protocol.encoded(message, site_of(socket).language(socket)))
 
 
 async def _received(socket: WebSocket) -> AsyncIterator[str | bytes]:
@@ -43,7 +64,7 @@ async def _received(socket: WebSocket) -> AsyncIterator[str | bytes]:
 async def events(socket: WebSocket) -> None:
     async def send(reader: Reader) -> None:
         while True:
-            await socket.send_text(await reader.next())
+            await _write(socket, await reader.next())
 
     async def receive(reader: Reader) -> None:
         async for message in _received(socket):
@@ -80,13 +101,13 @@ async def _show(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:
         if is_replay:
             await _send(socket, type="replay", bytes=len(data))
         for start in range(0, len(data), protocol.MAX_MESSAGE_BYTES):
-            await socket.send_bytes(data[start : start + protocol.MAX_MESSAGE_BYTES])
+            await _write(socket, data[start : start + protocol.MAX_MESSAGE_BYTES])
         if state != opened.state:
             state = opened.state
             await _send(socket, type="status", state=state)
         await viewer.wake.wait()
         viewer.wake.clear()
-    await socket.close(protocol.CLOSE_ENDED)
+    await _close(socket, protocol.CLOSE_ENDED)
 
 
 async def _type(socket: WebSocket, opened: Terminal, viewer: Viewer) -> None:

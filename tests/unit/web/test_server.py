@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
 import os
@@ -23,7 +24,7 @@ from labctl.base.wait import wait_until
 from labctl.lab import lock
 from labctl.lab.channel import HostTerminal
 from labctl.labfile.load import load_lab
-from labctl.web import guide, instance, protocol, routes, session, terminals
+from labctl.web import board, guide, instance, protocol, routes, session, terminals
 from labctl.web.actions import ACTION
 from labctl.web.app import create_app, page_routes
 from labctl.web.server import ticket_route, uvicorn_config
@@ -199,6 +200,21 @@ def test_the_size_of_messages_is_limited(client):
     with client.socket("events") as events:
         events.send(large)
         assert close_code(events) == 1009  # RFC 6455, 7.4.1
+
+
+def test_a_socket_that_the_server_drops_while_sending_is_no_error(tmp_path, monkeypatch, caplog):
+    async def always_more(_):
+        await asyncio.sleep(0)
+        return "{}"
+
+    monkeypatch.setattr(board.Reader, "next", always_more)
+    with running(tmp_path, None) as busy, busy.socket("events", max_queue=None) as events:
+        while events.recv(60) != "{}":
+            pass
+        events.send(b" " * (protocol.MAX_MESSAGE_BYTES + 1))
+        with pytest.raises(ConnectionClosed):
+            list(events)
+    assert not caplog.records
 
 
 @pytest.mark.parametrize(

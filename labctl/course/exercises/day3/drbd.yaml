@@ -31,10 +31,10 @@ tasks:
       설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(fencing resource-and-stonith).
   - en: >-
       In the cluster, create the resource drbd_r0 as a promotable clone, drbd_r0-clone. Let it run on node1 and
-      node2 only, with one of the two copies promoted.
+      node2 only, with one of the two copies promoted. Do not let systemd start DRBD at boot.
     ko: >-
       클러스터에 drbd_r0 리소스를 promotable 클론 drbd_r0-clone으로 만드세요. node1과 node2에서만 실행되고, 두
-      사본 중 하나만 승격되어야 합니다.
+      사본 중 하나만 승격되어야 합니다. 부팅할 때 systemd가 DRBD를 시작하면 안 됩니다.
   - en: >-
       Create the resource drbd_fs, which mounts /dev/drbd0 (XFS) at /srv/drbd. Make it start after the promotion, on
       the node with the promoted copy. In this directory, create a file hello.txt with the text "Hello".
@@ -250,7 +250,9 @@ checks:
   - id: promotable
     type: cib
     task: 3
-    xpath: //clone[@id='drbd_r0-clone'][primitive[@provider='linbit'][@type='drbd']]/meta_attributes/nvpair[@name='promotable'][@value='true']
+    xpath: >-
+      //clone[@id='drbd_r0-clone'][primitive[@provider='linbit'][@type='drbd']]/meta_attributes/nvpair[@name='promotable']
+      [contains(' true yes y on 1 ', concat(' ', translate(@value, 'TRUEYSON', 'trueyson'), ' '))]
     count: 1
     point:
       en: drbd_r0-clone is a promotable clone
@@ -293,8 +295,12 @@ checks:
     type: cib
     task: 4
     xpath: >-
-      //rsc_order[(@first='drbd_r0-clone' and @first-action='promote' and @then='drbd_fs') or
-      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id='drbd_fs']
+      //rsc_order[(self::*[@first='drbd_r0-clone'][@first-action='promote']/@then |
+      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id)
+      = //primitive[@id='drbd_fs']/ancestor-or-self::*/@id]
+    found:
+      en: no order constraint makes drbd_fs wait for the promotion of drbd_r0-clone
+      ko: drbd_fs가 drbd_r0-clone의 승격을 기다리게 하는 순서 제약 조건이 없습니다
     point:
       en: The file system is mounted after the promotion
       ko: 파일 시스템이 승격 다음에 마운트됩니다
@@ -328,6 +334,38 @@ checks:
       en: /srv/drbd/hello.txt contains Hello
       ko: /srv/drbd/hello.txt에 Hello라는 내용이 있습니다
     look: "labctl exec {node} -- ls -l /srv/drbd"
+  - id: fstab
+    type: command
+    task: 4
+    on: [node1, node2]
+    script: scripts/check-fstab.sh /dev/drbd0 /srv/drbd
+    timeout: 30
+    point:
+      en: Only the cluster mounts the file system
+      ko: 파일 시스템은 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
+  - id: boot
+    type: command
+    task: 3
+    on: [node1, node2]
+    run: |
+      for unit in drbd.service drbd@r0.target; do
+        [ "$(systemctl is-enabled $unit)" != enabled ] || exit 1
+      done
+    timeout: 30
+    found:
+      en: systemd starts DRBD at boot, without the cluster
+      ko: 부팅할 때 클러스터와 상관없이 systemd가 DRBD를 시작합니다
+    point:
+      en: Only the cluster starts DRBD
+      ko: DRBD는 클러스터만 시작합니다
+    look: labctl exec {node} -- systemctl list-unit-files 'drbd*'
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: failover
     type: again
     task: 3
@@ -364,6 +402,16 @@ also_right:
           pcs constraint order set drbd_r0-clone action=promote set drbd_fs action=start
         timeout: 180
 near_miss:
+  - why:
+      en: DRBD is enabled on node2, so it starts at boot, without the cluster.
+      ko: node2에서 DRBD를 enable해서 부팅할 때 클러스터와 별도로 시작됩니다.
+    after: solution
+    steps:
+      - on: node2
+        run: systemctl enable drbd.service
+        timeout: 180
+    fails: boot
+    says: systemd starts DRBD at boot
   - why:
       en: The colocation is with the clone, but not with its promoted copy.
       ko: 승격된 사본이 아니라 클론 전체와 공동 배치했습니다.

@@ -15,11 +15,11 @@ aim:
     나면 나머지 노드는 그 노드가 펜싱될 때까지 기다렸다가 저널을 재생하고 계속합니다.
 tasks:
   - en: >-
-      Run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure the cluster to keep its running
-      resources and start no new ones without quorum (freeze).
+      Run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start them. Configure
+      the cluster to keep its running resources and start no new ones without quorum (freeze).
     ko: >-
-      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만드세요. 쿼럼이 없으면 클러스터가
-      실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
+      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만들고, systemd가 시작하게 하지는
+      마세요. 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
     ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."
   - en: Create a GFS2 file system on this volume, with a journal for every node and the lock table {cluster.name}:gfs2disk.
@@ -378,7 +378,10 @@ checks:
     task: 4
     requires: [bound, daemons]
     xpath: >-
-      //rsc_order[(@first | resource_set/resource_ref/@id) = //clone[group/@id='locking']/@id]
+      (//rsc_order[@first = //clone[group/@id='locking']/@id]/@then
+      | //rsc_order//resource_ref[@id = //clone[group/@id='locking']/@id]/following-sibling::resource_ref/@id
+      | //rsc_order/resource_set[resource_ref/@id = //clone[group/@id='locking']/@id]/following-sibling::*/resource_ref/@id)
+      [. = //clone[.//primitive/@type='LVM-activate']/@id]/..
       | //group[@id='locking']/primitive[@type='LVM-activate']
     found:
       en: no order constraint makes the volume wait for the clone of locking
@@ -387,6 +390,30 @@ checks:
       en: The volume is activated after the locks have started
       ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
     look: "labctl exec node4 -- pcs constraint"
+  - id: fstab
+    type: command
+    task: 4
+    script: scripts/check-fstab.sh /dev/vg_gfs2/lv_gfs2 /gfs2-share
+    timeout: 30
+    point:
+      en: Only the cluster mounts the file system
+      ko: 파일 시스템은 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
+  - id: boot
+    type: unit
+    task: 1
+    units: [dlm, lvmlockd]
+    enabled: false
+    point:
+      en: systemd does not start DLM and lvmlockd at boot
+      ko: 부팅할 때 systemd가 DLM과 lvmlockd를 시작하지 않습니다
+    look: labctl exec {node} -- systemctl status {unit.dlm} {unit.lvmlockd}
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: fenced
     type: again
     task: 4
@@ -404,7 +431,7 @@ checks:
       until [ $(wc -l <$log.{node4.hostname}) -ge $((lines + 3)) ]; do sleep 1; done
       until on3 mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
     checks: [mounted, files]
-    requires: [bound, lock-table]
+    requires: [bound, lock-table, fstab, boot, fencing]
     point:
       en: When a writing node is fenced, the others continue to write, and the node comes back
       ko: 쓰고 있던 노드가 펜싱되어도 나머지 노드는 계속 쓰고, 그 노드도 다시 돌아옵니다
@@ -420,6 +447,16 @@ also_right:
         script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
+  - why:
+      en: The file system is also in /etc/fstab, so a node mounts it at boot, without the cluster.
+      ko: 파일 시스템을 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo LABEL={cluster.name}:gfs2disk /srv gfs2 defaults 0 0 >>/etc/fstab
+        timeout: 180
+    fails: fstab
+    says: /etc/fstab mounts
   - why:
       en: The lock table from the slides begins with ha_cluster, which is not the name of this cluster.
       ko: 슬라이드의 잠금 테이블을 썼습니다. ha_cluster로 시작하는데, 이 클러스터의 이름이 아닙니다.

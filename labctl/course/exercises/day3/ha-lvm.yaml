@@ -24,10 +24,12 @@ tasks:
       파일 시스템을 만드세요.
   - en: >-
       Create a resource group ha_lvm_group that activates the volume group (with system_id) and mounts the file
-      system at /home/lvm_directory. In this directory, create a file hello.txt with the text "Hello".
+      system at /home/lvm_directory. Let no node do either of these at boot, without the cluster. In this
+      directory, create a file hello.txt with the text "Hello".
     ko: >-
       볼륨 그룹을 활성화하고(system_id) 파일 시스템을 /home/lvm_directory에 마운트하는 리소스 그룹 ha_lvm_group을
-      만드세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일을 만드세요.
+      만드세요. 부팅할 때 노드가 클러스터 없이 활성화하거나 마운트하면 안 됩니다. 이 디렉터리에는 "Hello"라는
+      내용의 hello.txt 파일을 만드세요.
   - en: >-
       Practice: do the same from node3, with the disk {disk.sdc}, the volume group ha_lvm_vg_sdc and the volume
       ha_lvm_lv_sdc. Create a resource group ha_lvm_sdc that mounts it at /home/lvm_sdc and prefers node3.
@@ -43,10 +45,10 @@ hints:
       -o+systemid` 명령으로 볼 수 있습니다.
   - en: >-
       Create the volume and the file system on one node, then deactivate the volume group with `vgchange -an`.
-      After that, only the cluster activates it.
+      After that, only the cluster activates it. `vgchange --setautoactivation n` prevents the activation at boot.
     ko: >-
       한 노드에서 볼륨과 파일 시스템을 만든 뒤 `vgchange -an` 명령으로 볼륨 그룹을 비활성화하세요. 그 뒤에는
-      클러스터만 활성화합니다.
+      클러스터만 활성화합니다. 부팅할 때의 활성화는 `vgchange --setautoactivation n` 명령으로 막습니다.
   - en: >-
       Create two resources in one group, in this order: ocf:heartbeat:LVM-activate with vgname= and
       vg_access_mode=system_id, then ocf:heartbeat:Filesystem. The names vgroupname= and FileSystem in the slides
@@ -342,13 +344,38 @@ checks:
       en: "Practice: the second group prefers node3"
       ko: "연습: 두 번째 그룹이 node3을 선호합니다"
     look: "labctl exec node3 -- pcs constraint"
+  - id: autoactivation
+    type: command
+    task: 3
+    requires: [group]
+    script: scripts/lvm-check-boot.sh vg_ha_lvm ha_lvm_vg_sdc
+    timeout: 60
+    point:
+      en: Only the cluster activates the shared storage
+      ko: 공유 스토리지는 클러스터만 활성화합니다
+    look: labctl exec {node} -- vgs --foreign -o+systemid,autoactivation
+  - id: fstab
+    type: command
+    task: 3
+    script: scripts/check-fstab.sh /dev/vg_ha_lvm/lv_ha_lvm /home/lvm_directory /dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc /home/lvm_sdc
+    timeout: 30
+    point:
+      en: Only the cluster mounts the file system
+      ko: 파일 시스템은 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: failover
     type: again
     task: 3
     on: node4
     moves: ha_lvm_group
     checks: [one, volume, data]
-    requires: [system-id]
+    requires: [system-id, autoactivation, fstab]
     point:
       en: The group can run on every other node, with its data
       ko: 그룹이 데이터와 함께 다른 모든 노드에서 실행될 수 있습니다
@@ -366,6 +393,26 @@ also_right:
           pcs constraint location ha_lvm_sdc rule score=500 '#uname' eq {node3.hostname}
         timeout: 180
 near_miss:
+  - why:
+      en: The second volume group has LVM's default, so its owner activates it at boot.
+      ko: 두 번째 볼륨 그룹이 LVM의 기본값 그대로여서 소유한 노드가 부팅할 때 활성화합니다.
+    after: solution
+    steps:
+      - on: node3
+        run: vgchange --setautoactivation y ha_lvm_vg_sdc
+        timeout: 180
+    fails: autoactivation
+    says: LVM activates ha_lvm_vg_sdc at boot
+  - why:
+      en: The file system is also in /etc/fstab, so a node mounts it at boot, without the cluster.
+      ko: 파일 시스템을 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node2
+        run: echo /dev/mapper/vg_ha_lvm-lv_ha_lvm /home/lvm_directory xfs defaults 0 0 >>/etc/fstab
+        timeout: 180
+    fails: fstab
+    says: /etc/fstab mounts
   - why:
       en: In the group, the file system comes before the volume that contains it.
       ko: 그룹에서 파일 시스템이 볼륨보다 앞에 있습니다.

@@ -17,11 +17,11 @@ tasks:
   - en: Make LVM use lvmlockd on all four nodes.
     ko: 네 노드 모두에서 LVM이 lvmlockd를 쓰게 하세요.
   - en: >-
-      Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking. Configure it to keep its
-      running resources and start no new ones without quorum (freeze).
+      Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start
+      them. Configure the cluster to keep its running resources and start no new ones without quorum (freeze).
     ko: >-
-      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만드세요. 쿼럼이 없으면
-      실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
+      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만들고, systemd가 시작하게
+      하지는 마세요. 쿼럼이 없으면 실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_shared on the disk {disk.sdb}, with a volume lv_shared of 1 GiB.
     ko: "{disk.sdb} 디스크에 공유 볼륨 그룹 vg_shared를 만들고, 그 안에 1GiB 볼륨 lv_shared를 만드세요."
   - en: Make the cluster activate lv_shared on all nodes in shared mode, after the group locking has started.
@@ -276,7 +276,10 @@ checks:
     task: 4
     requires: [bound, daemons]
     xpath: >-
-      //rsc_order[(@first | resource_set/resource_ref/@id) = //clone[group/@id='locking']/@id]
+      (//rsc_order[@first = //clone[group/@id='locking']/@id]/@then
+      | //rsc_order//resource_ref[@id = //clone[group/@id='locking']/@id]/following-sibling::resource_ref/@id
+      | //rsc_order/resource_set[resource_ref/@id = //clone[group/@id='locking']/@id]/following-sibling::*/resource_ref/@id)
+      [. = //clone[.//primitive/@type='LVM-activate']/@id]/..
       | //group[@id='locking']/primitive[@type='LVM-activate']
     found:
       en: no order constraint makes the volume wait for the clone of locking
@@ -285,13 +288,28 @@ checks:
       en: The volume is activated after the locks have started
       ko: 잠금이 시작된 다음에 볼륨이 활성화됩니다
     look: "labctl exec node4 -- pcs constraint"
+  - id: boot
+    type: unit
+    task: 2
+    units: [dlm, lvmlockd]
+    enabled: false
+    point:
+      en: systemd does not start DLM and lvmlockd at boot
+      ko: 부팅할 때 systemd가 DLM과 lvmlockd를 시작하지 않습니다
+    look: labctl exec {node} -- systemctl status {unit.dlm} {unit.lvmlockd}
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: reboot
     type: again
     task: 4
     on: node2
     reboot: true
     checks: [active, locked]
-    requires: [bound, daemons]
+    requires: [bound, daemons, boot, fencing]
     point:
       en: After a reboot the volume is active on node2 again
       ko: 재부팅 후 node2에서 볼륨이 다시 활성화됩니다
@@ -307,6 +325,26 @@ also_right:
         script: scripts/order-locking-by-set.sh
         timeout: 300
 near_miss:
+  - why:
+      en: lvmlockd is enabled on node3, so it starts at boot, without DLM.
+      ko: node3에서 lvmlockd를 enable해서 부팅할 때 DLM 없이 시작됩니다.
+    after: solution
+    steps:
+      - on: node3
+        run: systemctl enable {unit.lvmlockd}
+        timeout: 180
+    fails: boot
+    says: enabled
+  - why:
+      en: The resource set has the volume before the locks.
+      ko: 리소스 집합(set)에서 볼륨이 잠금보다 앞에 있습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: cibadmin --delete-all --force --xpath //rsc_order && pcs constraint order set shared_vg-clone locking-clone setoptions kind=Optional
+        timeout: 180
+    fails: ordered
+    says: no order constraint makes the volume wait
   - why:
       en: The volume group is created without --shared, so it has no locks.
       ko: --shared 없이 만든 볼륨 그룹에는 잠금이 없습니다.

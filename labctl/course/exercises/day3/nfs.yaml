@@ -23,11 +23,13 @@ tasks:
   - en: >-
       Create a resource group nfs_iscsi_group that mounts the file system at /nfs-share and runs the NFS server,
       with its state in /nfs-share/nfs_iscsi. Make the group export /nfs-share/nfs_root (fsid 0) and
-      /nfs-share/nfs_root/nfs_share02 (fsid 1) to {subnet.internal}.
+      /nfs-share/nfs_root/nfs_share02 (fsid 1) to {subnet.internal}. Let no node activate the volume, mount it or
+      start the server at boot, without the cluster.
     ko: >-
       리소스 그룹 nfs_iscsi_group을 만드세요. 파일 시스템을 /nfs-share에 마운트하고, 상태를 /nfs-share/nfs_iscsi에
       저장하는 NFS 서버를 실행해야 합니다. /nfs-share/nfs_root(fsid 0)와 /nfs-share/nfs_root/nfs_share02(fsid 1)를
-      {subnet.internal}에 export하게 하세요.
+      {subnet.internal}에 export하게 하세요. 부팅할 때 노드가 클러스터 없이 볼륨을 활성화하거나 마운트하거나 서버를
+      시작하면 안 됩니다.
   - en: Make all nodes resolve the name nfs to {vip.nfs}.
     ko: 모든 노드에서 nfs라는 이름이 {vip.nfs}로 해석되게 하세요.
   - en: >-
@@ -48,10 +50,12 @@ hints:
       nfsnotify입니다. 주소가 export보다 먼저 시작되면, 페일오버할 때 클라이언트가 잠시 멈추는 대신 오류를 받습니다.
   - en: >-
       The exported directories must be on the shared disk; otherwise they are empty after a failover. nfsserver
-      needs nfs_shared_infodir= and nfs_no_notify=true.
+      needs nfs_shared_infodir= and nfs_no_notify=true. `vgchange --setautoactivation n` keeps LVM from activating
+      the volume at boot.
     ko: >-
       export하는 디렉터리는 공유 디스크에 있어야 합니다. 그러지 않으면 페일오버 후에 비어 있습니다. nfsserver에는
-      nfs_shared_infodir=와 nfs_no_notify=true를 지정하세요.
+      nfs_shared_infodir=와 nfs_no_notify=true를 지정하세요. 부팅할 때 LVM이 볼륨을 활성화하는 것은 `vgchange
+      --setautoactivation n` 명령으로 막습니다.
   - en: >-
       For some time after its start (the grace time, 90 seconds by default), the server only lets clients reclaim
       files that they had open. New writes have to wait. grace-time and lease-time in the section [nfsd] of a file
@@ -299,7 +303,7 @@ checks:
     requires: [order]
     xpath: >-
       //group[@id='nfs_iscsi_group']
-      [primitive/instance_attributes[nvpair[@name='fsid']/@value='0']
+      [primitive/instance_attributes[nvpair[@name='fsid'][@value='0' or @value='root']]
       [nvpair[@name='directory'][@value='/nfs-share/nfs_root' or @value='/nfs-share/nfs_root/']]
       [contains(nvpair[@name='clientspec']/@value, concat(substring-before('{subnet.internal}', '/'), '/'))]]
       [primitive/instance_attributes[nvpair[@name='fsid']/@value='1']
@@ -361,14 +365,52 @@ checks:
     type: command
     task: 5
     on: node4
-    run: findmnt --noheadings --output SOURCE /mnt/test_nfs
-    equals: "{vip.nfs}:/nfs_share02"
+    run: |
+      read -r source options < <(findmnt --raw --noheadings --output SOURCE,OPTIONS /mnt/test_nfs) ||
+        problem "nothing is mounted at /mnt/test_nfs" "/mnt/test_nfs에 마운트된 것이 없습니다"
+      # The server may be given by its name, and NFS version 3 needs the whole path.
+      [[ ${source%/} = */nfs_share02 && ,$options, = *,addr={vip.nfs},* ]] ||
+        problem "/mnt/test_nfs has $source" "/mnt/test_nfs에 마운트된 것: $source"
     timeout: 30
     requires: [exports]
     point:
       en: node4 has mounted it through the service's address
       ko: node4가 서비스 주소로 마운트했습니다
     look: "labctl exec node4 -- findmnt /mnt/test_nfs"
+  - id: autoactivation
+    type: command
+    task: 2
+    requires: [order]
+    script: scripts/lvm-check-boot.sh vg_nfs
+    timeout: 60
+    point:
+      en: Only the cluster activates the shared storage
+      ko: 공유 스토리지는 클러스터만 활성화합니다
+    look: labctl exec {node} -- vgs --foreign -o+systemid,autoactivation
+  - id: fstab
+    type: command
+    task: 2
+    script: scripts/check-fstab.sh /dev/vg_nfs/lv_nfs /nfs-share
+    timeout: 30
+    point:
+      en: Only the cluster mounts the file system
+      ko: 파일 시스템은 클러스터만 마운트합니다
+    look: labctl exec {node} -- findmnt --fstab
+  - id: boot
+    type: unit
+    task: 2
+    units: [nfs_server]
+    enabled: false
+    point:
+      en: systemd does not start the NFS server at boot
+      ko: 부팅할 때 systemd가 NFS 서버를 시작하지 않습니다
+    look: labctl exec {node} -- systemctl status {unit.nfs_server}
+  - id: fencing
+    type: fencing
+    point:
+      en: Fencing is enabled, and the cluster does not ignore a loss of quorum
+      ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
+    look: labctl exec node1 -- pcs property
   - id: failover
     type: again
     task: 5
@@ -378,7 +420,7 @@ checks:
     undo: |
       {include:scripts/end-standby.sh}
     checks: [client, notify]
-    requires: [state]
+    requires: [state, autoactivation, fstab, boot]
     point:
       en: A client can keep writing to its file during a failover, and no line is lost or doubled
       ko: 페일오버 중에도 클라이언트가 파일에 계속 쓸 수 있고, 빠지거나 겹치는 줄이 없습니다
@@ -406,7 +448,25 @@ also_right:
           cibadmin --delete --xpath "//rsc_location[@rsc='nfs_iscsi_group']"
           pcs constraint location nfs_iscsi_group rule score=-INFINITY '#uname' eq {node4.hostname}
         timeout: 180
+  - why:
+      en: The client mounts the export by the name of the service.
+      ko: 클라이언트가 서비스의 이름으로 export를 마운트했습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: umount /mnt/test_nfs && mount -t nfs4 nfs:/nfs_share02/ /mnt/test_nfs
+        timeout: 180
 near_miss:
+  - why:
+      en: The NFS server is enabled on node1, so it starts at boot, without its disk.
+      ko: node1에서 NFS 서버를 enable해서 부팅할 때 디스크 없이 시작됩니다.
+    after: solution
+    steps:
+      - on: node1
+        run: systemctl enable {unit.nfs_server}
+        timeout: 180
+    fails: boot
+    says: enabled
   - why:
       en: The address comes before the exports, as on the slides.
       ko: 슬라이드처럼 주소가 export보다 먼저 올라옵니다.

@@ -6,11 +6,11 @@ import random
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from typing import Any, Literal, NamedTuple
 
 from ci.corpus.random_clusters import RandomCluster, random_cluster
-from labctl.diagnose.checks.resource_state import short
+from labctl.base.host_names import short
+from labctl.base.times import epoch
 
 Score = Literal["right", "unknown", "wrong"]
 Document = Mapping[str, Any]
@@ -96,7 +96,7 @@ def score_incidents(case: Document, overview: Document) -> Score:
     """
     kind = KINDS[case["kind"]]
     incidents = overview.get("incidents", ())
-    causes = [own["cause"] for own in incidents if case["began"] <= _seconds(own["time"]) <= case["asked"]]
+    causes = [own["cause"] for own in incidents if case["began"] <= epoch(own["time"]) <= case["asked"]]
     if case["kind"] == "failed-fencing":  # the monitor of the unreachable BMC may fail, too
         causes = [cause for cause in causes if cause["resource"] != f"fence-{short(case['node'])}"]
 
@@ -134,8 +134,3 @@ def score_status(case: Document, status: Document) -> Score:
         return "wrong" if roots else "right"
     name = case["resource"] if trace == "resource" else short(case["node"])
     return "right" if re.search(rf"\b{name}\b", " ".join(roots)) else "wrong" if roots else "unknown"
-
-
-def _seconds(time: str) -> float:
-    moment = datetime.fromisoformat(time)
-    return moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()

@@ -14,7 +14,7 @@ from labctl.base.files import replacing
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 
-UNVERIFIED = Text("These are predictions. They have not been compared with real clusters.")
+CAVEAT = Text("These are predictions. Confirm one that matters on a cluster with the real agents.")
 MOST_COLUMNS = 12  # with more services, the page lists the affected ones instead
 STYLE = """
 body { max-width: 70em; padding: 1em }
@@ -107,17 +107,16 @@ class _AuditPage:
         yield "</ul>" + self._tag("h2", Text("Services against failures")) + "<table>"
         yield from self._rows()
         yield "</table>" + self._tag("h2", Text("Assumptions")) + "<ul>"
-        yield from (self._tag("li", note) for note in (*result.assumptions, UNVERIFIED))
+        yield from (self._tag("li", note) for note in (*result.assumptions, CAVEAT))
         yield "</ul>"
 
     def _finding(self, finding: AuditFinding) -> str:
-        is_open = finding.waived is None and finding.change != "better"
-        head = self._tag("b", label(finding), finding.severity if is_open else "")
+        head = self._tag("b", label(finding), finding.severity if finding.is_open else "")
         facts = Joined(" · ", filter(None, (finding.id, finding.failure, finding.source, finding.waived)))
         parts = [head, " ", self._tag("span", finding.message), self._tag("p", facts, "facts")]
-        if is_open and finding.fix:
+        if finding.is_open and finding.fix:
             parts.append(self._tag("p", Text("Fix: {command}", command=finding.fix)))
-        if is_open and finding.reproduce:
+        if finding.is_open and finding.reproduce:
             parts.append("<pre>" + html.escape("\n".join(finding.reproduce)) + "</pre>")
         return f"<li>{''.join(parts)}</li>"
 

@@ -67,8 +67,12 @@ class AuditFinding(Result):
     change: Literal["worse", "better"] | None = optional(description="Only with --against.")
 
     @property
+    def is_open(self) -> bool:
+        return self.waived is None and self.change != "better"
+
+    @property
     def fails(self) -> bool:
-        return self.severity == "error" and self.waived is None and self.change != "better"
+        return self.severity == "error" and self.is_open
 
 
 class Audit(Result):

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
 from typing import Self
 
 from pydantic import Field
 
 from labctl.api.result import Message, Result
+from labctl.base.times import timestamp
 from labctl.diagnose.checks.timeline import sentence
 from labctl.pacemaker.log_events import LogEvent
 
@@ -26,7 +26,7 @@ class ClusterEvent(Result):
     @classmethod
     def of(cls, event: LogEvent) -> Self:
         return cls(
-            time=datetime.fromtimestamp(event.at, UTC).isoformat(timespec="milliseconds"),
+            time=timestamp(event.at),
             kind=event.kind,
             about=event.about,
             node=event.node or None,

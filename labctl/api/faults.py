@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from datetime import UTC, datetime
 from typing import Protocol, Self, TypedDict, Unpack
 
 from pydantic import Field
@@ -15,6 +14,7 @@ from labctl.api.result import Message, Result, internal
 from labctl.base.context import Cancellation
 from labctl.base.errors import Busy, LabError, UsageError
 from labctl.base.text import Text
+from labctl.base.times import timestamp
 from labctl.bubble.faults import amount, client, record
 from labctl.bubble.faults.base import LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
@@ -73,7 +73,7 @@ class FaultInfo(Result):
             daemon=fault.daemon or None,
             disk=fault.disk or None,
             amount=fault.amount or None,
-            since=datetime.fromtimestamp(active.since, UTC).isoformat(timespec="milliseconds"),
+            since=timestamp(active.since),
             seconds_left=None if left is None else round(left, 1),
             trouble=active.trouble or None,
             arguments=fault.words,

@@ -10,7 +10,7 @@ Pass a Text as a value of another one, or use Joined.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -163,6 +163,13 @@ class Measured(Joined):
         if self.in_bytes:
             return "/".join(f"{number / 1e6:.0f}" for number in numbers) + " MB"
         return "/".join(map(str, numbers))
+
+
+def listed(names: Sequence[str], most: int = 5) -> str:
+    """The first names with commas, and the number of the others."""
+    if len(names) <= most:
+        return ", ".join(names)
+    return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
 
 
 def without_colours(text: str) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
-from datetime import datetime
 
 from labctl.api.course import students as progress
 from labctl.api.course.results import Export, Record
@@ -14,6 +13,7 @@ from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Text
+from labctl.base.times import epoch
 from labctl.classroom import exercises, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import ClassBackend, PlacedLab
@@ -58,7 +58,7 @@ def _status(
     lab = record.lab_of(student)
     export = progress.record(context, lab)
     name, exam = progress.current_exercise(export) or "", for_teacher(export.exams)
-    if exam and name and _epoch(export.exercises[name].started) > _epoch(exam.started):
+    if exam and name and epoch(export.exercises[name].started) > epoch(exam.started):
         exam = None
     elif exam:
         name = ""
@@ -71,7 +71,7 @@ def _status(
     outline = exercises.outline(record, name) if attempt else None
     points = outline.points if outline else {}
     checks = [
-        FailingCheck(id=key, task=one.task, expected=points.get(key), since=_epoch(one.since))
+        FailingCheck(id=key, task=one.task, expected=points.get(key), since=epoch(one.since))
         for key, one in failing.items()
     ]
     return StudentStatus(
@@ -81,7 +81,7 @@ def _status(
         exercise=name if attempt else None,
         title=outline.title if outline else None,
         opened=store.opened(student),
-        started=_epoch(attempt.started) if attempt else None,
+        started=epoch(attempt.started) if attempt else None,
         passed=bool(exam.passed) if exam else passed,
         failing=sorted(checks, key=lambda one: (one.task is None, one.task or 0)),
         hints=attempt.shown if attempt else 0,
@@ -160,7 +160,3 @@ def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[lis
 
 def _done(export: Export) -> int:
     return sum(bool(one.passed) for one in export.exercises.values())
-
-
-def _epoch(timestamp: str) -> float:
-    return datetime.fromisoformat(timestamp).timestamp()

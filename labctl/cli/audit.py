@@ -10,7 +10,7 @@ import typer
 
 from labctl.base.errors import FAILED, INTERRUPTED, OK, UsageError
 from labctl.base.paths import DEFAULT_LAB
-from labctl.base.text import Text, printable
+from labctl.base.text import Text, listed, printable
 from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import FamilyOption, JsonOption, JunitOption, LabOption, open_lab, showing_progress
@@ -97,7 +97,7 @@ def audit(
 
 
 def _print(result: Audit, *, verbose: bool) -> None:
-    from labctl.api.audit_report import UNVERIFIED, summary
+    from labctl.api.audit_report import CAVEAT, summary
 
     rows = list(_rows(result, verbose=verbose))
     if rows:
@@ -110,7 +110,7 @@ def _print(result: Audit, *, verbose: bool) -> None:
         counts = {"rows": len(rows[MOST_ROWS:]), "findings": len(result.findings[MOST_FINDINGS:])}
         console.prose(Text("--verbose shows {rows} more rows and {findings} more findings.", **counts))
     console.line("")
-    for note in (*result.assumptions, UNVERIFIED):
+    for note in (*result.assumptions, CAVEAT):
         console.prose(_shown(note))
     console.heading(_shown(summary(result)))
 
@@ -127,7 +127,7 @@ def _rows(result: Audit, *, verbose: bool) -> Iterator[list[str]]:
                 key = (service.outcome, ", ".join(service.nodes), _shown(outage(service)))
                 alike.setdefault(key, []).append(service.id)
         for number, ((outcome, nodes, seconds), names) in enumerate(alike.items()):
-            services = ", ".join(names if verbose or not names[MOST_NAMES:] else [*names[:MOST_NAMES], "…"])
+            services = listed(names, len(names) if verbose else MOST_NAMES)
             cells = ("" if number else scenario.description, outcome, services, nodes or "-", seconds or "-")
             yield list(map(_shown, cells))
         if not alike and scenario.services:
@@ -138,12 +138,13 @@ def _print_finding(finding: AuditFinding, shown: set[str], *, verbose: bool) -> 
     """shown: the commands that create the twin are printed once."""
     from labctl.api.audit_report import label
 
-    is_open = finding.waived is None and finding.change != "better"
-    style = {"error": "bold red", "warning": "yellow"}.get(finding.severity, "") if is_open else "green"
+    style = (
+        {"error": "bold red", "warning": "yellow"}.get(finding.severity, "") if finding.is_open else "green"
+    )
     console.labelled(f"{_shown(label(finding))}: ", f"{_shown(finding.message)} [{finding.id}]", style=style)
     if finding.waived is not None:
         console.prose(f"  {printable(finding.waived)}", under=2)
-    if not is_open:
+    if not finding.is_open:
         return
     if isinstance(finding.fix, Text):
         console.labelled("  → ", _shown(finding.fix), style="cyan")

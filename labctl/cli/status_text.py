@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
 
+from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.cli import console
 
@@ -125,8 +126,7 @@ def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
 
 
 def _short(hosts: Sequence[str]) -> str:
-    """Without their domains. A cluster may also name a node by its address."""
-    return " ".join(host if host.replace(".", "").isdecimal() else host.partition(".")[0] for host in hosts)
+    return " ".join(map(short, hosts))
 
 
 def node_table(status: Status) -> tuple[list[str], list[list[str]]]:

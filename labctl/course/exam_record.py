@@ -11,6 +11,7 @@ from pydantic import AfterValidator, ConfigDict, Field
 from labctl.base.language import load
 from labctl.base.result_model import Result
 from labctl.base.text import InlineTranslation, translate
+from labctl.base.times import epoch
 from labctl.labfile.sections import Frozen
 
 MAX_SITTINGS: Final = 100
@@ -29,14 +30,6 @@ def _with_offset(value: str) -> str:
 Time = Annotated[str, Field(max_length=40), AfterValidator(_with_offset)]
 Name = Annotated[str, Field(pattern=r"^[a-z][a-z0-9/-]*$", max_length=80)]
 Points = Annotated[int, Field(ge=0, le=10**9)]
-
-
-def epoch(time: str) -> float:
-    return dt.datetime.fromisoformat(time).timestamp()
-
-
-def timestamp(seconds: float) -> str:
-    return dt.datetime.fromtimestamp(seconds, dt.UTC).isoformat(timespec="milliseconds")
 
 
 class ExamScore(Result):

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
+from labctl.base.host_names import short
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, Text
 from labctl.base.threads import SharedResults
@@ -26,7 +27,6 @@ from labctl.course.check_types import (
 from labctl.diagnose.checks.cluster import best, trouble, views
 from labctl.diagnose.checks.network import address_problems
 from labctl.diagnose.checks.nodes import ENABLED, name_problems
-from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import NodeAccess, State

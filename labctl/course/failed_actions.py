@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.diagnose.checks.cluster import views
-from labctl.diagnose.checks.resource_state import find, short
+from labctl.diagnose.checks.resource_state import find
 from labctl.pacemaker.status import ActionFailure, ClusterView
 
 

@@ -15,11 +15,11 @@ from dataclasses import dataclass, replace
 from itertools import starmap
 
 from labctl.base.errors import LabError
+from labctl.base.host_names import short
 from labctl.base.threads import in_parallel
 from labctl.course.check_types import EventsCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.diagnose.checks.resource_state import short
 from labctl.pacemaker.commands import FILTERED, JOURNAL
 from labctl.pacemaker.log_events import (
     EVENT_MARKERS,

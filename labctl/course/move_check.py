@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, LabError
+from labctl.base.host_names import short
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.course.environment import ExerciseEnv
 from labctl.course.failed_actions import describe
 from labctl.course.resource_names import resource_of
-from labctl.diagnose.checks.resource_state import short
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle

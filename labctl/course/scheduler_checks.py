@@ -12,12 +12,12 @@ from collections.abc import Iterable, Iterator
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
+from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
-from labctl.diagnose.checks.resource_state import short
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-import datetime as dt
 import re
 
 from labctl.base.errors import LabError
 from labctl.base.threads import in_parallel
+from labctl.base.times import epoch
 from labctl.course.environment import ExerciseEnv
 
 SECONDS = 15.0
@@ -28,7 +28,7 @@ def start_recording(env: ExerciseEnv) -> None:
 
 def read(env: ExerciseEnv, since: str) -> dict[str, list[str]]:
     """The commands by node since a time (UTC, ISO 8601), oldest first. Unresponsive nodes are omitted."""
-    began = dt.datetime.fromisoformat(since).timestamp() if since else 0.0
+    began = epoch(since) if since else 0.0
     return {
         name: found for name, history in _everywhere(env, READ).items() if (found := commands(history, began))
     }

@@ -16,7 +16,7 @@ from labctl.classroom.record import Store
 from tests.rig.classroom import EXERCISE, SECOND_EXERCISE, PageClient, forget, steps, write_class
 from tests.rig.driver import FAMILY, LABCTL, TIMEOUT, Begun, labctl, refused
 from tests.rig.incus import BASE, MEMBERS, Cluster
-from tests.rig.page import chromium, new_tab
+from tests.rig.page import new_tab
 
 NAME = "t-incus"
 IDS = ("01", "02", "03", "04")
@@ -72,12 +72,6 @@ def class_(image, tmp_path_factory):
         yield Class(cluster, file)
         process.stop(Store(NAME))
     forget(NAME)
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as started:
-        yield started
 
 
 def test_what_cannot_work_is_refused_before_anything_starts(class_, tmp_path):

@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from labctl.base.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
 from tests.rig.driver import ALL, TIMEOUT, Driver
-from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
+from tests.rig.page import HANGUL, MARKUP, new_tab
 from tests.rig.web import serving
 
 TEACHERS_EXERCISE = {
@@ -51,12 +51,6 @@ def lab(image, tmp_path_factory):
     made.up()
     yield made
     made.down()
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as launched:
-        yield launched
 
 
 @pytest.fixture

@@ -16,7 +16,7 @@ from labctl.web.protocol import Operation
 from labctl.web.server import libraries
 from tests.rig import page_states as states
 from tests.rig.audited import NODE2, AuditedLab
-from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
+from tests.rig.page import HANGUL, MARKUP, new_tab
 from tests.rig.web import served
 
 STATE = states.one_link_down()
@@ -36,12 +36,6 @@ def url(tmp_path_factory):
     lab = Lab("x", Context(state_dir=tmp_path_factory.mktemp("own")))
     with served(create_app(lab, address.token, more_routes=page_routes(libraries(print))), listener):
         yield address.url
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as launched:
-        yield launched
 
 
 def show(tab, url, audit, state=STATE, language="en"):

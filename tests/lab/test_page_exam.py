@@ -22,7 +22,7 @@ from labctl.labfile.load import load_lab
 from tests.rig import page_states as states
 from tests.rig.classroom import free_port
 from tests.rig.exam import built_in_paper, graded, sitting_of
-from tests.rig.page import HANGUL, MARKUP, chromium, new_tab
+from tests.rig.page import HANGUL, MARKUP, new_tab
 
 NAME = "ha"
 PAPER = built_in_paper()
@@ -54,12 +54,6 @@ def labs(context):
             open_exam.discard(lab.paths)
             student.delete(lab.name)
         yield handles
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as launched:
-        yield launched
 
 
 @pytest.fixture(params=LOCALES)

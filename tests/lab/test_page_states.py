@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.rig import page_states as states
-from tests.rig.page import MARKUP, chromium, new_tab
+from tests.rig.page import MARKUP
 from tests.rig.web import serving
 
 
@@ -18,18 +18,6 @@ from tests.rig.web import serving
 def server(calm):
     with serving(calm.name) as client:
         yield client
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as launched:
-        yield launched
-
-
-@pytest.fixture
-def tab(browser):
-    with new_tab(browser) as opened:
-        yield opened
 
 
 def show(tab, server, state, path="/"):

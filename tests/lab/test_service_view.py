@@ -24,7 +24,7 @@ from labctl.web.app import create_app, page_routes
 from labctl.web.server import libraries
 from tests.rig import page_states as states
 from tests.rig.classroom import PageClient
-from tests.rig.page import HANGUL, chromium, new_tab
+from tests.rig.page import HANGUL
 from tests.rig.service_network import VIP, ServiceNetwork
 from tests.rig.web import served
 
@@ -76,18 +76,6 @@ def any_page(request):
 @pytest.fixture(autouse=True)
 def _on_node1(network):
     network.move("node1")
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium() as launched:
-        yield launched
-
-
-@pytest.fixture
-def tab(browser):
-    with new_tab(browser) as opened:
-        yield opened
 
 
 def show(tab, client, state=STATE):

@@ -8,8 +8,9 @@ from pathlib import Path
 
 import yaml
 
+from labctl.base.times import timestamp
 from labctl.course.exam import draw, reading, scoring
-from labctl.course.exam_record import Sitting, timestamp
+from labctl.course.exam_record import Sitting
 from labctl.course.fact_checks import ExerciseFacts, result
 from labctl.labfile.load import load_lab
 

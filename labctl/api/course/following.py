@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Collection
-from datetime import datetime
 
 from pydantic import Field
 
@@ -13,6 +12,7 @@ from labctl.api.course.results import Started
 from labctl.api.course.session import Course
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
+from labctl.base.times import epoch
 
 
 class AttemptState(Result):
@@ -34,7 +34,7 @@ def attempt_state(home: LabHandle) -> AttemptState:
     return AttemptState(
         active=record.active or None,
         lab=lab.name if record.active else None,
-        started=datetime.fromisoformat(started).timestamp() if started else None,
+        started=epoch(started) if started else None,
         passed=bool(started) and history.passed >= started,
         revision=hashlib.sha256(lasting.encode()).hexdigest()[:12],
     )

@@ -7,10 +7,10 @@ from typing import Literal
 from pydantic import Field
 
 from labctl.api.result import Message, Result
-from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting, epoch, for_teacher
+from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting, for_teacher
 
 # For the front ends, which do not import labctl.course.
-__all__ = ["MAX_MINUTES", "MAX_SEED", "Sitting", "epoch", "for_teacher"]
+__all__ = ["MAX_MINUTES", "MAX_SEED", "Sitting", "for_teacher"]
 
 ExamState = Literal["none", "running", "expired", "interrupted", "abandoned", "graded"]
 

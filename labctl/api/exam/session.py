@@ -17,12 +17,13 @@ from labctl.api.handle import LabHandle, operation
 from labctl.base import files
 from labctl.base.errors import ActionFailed, Busy, TimedOut, UsageError
 from labctl.base.text import Text
+from labctl.base.times import epoch, timestamp
 from labctl.course import attempt, needs, progress
 from labctl.course import student as students
 from labctl.course.exam import draw, open_exam, reading
 from labctl.course.exam.model import Exam
 from labctl.course.exam.open_exam import OpenExam
-from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting, epoch, timestamp
+from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting
 
 __all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]
 

@@ -8,7 +8,6 @@ import logging
 import threading
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime
 
 from pydantic import JsonValue
 
@@ -19,6 +18,7 @@ from labctl.base.errors import ActionFailed, Cancelled, LabError
 from labctl.base.paths import class_flag
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
+from labctl.base.times import epoch
 from labctl.base.wait import wait_until
 from labctl.classroom.incus import copies, image, material, resources, source
 from labctl.classroom.incus.client import STANDALONE, Found, Incus
@@ -294,6 +294,4 @@ def _missed_exercise(lab: str, instance: StudentInstance) -> str | None:
     name = progress.current_exercise(export)
     if name is None or instance.as_of is None:
         return None
-    return (
-        name if datetime.fromisoformat(export.exercises[name].started).timestamp() > instance.as_of else None
-    )
+    return name if epoch(export.exercises[name].started) > instance.as_of else None

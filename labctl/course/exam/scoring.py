@@ -5,17 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from labctl.base.text import Joined, Text
+from labctl.base.times import epoch, timestamp
 from labctl.course.exam.model import Exam
-from labctl.course.exam_record import (
-    CheckLoss,
-    ExamReview,
-    ExamScore,
-    Sitting,
-    StoredText,
-    TaskReview,
-    epoch,
-    timestamp,
-)
+from labctl.course.exam_record import CheckLoss, ExamReview, ExamScore, Sitting, StoredText, TaskReview
 from labctl.course.fact_checks import PointResult
 from labctl.diagnose.checks.result import CheckStatus
 

@@ -7,13 +7,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from labctl.base.paths import for_lab
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures, InjectedFailure
 from labctl.diagnose.audit.weaknesses import AT_RISK, EVEN_SPLIT, UNCERTAIN
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.why.suspect import Suspect
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.labfile.twin.fencing import ADDED_DEVICE
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER
 from labctl.pacemaker.fence_methods import WATCHDOG

@@ -7,13 +7,12 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed, BadFile
-from labctl.base.text import Text
+from labctl.base.text import Text, listed
 from labctl.diagnose.audit.fencer import FenceAttempt, Fencer
 from labctl.diagnose.audit.partition import ClusterSide, Steps
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import DependencyGraph
 from labctl.diagnose.why.saved import SavedCluster
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration
@@ -197,14 +196,9 @@ def has_status(cib: ET.Element) -> bool:
 
 
 def _setters(cluster: ExplainedCluster) -> Iterator[tuple[str, str]]:
-    """The attribute's default name is in each agent's metadata."""
     for name in dict.fromkeys(primitive_of(resource.id) for resource in cluster.view.resources):
-        element = cluster.element_of(name)
-        agent = cluster.configuration.agent(element).type
-        if agent in ("ping", "pingd", "attribute", "ethmonitor"):
-            options = cluster.configuration.parameters(element)
-            defaults = {"attribute": f"opa-{name}", "ethmonitor": f"ethmonitor-{options.get('interface')}"}
-            yield options.get("name") or defaults.get(agent, "pingd"), name
+        if attribute := cluster.configuration.attribute_set_by(cluster.element_of(name)):
+            yield attribute, name
 
 
 def _quorum(cluster: ExplainedCluster, text: str) -> VoteQuorum:

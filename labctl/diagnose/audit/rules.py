@@ -18,13 +18,11 @@ from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.cib.constraints import BY_COMMAND
 from labctl.pacemaker.cib.elements import is_true
 from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts
-from labctl.pacemaker.fence_methods import WATCHDOG
+from labctl.pacemaker.fence_methods import SBD_MSGWAIT_SECONDS, SBD_WATCHDOG_SECONDS, WATCHDOG
 
 Severity = Literal["error", "warning", "info"]
 # Agents for the management controller of one machine, which cannot list their targets.
 ONE_MACHINE = re.compile("fence_(ipmi|ilo|idrac|imm|irmc|redfish|amt)|external/ipmi")
-# Twice the default watchdog timeout of 5 s, for both msgwait and stonith-watchdog-timeout.
-SBD_SECONDS = 10
 
 
 class RuleBreach(NamedTuple):
@@ -136,7 +134,7 @@ def _unknown_device(baseline: Baseline, _: Suspects) -> Iterator[RuleBreach]:
 @_rule("sbd.watchdog_timeout", _explained("Cluster Options") + "; sbd(8)")
 def _watchdog_timeout(baseline: Baseline, _: Suspects) -> Iterator[RuleBreach]:
     fencer = baseline.fencer
-    least = max(SBD_SECONDS, 2 * baseline.quorum.device_sync_seconds)
+    least = 2 * max(SBD_WATCHDOG_SECONDS, baseline.quorum.device_sync_seconds)
     if fencer.setup.watchdog and fencer.watchdog_seconds < least:
         text = Text(
             "A lost node counts as fenced after {seconds:.0f} s, when its watchdog may not have fired yet.",
@@ -153,7 +151,7 @@ def _watchdog_timeout(baseline: Baseline, _: Suspects) -> Iterator[RuleBreach]:
 def _msgwait(baseline: Baseline, _: Suspects) -> Iterator[RuleBreach]:
     fencer = baseline.fencer
     for name in fencer.sbd_devices:
-        if fencer.timeout(name) <= SBD_SECONDS + seconds(fencer.devices[name].options.get("delay")):
+        if fencer.timeout(name) <= SBD_MSGWAIT_SECONDS + seconds(fencer.devices[name].options.get("delay")):
             text = Text(
                 "Fence device {device} times out after {seconds:.0f} s, within SBD's default msgwait.",
                 device=name,

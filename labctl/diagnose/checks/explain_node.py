@@ -6,9 +6,9 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.diagnose.checks.cluster import trouble
-from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import roster_of, rosters
 from labctl.diagnose.checks.timeline import concerning, last_fencing

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import find, is_held, names_of, short, where
+from labctl.diagnose.checks.resource_state import find, is_held, names_of, where
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterNode, ClusterView, Resource

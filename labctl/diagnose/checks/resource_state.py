@@ -7,11 +7,6 @@ from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.status import ClusterView, Resource
 
 
-def short(host: str) -> str:
-    """The short hostname: node1 for node1.example.com. An address stays as it is."""
-    return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
-
-
 def names_of(resource: Resource) -> tuple[str, ...]:
     """The ids by which constraints may mean it: its own, its group's, its clone's."""
     return (resource.id.partition(":")[0], *resource.parents)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.diagnose.checks import placement
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.fencing import targets
 from labctl.diagnose.checks.placement import BUSY, PlacementReason, first, summarise
-from labctl.diagnose.checks.resource_state import is_held, names_of, short, stopped, unmanaged, unpromoted
+from labctl.diagnose.checks.resource_state import is_held, names_of, stopped, unmanaged, unpromoted
 from labctl.diagnose.checks.result import (
     CheckProblem,
     CheckResult,

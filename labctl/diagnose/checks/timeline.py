@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.diagnose.checks.resource_state import short
 from labctl.pacemaker.log_events import OF_NODES, LogEvent
 
 # Why Pacemaker fences a node, as its scheduler logs it (lib/pengine/unpack.c).

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, timezone
 
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.causes import logged_cause
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage, node_of
@@ -17,7 +17,6 @@ from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import is_loop, is_race, prevention
 from labctl.diagnose.incidents.result import Consequence, Downtime, Evidence, Incident, SavedTransition
 from labctl.diagnose.incidents.sentences import clause, names, outage_clause
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogRecord

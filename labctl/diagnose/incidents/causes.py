@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
+from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.diagnose.checks.resource_state import short
 from labctl.diagnose.incidents.draft import RESTARTS, IncidentDraft, node_of
 from labctl.diagnose.incidents.index import RecordIndex
 from labctl.diagnose.incidents.losses import NodeLoss
@@ -60,11 +60,8 @@ def logged_cause(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
         "fence-requested": "fence-requested", "not-unfenced": "unfencing-failed", "shutdown": "shutdown",
         "quorum-lost": "quorum-lost",
     }  # fmt: skip
-    if origin.kind not in codes and any(map(awaits_unfencing, draft.plans[:1])):
-        text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
-        return _cause("unfencing", text)
     if origin.kind not in codes:
-        return _of_change(origin, index)
+        return _of_change(draft, index)
     result = _cause(codes[origin.kind], clause(origin), node)
     if origin.kind == "quorum-lost":
         result.unknown.append(Text("No node left at that time. Check the quorum device and expected_votes."))
@@ -92,7 +89,11 @@ def _of_restart(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
     return result
 
 
-def _of_change(origin: LogRecord, index: RecordIndex) -> LoggedCause:
+def _of_change(draft: IncidentDraft, index: RecordIndex) -> LoggedCause:
+    if any(map(awaits_unfencing, draft.plans[:1])):
+        text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
+        return _cause("unfencing", text)
+    origin = draft.origin
     resource, node = primitive_of(origin.about), origin.node
     if standby := [
         own for own in index.between(origin.at - 15, origin.at + 2, "standby") if own.about == node

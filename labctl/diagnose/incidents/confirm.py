@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, node_of
 from labctl.diagnose.incidents.plans import LoggedPlan, is_dependent
 from labctl.diagnose.incidents.result import IncidentCause
 from labctl.diagnose.why.answer import ResourceAccount, merged
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.suspect import Suspect
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.records import LogRecord
 from labctl.pacemaker.scheduler.decision import Change

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, tzinfo
+from datetime import tzinfo
 from functools import cache
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile, Cancelled, LabError
+from labctl.base.host_names import short
 from labctl.base.text import Text
-from labctl.diagnose.checks.resource_state import short
+from labctl.base.times import epoch
 from labctl.diagnose.incidents.account import Narrator
 from labctl.diagnose.incidents.confirm import SchedulerVerdict, confirm
 from labctl.diagnose.incidents.draft import IncidentDraft, node_of
@@ -94,13 +95,8 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     verdicts = {draft: inputs.verdict(draft) for draft in reversed(drafts[-MOST_CONFIRMED:])}
     narrator = Narrator(index, devices, files.corosync, masker(configuration), inputs.name)
     incidents = [narrator.incident(draft, verdicts.get(draft) or SchedulerVerdict()) for draft in drafts]
-    incidents.sort(key=lambda incident: _seconds(incident.time))
+    incidents.sort(key=lambda incident: epoch(incident.time))
     return IncidentReview(incidents, logs, [*notes, *inputs.notes], list(dict.fromkeys(known)))
-
-
-def _seconds(time: str) -> float:
-    moment = datetime.fromisoformat(time)
-    return moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
 
 
 def _subjects(draft: IncidentDraft) -> set[str]:
@@ -110,7 +106,7 @@ def _subjects(draft: IncidentDraft) -> set[str]:
 
 
 def _node_ids(configuration: CibConfiguration, corosync: CorosyncConf | None) -> dict[str, str]:
-    members = {name: node for name, node in configuration.nodes().items() if node.get("type") != "remote"}
+    members = configuration.cluster_nodes()
     nodelist = corosync.nodelist if corosync and not members else ()
     listed = {str(node.id): node.name or next(iter(node.addresses), "") for node in nodelist if node.id}
     return listed | {node.get("id", ""): name for name, node in members.items()}

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.resource_state import short
+from labctl.base.host_names import short
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.timeline import sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage, node_of
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.log_events import LogEvent
 from labctl.pacemaker.logs.messages import DONE
 from labctl.pacemaker.logs.records import LogRecord

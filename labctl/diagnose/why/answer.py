@@ -8,12 +8,11 @@ from itertools import groupby
 from typing import Literal
 
 from labctl.base.result_model import Message, Result, internal
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.timeline import why_fenced
 from labctl.diagnose.why.links import DependencyStep, describe_link
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
-from labctl.diagnose.why.suspects_constraints import listed
 
 MOST_STEPS = 6
 Effect = Literal["stopped", "unpromoted", "moved", "missing"]

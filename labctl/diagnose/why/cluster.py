@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
-from labctl.diagnose.checks.resource_state import short
+from labctl.base.host_names import short
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CLONES, META, PARAMETERS, CibConfiguration, CibOptions, CibPair

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.placement import by_utilization
 from labctl.diagnose.why.answer import AnswerLine, GoalFinding, NodeScore, reason
 from labctl.diagnose.why.links import DependencyStep, Reach, describe_link
 from labctl.diagnose.why.suspects import Suspects
-from labctl.diagnose.why.suspects_constraints import describe, listed
+from labctl.diagnose.why.suspects_constraints import describe
 from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, score_text

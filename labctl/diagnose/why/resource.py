@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import cached_property
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.placement import BUSY, PlacementReason, anywhere, unfencing
 from labctl.diagnose.checks.resource_state import find, is_held
 from labctl.diagnose.why.answer import (
@@ -25,7 +26,6 @@ from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.places import Places
 from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspect import Suspect
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.cib.schema import CommandRunner
@@ -119,7 +119,7 @@ class Story:
                 line for line in (*self._places.preferences(places), *promotion) if line.text not in named
             ]
         lines += [*causes, *self._remarks(findings), *self._dependents()]
-        waits = (wait,) if self._is_live and (wait := self._wait()) else ()
+        waits = (self._wait,) if self._is_live and self._wait else ()
         return ResourceAccount(
             tuple(lines), self._now, self._promoted, self._after, self._will_promote, places, findings, waits
         )
@@ -220,8 +220,8 @@ class Story:
             yield reason(Text("the resource has been removed from the configuration"))
         if self._is_multiply_active and set(self._now) != set(self._after):
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
-        states = self._states()
-        if wait := self._wait():
+        states = self._states
+        if wait := self._wait:
             yield reason(wait.text, wait.argv)
         elif self._is_starting:
             yield reason(BUSY.text, BUSY.argv)
@@ -242,6 +242,7 @@ class Story:
                 ):
                     yield AnswerLine(Text("However, {reason}.", reason=suspect.text), suspect.argv)
 
+    @cached_property
     def _states(self) -> dict[str, PlacementReason]:
         view = self._cluster.view
         return {
@@ -256,14 +257,17 @@ class Story:
         cluster = self._cluster
         return self._is_live and any(cluster.after.nodes(p) and not cluster.now.nodes(p) for p in self._parts)
 
+    @cached_property
     def _wait(self) -> Suspect | None:
         """What the scheduler takes for granted."""
-        if lost := self._states().get("lost"):
+        if lost := self._states.get("lost"):
             nodes = (item.nodes[0] for item in self._matches if is_held(self._cluster.view, item))
             return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
+        if not self._is_starting:
+            return None
         cluster = self._cluster
         devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
-        if self._is_starting and (waiting := unfencing(cluster.view, self._after, listed(devices))):
+        if waiting := unfencing(cluster.view, self._after, listed(devices)):
             return Suspect("unfencing", waiting.text, (), nodes=self._after, argv=waiting.argv)
         return None
 

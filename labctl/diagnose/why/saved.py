@@ -5,13 +5,12 @@ from __future__ import annotations
 import re
 from xml.etree import ElementTree as ET
 
-from labctl.base.text import Text
+from labctl.base.text import Text, listed
 from labctl.diagnose.checks.cluster import trouble
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import Story
-from labctl.diagnose.why.suspects_constraints import listed
 from labctl.labfile.twin.passwords import masker
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner

@@ -5,20 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import describe_link
 from labctl.diagnose.why.suspect import Edit, Rank, Suspect, option
 from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores, ResourceLink
 from labctl.pacemaker.cib.elements import INFINITY, is_true, score_text
-
-MOST_NAMES = 5
-
-
-def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
-    if len(names) <= most:
-        return ", ".join(names)
-    return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
 
 
 def of_location(cluster: ExplainedCluster, location: LocationScores) -> Iterator[Suspect]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from labctl.base.text import Text, printable
+from labctl.base.text import Text, listed, printable
 from labctl.labfile.twin import attributes, bundles
 from labctl.labfile.twin.report import DrillFigure, TwinWarning
 from labctl.pacemaker.cib.configuration import META, PARAMETERS, CibConfiguration
@@ -21,7 +21,6 @@ KDUMP = "import.kdump"
 FROM_DETECTION: tuple[DrillFigure, ...] = ("noticed", "fencing", "promoted", "gap", "whole")
 FROM_FENCING, FROM_RECOVERY = FROM_DETECTION[1:], FROM_DETECTION[2:]
 SHOWN_NAMES = 10
-SETTERS = ("ping", "pingd", "ethmonitor", "attribute")  # their stubs set one attribute without being told
 
 Limit = tuple[str, str, Sequence[DrillFigure]]
 
@@ -75,7 +74,7 @@ def _of_method(method: str, names: str) -> tuple[str, str] | None:
             names=names,
         ),
         "kdump": Text(
-            "{names}: the lab's nodes save no crash dump, so the device waits in vain also after a crash.",
+            "{names}: the lab's nodes save no crash dump, so the device times out even after a crash.",
             names=names,
         ),
         "fabric": Text(
@@ -143,10 +142,8 @@ def _of_attributes(configuration: CibConfiguration) -> Iterator[Limit]:
 def unmaintained(configuration: CibConfiguration) -> list[str]:
     """The attributes that constraints depend on, and that neither Pacemaker nor a stub sets."""
     names = _tested(configuration) - attributes.maintained(configuration)
-    for primitive in configuration.primitives():
-        if configuration.agent(primitive).type in SETTERS:
-            names.discard(configuration.declared(primitive, PARAMETERS).get("name", "pingd"))
-    return sorted(name for name in names if not name.startswith(("#", "ethmonitor-", "opa-", "master-")))
+    names -= set(map(configuration.attribute_set_by, configuration.primitives()))  # also by their stubs
+    return sorted(name for name in names if not name.startswith(("#", "master-")))
 
 
 def missing_attribute(name: str, nodes: Sequence[str]) -> Text:
@@ -165,4 +162,4 @@ def _tested(configuration: CibConfiguration) -> set[str]:
 
 
 def _listed(names: Sequence[str]) -> str:
-    return printable(", ".join([*names[:SHOWN_NAMES], *(["…"] if names[SHOWN_NAMES:] else [])]))
+    return listed([*map(printable, names)], SHOWN_NAMES)

@@ -71,6 +71,10 @@ class CibConfiguration:
         """By name. Remote nodes are only listed if they have permanent attributes."""
         return {node.get("uname") or node.get("id", ""): node for node in self.element.iterfind("nodes/node")}
 
+    def cluster_nodes(self) -> dict[str, ET.Element]:
+        """Those that run corosync, by name."""
+        return {name: node for name, node in self.nodes().items() if node.get("type") != "remote"}
+
     # -- resources ----------------------------------------------------------------------------------
 
     def resources(self) -> dict[str, ET.Element]:
@@ -176,6 +180,18 @@ class CibConfiguration:
         context = RuleContext(self._now, attributes)
         owners = self.lineage(resource)
         return CibOptions(pair for owner in owners for pair in self.pairs(owner, PARAMETERS, context))
+
+    def attribute_set_by(self, primitive: ET.Element) -> str:
+        """For an agent that exists to set a node attribute, its name; the defaults are in its metadata."""
+        agent = self.agent(primitive).type
+        if agent not in ("ping", "pingd", "attribute", "ethmonitor"):
+            return ""
+        options = self.parameters(primitive)
+        defaults = {
+            "attribute": f"opa-{primitive.get('id')}",
+            "ethmonitor": f"ethmonitor-{options.get('interface')}",
+        }
+        return options.get("name") or defaults.get(agent, "pingd")
 
     def meta(self, resource: ET.Element) -> CibOptions:
         """With those of its group and clone, and the defaults (get_meta_attributes() in complex.c)."""

@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from datetime import tzinfo
 from operator import attrgetter
 
+from labctl.base.host_names import matching_name
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS, InputTime, correct_skews, settle_zones
 from labctl.pacemaker.logs.records import MAX_RECORDS, LogRecord, ParsedLog
-from labctl.pacemaker.report.model import matching_name
 
 # The kinds whose `about` is a node. If it is empty, it is the node that has logged the message.
 ABOUT_NODES = frozenset({

@@ -12,13 +12,13 @@ from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from zoneinfo import ZoneInfo
 
 from labctl.base.errors import BadFile
+from labctl.pacemaker.logs.clocks import ZONE_STEP
+from labctl.pacemaker.logs.lines import MONTHS
 from labctl.pacemaker.report.collect import KeptFile
 from labctl.pacemaker.report.model import ReportFile
 
-MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 TIMEDATECTL = re.compile(r"Time ?zone: (\S+)(?: \(.{1,10}, ([-+][0-9]{4})\))?")
 LOCAL_TIME = re.compile(r"Time: \w{3} (\w{3}) +([0-9]{1,2}) ([0-9]{2}):([0-9]{2}):([0-9]{2}) ([0-9]{4})")
-ZONE_STEP_SECONDS = 900
 WRITING_SECONDS = 10
 MAX_ZONE_BYTES = 2**16
 
@@ -64,8 +64,8 @@ def _from_local_time(file: ReportFile) -> tzinfo | None:
     if not match:
         return None
     day, hour, minute, second, year = map(int, match.groups()[1:])
-    local = datetime(year, MONTHS.index(match[1]) + 1, day, hour, minute, second, tzinfo=UTC)
+    local = datetime(year, MONTHS.get(match[1].lower(), 0), day, hour, minute, second, tzinfo=UTC)
     difference = local.timestamp() - file.modified
-    offset = round(difference / ZONE_STEP_SECONDS) * ZONE_STEP_SECONDS
+    offset = round(difference / ZONE_STEP) * ZONE_STEP
     is_plausible = abs(difference - offset) <= WRITING_SECONDS and -12 * 3600 <= offset <= 14 * 3600
     return timezone(timedelta(seconds=offset)) if is_plausible else None

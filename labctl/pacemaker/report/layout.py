@@ -14,6 +14,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from labctl.base.errors import BadFile
+from labctl.base.host_names import matching_name
 from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import unpack
@@ -22,7 +23,7 @@ from labctl.pacemaker.cibfile.unpack import plain_name, shown
 from labctl.pacemaker.report.clock import time_zone
 from labctl.pacemaker.report.collect import Collection, KeptFile
 from labctl.pacemaker.report.kinds import NESTED_REPORT, FileKind
-from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode, matching_name
+from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode
 
 # sosreport-HOST[-LABEL]-DATE-RANDOM, and in sos 3 sosreport-HOST-DATEANDTIME (sos/policies, get_archive_name)
 SOS_NAME = re.compile(r"sosreport-(.+?)-(?:[0-9]{4}-[0-9]{2}-[0-9]{2}-[a-z]+|[0-9]{14})")
@@ -95,8 +96,7 @@ class _Layout:
                 continue
             copy = self._copies[file.name] = CibCopy.of(root, file.name)
             if best is None or copy.rank > best.rank:
-                best, nodes = copy, CibConfiguration(root).nodes()
-                self._members = [name for name, node in nodes.items() if node.get("type") != "remote"]
+                best, self._members = copy, list(CibConfiguration(root).cluster_nodes())
         if best and (other := next(filter(best.is_of_another_cluster, self._copies.values()), None)):
             message = Text(
                 "{path} and {other} belong to different clusters.",

@@ -10,6 +10,7 @@ from datetime import tzinfo
 from pathlib import Path
 from typing import BinaryIO
 
+from labctl.base.host_names import matching_name
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import encoding, streams, unpack
 
@@ -114,19 +115,6 @@ class Report:
         """The node with this name, or with this host name in its short or fully qualified form."""
         match = matching_name(name, [node.name for node in self.nodes])
         return next((node for node in self.nodes if match and node.name == match), None)
-
-
-def matching_name(host: str, names: list[str]) -> str:
-    """The one name that means this host, ignoring letter case and a domain that only one side has."""
-    if host in names:
-        return host
-    wanted = host.lower()
-    matches = {
-        name
-        for name in names
-        if name.lower() in (wanted, wanted.partition(".")[0]) or name.lower().partition(".")[0] == wanted
-    }
-    return matches.pop() if len(matches) == 1 else ""
 
 
 def truncated(name: str) -> ReportGap:

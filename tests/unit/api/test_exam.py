@@ -19,13 +19,14 @@ from labctl.base.context import Cancellation, current
 from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE, Busy
 from labctl.base.run import RunResult
 from labctl.base.text import Text
+from labctl.base.times import timestamp
 from labctl.classroom import tasks
 from labctl.classroom.record import LabSettings
 from labctl.cli import prompt
 from labctl.cli.main import run
 from labctl.course import student
 from labctl.course.exam import open_exam
-from labctl.course.exam_record import MAX_SITTINGS, timestamp
+from labctl.course.exam_record import MAX_SITTINGS
 from labctl.lab import resolved
 from labctl.lab.plan import Until
 from labctl.web.board import MessageBoard

@@ -16,7 +16,7 @@ from labctl.api.audit_result import Audit
 from labctl.api.audit_summary import AuditSummary
 from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation, unprivileged_operation
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
+from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved, saved_cluster
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
 from labctl.base.paths import require_output_path
@@ -26,8 +26,6 @@ from labctl.diagnose.audit.baseline import Baseline, has_status
 from labctl.diagnose.audit.failures import KINDS, Failures, InjectedFailure, pairs, single_failures
 from labctl.diagnose.audit.run import AuditRun, BatchScheduler
 from labctl.diagnose.audit.weaknesses import read_waivers
-from labctl.diagnose.why.saved import SavedCluster
-from labctl.image.sandbox import HOST
 from labctl.labfile.family import AUTO
 from labctl.labfile.twin import corosync, nodes
 from labctl.labfile.twin.report import TwinReport
@@ -157,10 +155,7 @@ def _audit(
         for own in sources:
             context.say(Text("reading {path}", path=own.name))
             with_status = has_status(own.cib)
-            saved = SavedCluster(own.cib, own.name, sandbox, sandbox.feature_set)
-            saved.notes[:0] = own.notes
-            if sandbox.family == HOST and family != AUTO:
-                saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
+            saved = saved_cluster(own.cib, own.name, sandbox, family, own.notes)
             baseline = Baseline(saved, own.corosync_conf, has_status=with_status)
             scheduler.drive([baseline.prepare()])
             runs.append(AuditRun(baseline, scheduler))

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import TYPE_CHECKING
+from xml.etree import ElementTree as ET
 
 from labctl.api.handle import require_root
 from labctl.base.context import Context
@@ -25,6 +27,9 @@ from labctl.image.store import ImageStore
 from labctl.labfile.family import AUTO, families, families_with, load_family
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import crm_text
+
+if TYPE_CHECKING:
+    from labctl.diagnose.why.saved import SavedCluster
 
 _OLDEST = ".".join(map(str, OLDEST_ON_HOST))
 
@@ -84,6 +89,20 @@ def blaming_the_image(sandbox: Sandbox) -> Iterator[None]:
             fix=f"labctl build --family {sandbox.family} --force",
             code="host.sandbox_failed",
         ) from None
+
+
+def saved_cluster(
+    cib: ET.Element, name: str, sandbox: Sandbox, family: str = AUTO, notes: Sequence[str] = ()
+) -> SavedCluster:
+    """Run the scheduler on a CIB. family: the one that the user has asked for. Raises BadFile, HostLacks."""
+    from labctl.diagnose.why.saved import SavedCluster  # `import` does not need it
+
+    with blaming_the_image(sandbox):
+        saved = SavedCluster(cib, name, sandbox, sandbox.feature_set)
+    saved.notes[:0] = notes
+    if sandbox.family == HOST and family != AUTO:
+        saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
+    return saved
 
 
 def _require_root_without(programs: Text) -> None:

@@ -43,15 +43,13 @@ def why_report(
     sandboxes: dict[str, Sandbox] = {}
 
     def load(cib: ET.Element, path: str) -> SavedCluster:
-        from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox  # slow, and logs alone need none
+        from labctl.api.sandbox import pacemaker_sandbox, saved_cluster  # slow, and logs alone need none
 
         context.say(Text("running the scheduler on {file}", file=printable(Path(path).name)))
         feature_set = cib.get("crm_feature_set", "")
         if feature_set not in sandboxes:
             sandboxes[feature_set] = pacemaker_sandbox(context, family, feature_set)
-        runner = sandboxes[feature_set]
-        with blaming_the_image(runner):
-            return SavedCluster(cib, path, runner, runner.feature_set)
+        return saved_cluster(cib, path, sandboxes[feature_set])
 
     with open_report(files) as report:
         zones = {node.name: node.time_zone for node in report.nodes if node.time_zone}

@@ -5,13 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 from labctl.api.handle import unprivileged_operation
-from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved
+from labctl.api.sandbox import pacemaker_sandbox, read_saved, saved_cluster
 from labctl.api.why_result import Explanation, Scheduled, Source, account_fields
 from labctl.base.context import Context
 from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.diagnose.why.saved import SavedCluster
-from labctl.image.sandbox import HOST
 from labctl.labfile.family import AUTO
 
 
@@ -42,9 +41,4 @@ def open_saved(context: Context, file: Path, family: str) -> tuple[SavedCluster,
     """The cluster in a file, and the family whose scheduler reads it."""
     source = read_saved(context, file)
     sandbox = pacemaker_sandbox(context, family, source.root.get("crm_feature_set", ""))
-    with blaming_the_image(sandbox):
-        saved = SavedCluster(source.root, str(file), sandbox, sandbox.feature_set)
-    saved.notes[:0] = source.notes
-    if sandbox.family == HOST and family != AUTO:
-        saved.notes.append(Text("Without root, the host's Pacemaker is used in place of --family."))
-    return saved, sandbox.family
+    return saved_cluster(source.root, str(file), sandbox, family, source.notes), sandbox.family

@@ -188,18 +188,22 @@ class Gateway:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
                     self._store.note_opened(student)
             message = {"type": "student", "id": student.id, "name": student.name}
-            await own.send({"type": "websocket.send", "text": json.dumps(message)})
+            await _tell(own, message)
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
         """Tell the student's tabs whether the teacher has any connection to their lab."""
         connections = self._connections[changed.page]
         count = int(any(one.token == self._record.token for one in connections))
-        message = {"type": "websocket.send", "text": json.dumps({"type": "visitors", "count": count})}
+        message = {"type": "visitors", "count": count}
         is_student = changed.page in self._students and changed.token == self._students[changed.page].token
         for one in [changed] if is_student else list(connections):
             if one in connections and one.accepted and one.is_events and one.token != self._record.token:
-                with contextlib.suppress(OSError, RuntimeError):  # it is closing
-                    await one.send(message)
+                await _tell(one, message)
+
+
+async def _tell(socket: StudentSocket, message: object) -> None:
+    with contextlib.suppress(OSError, RuntimeError):  # it is closing
+        await socket.send({"type": "websocket.send", "text": json.dumps(message)})
 
 
 def _number(student: Student) -> int | None:

@@ -138,9 +138,8 @@ def _print_finding(finding: AuditFinding, shown: set[str], *, verbose: bool) -> 
     """shown: the commands that create the twin are printed once."""
     from labctl.api.audit_report import label
 
-    style = (
-        {"error": "bold red", "warning": "yellow"}.get(finding.severity, "") if finding.is_open else "green"
-    )
+    styles = {"error": "bold red", "warning": "yellow", "info": ""}
+    style = styles[finding.severity] if finding.is_open else "green"
     console.labelled(f"{_shown(label(finding))}: ", f"{_shown(finding.message)} [{finding.id}]", style=style)
     if finding.waived is not None:
         console.prose(f"  {printable(finding.waived)}", under=2)

@@ -35,6 +35,9 @@ class SimulatedCib:
         self._configuration_text = _line(self._configuration)
         self._status = copy.deepcopy(child(cib, "status"))
         self._records = node_records(self._status)
+        for state in self._status.iter("node_state"):
+            for entry in state.iter("lrm_rsc_op"):
+                entry.attrib.setdefault("on_node", _name_of(state))
         self.attributes = {"execution-date": str(int(time.time())), **cib.attrib, "validate-with": "none"}
         times = (entry.get("last-rc-change", "") for entry in self._status.iter("lrm_rsc_op"))
         known = [self.attributes["execution-date"], *times]
@@ -128,7 +131,7 @@ class SimulatedCib:
             history[:] = [entry for entry in history if not _recurs(entry)]
         code = options.get("CRM_meta_op_target_rc", OK)
         suffix = "last_0" if interval == "0" else f"{operation}_{interval}"
-        entry = self._add(history, suffix, operation, interval, code=code, expected=code)
+        entry = self._add(node, history, suffix, operation, interval, code=code, expected=code)
         entry.set("op-digest", _digest(options))
 
     def record_failure(self, node: str, resource: str, operation: str, interval: int, count: str) -> None:
@@ -140,7 +143,7 @@ class SimulatedCib:
         earlier = sorted(ResourceRecord(history).operations, key=lambda entry: -entry.call)
         digests = [entry.element.get("op-digest") for entry in earlier if entry.interval == interval]
         code = NOT_RUNNING if operation == "monitor" else ERROR
-        entry = self._add(history, "last_failure_0", operation, str(interval), code=code, expected=OK)
+        entry = self._add(node, history, "last_failure_0", operation, str(interval), code=code, expected=OK)
         if digest := next(filter(None, digests), None):
             entry.set("op-digest", digest)
         key = f"{history.get('id')}#{operation}_{interval}"
@@ -199,8 +202,10 @@ class SimulatedCib:
         return ET.SubElement(self._histories(node), "lrm_resource", names)
 
     def _add(
-        self, history: ET.Element, suffix: str, operation: str, interval: str, *, code: str, expected: str
-    ) -> ET.Element:
+        self, node: str, history: ET.Element, suffix: str, operation: str, interval: str, *,
+        code: str, expected: str,
+    ) -> ET.Element:  # fmt: skip
+        """Pacemaker 3 orders two entries by call id only if `on_node` is equal (pe__is_newer_op())."""
         name = history.get("id")
         call = max((operation.call for operation in ResourceRecord(history).operations), default=0) + 1
         history[:] = [entry for entry in history if entry.get("id") != f"{name}_{suffix}"]
@@ -209,7 +214,7 @@ class SimulatedCib:
             "id": f"{name}_{suffix}", "operation_key": f"{name}_{operation}_{interval}",
             "operation": operation, "interval": interval, "call-id": str(max(1, call)), "rc-code": code,
             "op-status": "0", "transition-key": key, "transition-magic": f"0:{code};{key}",
-            "last-rc-change": str(self._now),
+            "last-rc-change": str(self._now), "on_node": _name_of(self._state(node)),
         }  # fmt: skip
         return ET.SubElement(history, "lrm_rsc_op", values)
 
@@ -249,6 +254,10 @@ def _digest(options: Mapping[str, str]) -> str:
         kept["CRM_meta_timeout"] = options["CRM_meta_timeout"]
     text = "".join(f' {name}="{kept[name]}"' for name in sorted(kept))
     return hashlib.md5(f" <parameters{text}/>\n".encode(), usedforsecurity=False).hexdigest()
+
+
+def _name_of(state: ET.Element) -> str:
+    return state.get("uname") or state.get("id", "")
 
 
 def _recurs(entry: ET.Element) -> bool:

@@ -37,7 +37,7 @@ class SimulatedCib:
         self._records = node_records(self._status)
         for state in self._status.iter("node_state"):
             for entry in state.iter("lrm_rsc_op"):
-                entry.attrib.setdefault("on_node", _name_of(state))
+                entry.attrib.setdefault("on_node", NodeRecord(state).name)
         self.attributes = {"execution-date": str(int(time.time())), **cib.attrib, "validate-with": "none"}
         times = (entry.get("last-rc-change", "") for entry in self._status.iter("lrm_rsc_op"))
         known = [self.attributes["execution-date"], *times]
@@ -214,7 +214,7 @@ class SimulatedCib:
             "id": f"{name}_{suffix}", "operation_key": f"{name}_{operation}_{interval}",
             "operation": operation, "interval": interval, "call-id": str(max(1, call)), "rc-code": code,
             "op-status": "0", "transition-key": key, "transition-magic": f"0:{code};{key}",
-            "last-rc-change": str(self._now), "on_node": _name_of(self._state(node)),
+            "last-rc-change": str(self._now), "on_node": NodeRecord(self._state(node)).name,
         }  # fmt: skip
         return ET.SubElement(history, "lrm_rsc_op", values)
 
@@ -254,10 +254,6 @@ def _digest(options: Mapping[str, str]) -> str:
         kept["CRM_meta_timeout"] = options["CRM_meta_timeout"]
     text = "".join(f' {name}="{kept[name]}"' for name in sorted(kept))
     return hashlib.md5(f" <parameters{text}/>\n".encode(), usedforsecurity=False).hexdigest()
-
-
-def _name_of(state: ET.Element) -> str:
-    return state.get("uname") or state.get("id", "")
 
 
 def _recurs(entry: ET.Element) -> bool:

@@ -34,6 +34,7 @@ from tests.rig.docs import page
 from tests.rig.driver import ROOT, labctl
 
 POWER, CUT = f"node:{NODE2}", f"split:{NODE2}"
+SCORES = {node: {"master-db": 10 if node == NODE2 else 5} for node in NODES}
 QDEVICE = section("device", [("model", "net"), ("votes", 1)], [section("net", [("host", "qnetd")])])
 
 
@@ -208,6 +209,7 @@ PLANTED = {
         "down",
         "retries",
     ),
+    "threshold of 0": (lambda lab: lab.set("vip", migration_threshold="0"), "start:vip", "down", "retries"),
 }
 
 
@@ -359,6 +361,35 @@ def test_promotion_is_certain_only_with_a_known_score(audit, started):
     assert verdict(audit(with_database(AuditedLab(3)), "node"), POWER) == ("uncertain", {"attribute"})
 
 
+def test_endless_starts_of_the_instance_that_is_to_be_promoted(audit, started):
+    """With each try, Pacemaker 2.1.5 also restarts an unpromoted instance, so its transitions never end."""
+    lab = with_database(AuditedLab()).set("cluster", start_failure_is_fatal="false")
+    lab.add(element("rsc_order", first="db-clone", first_action="promote", then="vip", then_action="start"))
+    result = audit(started(lab, SCORES), "start")
+    for service in ("db-clone", "vip"):
+        assert verdict(result, f"start:db@{NODE2}", service) == ("down", {"retries"})
+
+
+@pytest.mark.parametrize(("kind", "is_fatal"), [("monitor", "true"), ("start", "false")])
+def test_what_follows_the_promoted_role_may_move_when_that_instance_stops(audit, started, kind, is_fatal):
+    """The scheduler sees the old score and leaves vip alone. A real agent withdraws it, and vip moves."""
+    lab = with_database(AuditedLab(3)).set("cluster", start_failure_is_fatal=is_fatal)
+    result = audit(started(lab, SCORES), kind)
+    assert verdict(result, f"{kind}:db@{NODE2}") == ("uncertain", {"attribute"})
+    assert verdict(result, f"{kind}:db@{NODE3}") == ("unaffected", set())
+
+
+def test_a_restart_in_every_transition_hides_no_other_weakness(audit, started):
+    """The scheduler restarts vip each time, because the instance of b-clone on its node cannot start."""
+    lab = AuditedLab(3).add(*(clone(f"{name}-clone", primitive(name), interleave="true") for name in "ab"))
+    lab.add(order("a-clone", "b-clone"), order("b-clone", "vip"))
+    started(lab.add(primitive("pinned", monitor()), location("pinned", NODE1), location("pinned", NODE2)))
+    result = audit(lab.add(location("a-clone", NODE2)), "node")
+    assert verdict(result, f"node:{NODE3}", "pinned") == ("down", {"constraint"})
+    assert verdict(result, f"node:{NODE3}") == ("uncertain", {"unstable"})
+    assert not result.ok
+
+
 def test_a_rule_on_connectivity(audit):
     ping = element("primitive", monitor(), id="ping", type="ping", provider="pacemaker", **{"class": "ocf"})
     rule = element("rule", expression("pingd", "not_defined"), score="-INFINITY")
@@ -488,6 +519,11 @@ def test_a_missing_corosync_conf_and_status_are_assumptions(audit, started, fami
 def test_markup_after_a_non_ascii_character(audit, kind):
     lab = AuditedLab(2, two_node=1).set("vip", kind, note='<운영> "web" & <db>')
     assert predicted(audit(lab, "node"), POWER).nodes == [NODE1]
+
+
+def test_a_parameter_whose_name_begins_with_a_digit(audit):
+    result = audit(AuditedLab().set("vip", "instance_attributes", **{"1": "eth0", "2nd": "a&b"}), "node")
+    assert verdict(result, POWER) == ("recovers", set())
 
 
 def test_a_fence_device_of_a_twin_is_judged_as_the_one_that_it_stands_for(audit):

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from labctl.base.text import Text
+from labctl.base.text import Text, listed
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.causes import DownCauses
 from labctl.diagnose.audit.partition import ClusterSide, Span, last_of, reason
@@ -49,11 +49,12 @@ class AgentInfluence:
                 for name in link.dependents:
                     self._read.setdefault(name, set()).add(attribute)
         self.needs: dict[str, set[str]] = {}
+        self.needs_promoted: dict[str, set[str]] = {}
         self.setters: dict[str, dict[str, set[str]]] = {}
         for service in baseline.services:
             reach = Reach(cluster, service.parts)
             reach.extend(baseline.links.primaries)
-            self.needs[service.id] = set(reach.steps)
+            self.needs[service.id], self.needs_promoted[service.id] = set(reach.steps), reach.promoted
             read = {
                 attribute
                 for primitive in reach.steps
@@ -84,10 +85,15 @@ class AgentInfluence:
             # Any agent may set an unknown attribute, which is taken to matter only for a recovery.
             if changed & setters and (is_affected or attribute in self._baseline.setters):
                 yield _by_agent(attribute)
-        for instance in side.finished.get("promote", ()) if is_affected else ():
+        # An agent withdraws its score when it stops, so a service that follows the promoted role may move.
+        relevant = self.needs[service] if is_affected else self.needs_promoted[service]
+        for name in () if is_affected else sorted(relevant & side.retried):
+            if not set(self._home(name)) <= set(side.nodes(name, promoted=True)):
+                yield _by_agent(f"master-{name}")
+        for instance in side.finished.get("promote", ()):
             name = primitive_of(instance[0])
             is_new = instance in side.finished.get("start", ()) or instance in side.finished.get("demote", ())
-            if name in self.needs[service] and (is_new or not self._baseline.has_status):
+            if name in relevant and (is_new or not self._baseline.has_status):
                 yield _by_agent(f"master-{name}")
 
     def _home(self, primitive: str) -> tuple[str, ...]:
@@ -131,6 +137,9 @@ class ScenarioJudge:
         is_affected = verdict.outcome != "unaffected"
         doubts = [doubt for side in sides for doubt in side.doubts if is_affected]
         for side in sides:
+            if names := sorted(side.restless & self._influence.needs[service.id]):
+                text = Text("the scheduler acts on {names} again in every transition", names=listed(names, 5))
+                doubts.append(reason("unstable", text))
             if side.is_quorate or verdict.outcome != "down":
                 doubts += self._influence.doubts(service.id, side, is_affected=is_affected)
         return replace(verdict, causes=tuple(doubts))

@@ -14,7 +14,7 @@ from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, is_true
 from labctl.pacemaker.scheduler.decision import Transition
-from labctl.pacemaker.scheduler.history import SimulatedCib
+from labctl.pacemaker.scheduler.history import SimulatedCib, action_options
 from labctl.pacemaker.scheduler.placement import Placement, carry_out
 
 T = TypeVar("T")
@@ -23,6 +23,7 @@ Steps: TypeAlias = Generator[str, Transition | None, T]
 Instance: TypeAlias = tuple[str, str]  # a resource, and its node
 
 MOST_TRANSITIONS = 12  # and two more for each node, on which a start may fail
+REPETITIONS = 3  # of one transition, after which it is taken to be the last
 RECORDED_AS = {"migrate_from": "start", "reload": "start", "reload-agent": "start"}
 NOT_RECORDED = ("notify", "migrate_to", "meta-data")
 ANYWHERE = ""
@@ -41,6 +42,11 @@ class Span(NamedTuple):
 
 def last_of(*spans: Span) -> Span:
     return Span(max(span.least for span in spans), max(span.most for span in spans))
+
+
+def _plan(graph: ET.Element) -> set[tuple[str, str]]:
+    actions = graph.iterfind("synapse/action_set/*")
+    return {(own.get("operation_key", own.get("operation", "")), own.get("on_node", "")) for own in actions}
 
 
 def reason(code: str, text: str, *nodes: str) -> Suspect:
@@ -75,6 +81,7 @@ class ClusterSide:
     blockers: list[Suspect] = field(default_factory=list)
     doubts: list[Suspect] = field(default_factory=list)
     placement: Placement = field(default_factory=lambda: Placement({}))
+    restless: set[str] = field(default_factory=set)  # the primitives that even the last transition acts on
 
     _ends: dict[str, Span] = field(default_factory=dict)
     _has_changed: bool = False
@@ -82,6 +89,11 @@ class ClusterSide:
     @property
     def is_quorate(self) -> bool:
         return is_true(self.cib.attributes.get("have-quorum"))
+
+    @property
+    def retried(self) -> set[str]:
+        """The primitives whose failing start the cluster repeats forever."""
+        return {name for own in self.blockers if own.code == "retries" for name in own.resources}
 
     def set_quorum(self, is_quorate: bool) -> None:
         """no-quorum-panic: the controller has had quorum before, which no-quorum-policy=suicide requires."""
@@ -95,6 +107,10 @@ class ClusterSide:
         return tuple(node for node in nodes if (resource, node) not in self.dead)
 
     def settle(self) -> Steps[None]:
+        """The scheduler may plan the same restarts in every transition. A real cluster is idle after one of
+        them, because only an unexpected event makes the controller ask again (abort_transition_graph()).
+        """
+        plans: list[set[tuple[str, str]]] = []
         for _ in range(MOST_TRANSITIONS + 2 * len(self.cluster.nodes)):
             if not self.members:
                 return
@@ -107,18 +123,22 @@ class ClusterSide:
                 self.doubts.append(reason("not-examined", text))
                 return
             self.cib.tick()
-            self._ends, self._has_changed, self.blockers = {}, False, []
+            self._ends, self._has_changed, self.blockers, self.restless = {}, False, [], set()
             carry_out(self.last.graph, self._perform)
             delay = seconds(self.cluster.properties.get("transition-delay"))
             self.clock = last_of(self.clock, *self._ends.values()).plus(0, delay)
-            if not self._has_changed:
-                self._check_self_fencing()
-                view = self.last.view
-                self.placement = Placement.of(view)
-                for resource in view.resources:
-                    self.dead.update((resource.id, node) for node in resource.nodes if resource.failed)
-                return
-        self.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
+            plans.append(_plan(self.last.graph))
+            if not self._has_changed or plans[-REPETITIONS:] == [plans[-1]] * REPETITIONS:
+                break
+        else:
+            self.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
+        self._check_self_fencing()
+        # With each try, Pacemaker 2.1.5 also restarts another instance of a promotable clone.
+        self.restless -= self.retried
+        if self.last:
+            self.placement = Placement.of(self.last.view)
+            for resource in self.last.view.resources:
+                self.dead.update((resource.id, node) for node in resource.nodes if resource.failed)
 
     def _check_self_fencing(self) -> None:
         """The DC fences itself last, so with the wrong devices it is the DC that survives."""
@@ -134,23 +154,35 @@ class ClusterSide:
 
     def _tries(self, resource: str) -> int:
         """How often a start may fail on one node."""
+        if self._has_no_threshold(resource):
+            return INFINITY
         if is_true(self.cluster.properties.get("start-failure-is-fatal", "true")):
             return 1
         return (
             max(0, self.cluster.number(primitive_of(resource), "migration-threshold", default=0)) or INFINITY
         )
 
+    def _has_no_threshold(self, resource: str) -> bool:
+        """With 0, not even a fatal failure bans it (pcmk__threshold_reached() in lib/pacemaker)."""
+        return self.cluster.meta(primitive_of(resource), "migration-threshold") == "0"
+
     def fail_start(self, resource: str, node: str) -> bool:
         """Record a start that fails each time. False if the cluster never stops trying on this node."""
         name, tries = primitive_of(resource), self._tries(resource)
         self.dead.add((resource, node))
         if tries >= INFINITY:
-            text = Text(
-                "the cluster keeps trying to start {name} on {nodes}, because start-failure-is-fatal is false"
-                " and migration-threshold is not set",
-                name=name,
-                nodes=self.cluster.short(node),
-            )
+            values = {"name": name, "nodes": self.cluster.short(node)}
+            if self._has_no_threshold(resource):
+                text = Text(
+                    "the cluster keeps trying to start {name} on {nodes}, because migration-threshold is 0",
+                    **values,
+                )
+            else:
+                text = Text(
+                    "the cluster keeps trying to start {name} on {nodes}, because start-failure-is-fatal is"
+                    " false and migration-threshold is not set",
+                    **values,
+                )
             argv = ("pcs", "resource", "meta", name, "migration-threshold=3")
             self.blockers.append(Suspect("retries", text, (), (name,), (node,), argv=argv))
             return False
@@ -162,7 +194,7 @@ class ClusterSide:
 
     def _perform(self, action: ET.Element, earlier: list[str]) -> bool:
         name, operation, node = (action.get(key, "") for key in ("id", "operation", "on_node"))
-        primitive, options = action.find("primitive"), next(action.iter("attributes"), action).attrib
+        primitive, options = action.find("primitive"), action_options(action)
         self._ends[name] = last_of(self.clock, *(self._ends[trigger] for trigger in earlier))
         if operation == "stonith":
             return self._fence(action, options)
@@ -192,6 +224,7 @@ class ClusterSide:
         if operation in NOT_RECORDED:
             return True
         self._has_changed = True
+        self.restless.add(primitive_of(resource))
         if operation == "cancel":
             self.cib.cancel(node, primitive, options.get("CRM_meta_interval", ""))
         elif operation == "clear_failcount":

@@ -219,6 +219,15 @@ class SimulatedCib:
         return ET.SubElement(history, "lrm_rsc_op", values)
 
 
+def action_options(action: ET.Element) -> dict[str, str]:
+    """The parameters and meta-attributes of an action in a transition graph.
+
+    A name that begins with a digit has an element of its own (hash2smartfield() in lib/common/nvpair.c).
+    """
+    block = next(action.iter("attributes"), action)
+    return block.attrib | {own.get("name", ""): own.get("value", "") for own in block.iterfind("param")}
+
+
 def count_failures_by_operation(cib: ET.Element) -> None:
     """With an old feature set, or none, the scheduler reads only one fail count for each resource.
 

@@ -273,6 +273,14 @@ def test_quorum_is_derived_again_after_fencing(audit):
     assert {own.severity for own in result.findings if own.failure == CUT} == {"warning"}
 
 
+def test_the_last_node_is_fenced_while_it_stops_a_service(audit):
+    lab = on_fail(AuditedLab(2, two_node=1).remove("[@rsc='fence-node2']"), "monitor", "fence")
+    lab.add(primitive("vm", monitor(), remote_node="guest"), location("vm", NODE2, score=100))
+    lab.add(primitive("app", monitor()), location("app", "guest", score=100))
+    result = audit(lab, "node", "monitor", depth=2)
+    assert verdict(result, f"monitor:vip+node:{NODE1}", "app") == ("uncertain", {"fencing"})
+
+
 def test_a_quorum_device(audit):
     result = audit(AuditedLab(2, QDEVICE), "node", "split", "quorum-device", depth=2)
     assert (result.ok, predicted(result, CUT).nodes) == (True, [NODE1])
@@ -549,6 +557,14 @@ def test_an_old_history_that_numbers_the_instances_of_a_clone(audit, started):
     result = audit(lab, "start", resources=["all"])
     assert predicted(result, f"start:part@{NODE1}", "all").nodes == [NODE2]
     assert "service.uncertain" not in ids(result)
+
+
+def test_an_old_history_whose_entries_have_other_ids(audit, started):
+    """The outdated digest makes the scheduler start the monitor again, once."""
+    lab = started(AuditedLab(3))
+    for entry in lab.cib.iterfind(".//lrm_resource[@id='vip']/lrm_rsc_op[@interval='10000']"):
+        entry.attrib.update({"id": "old-monitor", "op-digest": "0" * 32})
+    assert verdict(audit(lab, "node"), f"node:{NODE3}") == ("unaffected", set())
 
 
 def test_refusals(audit):

@@ -112,6 +112,7 @@ class ClusterSide:
         """
         plans: list[set[tuple[str, str]]] = []
         for _ in range(MOST_TRANSITIONS + 2 * len(self.cluster.nodes)):
+            self.restless = set()
             if not self.members:
                 return
             ids = [self.cluster.nodes[node].id for node in sorted(self.members)]
@@ -123,7 +124,7 @@ class ClusterSide:
                 self.doubts.append(reason("not-examined", text))
                 return
             self.cib.tick()
-            self._ends, self._has_changed, self.blockers, self.restless = {}, False, [], set()
+            self._ends, self._has_changed, self.blockers = {}, False, []
             carry_out(self.last.graph, self._perform)
             delay = seconds(self.cluster.properties.get("transition-delay"))
             self.clock = last_of(self.clock, *self._ends.values()).plus(0, delay)

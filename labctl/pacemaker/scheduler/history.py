@@ -133,6 +133,8 @@ class SimulatedCib:
         suffix = "last_0" if interval == "0" else f"{operation}_{interval}"
         entry = self._add(node, history, suffix, operation, interval, code=code, expected=code)
         entry.set("op-digest", _digest(options))
+        # Old versions have other ids, so the earlier result of this operation may still be there.
+        history[:] = [own for own in history if own is entry or not _has_result_of(own, operation, interval)]
 
     def record_failure(self, node: str, resource: str, operation: str, interval: int, count: str) -> None:
         """An action has failed; a monitor has found the resource stopped. count: its new fail count.
@@ -267,6 +269,11 @@ def _digest(options: Mapping[str, str]) -> str:
 
 def _recurs(entry: ET.Element) -> bool:
     return entry.get("interval", "0") != "0" and not entry.get("id", "").endswith("_last_failure_0")
+
+
+def _has_result_of(entry: ET.Element, operation: str, interval: str) -> bool:
+    is_same = (entry.get("operation"), entry.get("interval", "0")) == (operation, interval)
+    return is_same and not entry.get("id", "").endswith("_last_failure_0")
 
 
 def _may_run(history: ResourceRecord) -> bool:

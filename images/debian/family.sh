@@ -98,6 +98,8 @@ fi
 exec /usr/bin/dpkg-deb "$@"'
 
 decompress_ahead() {
+    # Only for the first list: a second decompressor would write to the same files.
+    [ ! -e "$ahead" ] || return 0
     mkdir -p "$ahead"
     echo "$use_decompressed" > "$ahead/dpkg-deb"
     chmod 755 "$ahead/dpkg-deb"

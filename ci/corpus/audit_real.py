@@ -83,7 +83,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("directory", type=Path)
     cases = read_cases()
-    parser.add_argument("--sample", choices=sorted({case.sample for case in cases}), default="second")
+    parser.add_argument("--sample", choices=sorted({case.sample for case in cases}), default="third")
     parser.add_argument("--record", action="append", choices=sorted({case.design for case in cases}))
     parser.add_argument("--predict-again", action="store_true", help="with the audit of this checkout")
     parser.add_argument("--lab", default="corpus-agents")

@@ -69,7 +69,7 @@ class AgentInfluence:
                     name=name,
                     count=self._baseline.agents.behaviors[name].most_nodes,
                 )
-                yield replace(reason("attribute", text), id=f"master-{name}", resources=(name,))
+                yield _promotion_doubt(name, text)
 
     def doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
         """For a service that the failure affects."""
@@ -80,7 +80,7 @@ class AgentInfluence:
                 text = Text(
                     "the replica of {name} restarts without its primary, and may lack data", name=name
                 )
-                yield replace(reason("attribute", text), id=f"master-{name}", resources=(name,))
+                yield _promotion_doubt(name, text)
 
     def switchover_doubts(self, service: str, side: ClusterSide, failures: Failures) -> Iterator[Suspect]:
         """Pacemaker repeats a refused promotion, unless that failure bans the replica."""
@@ -100,7 +100,7 @@ class AgentInfluence:
                     " and migration-threshold allows no second",
                     name=name,
                 )
-                yield replace(reason("attribute", text), id=f"master-{name}", resources=(name,))
+                yield _promotion_doubt(name, text)
 
     def conditions(self, service: str, side: ClusterSide) -> Iterator[str]:
         promotions = self._baseline.agents.promotions
@@ -132,6 +132,10 @@ class AgentInfluence:
             is_new = node not in self._baseline.side.nodes(name, promoted=True)
             if promotion and promotion.condition and is_new and name in self.needs[service]:
                 yield name, node
+
+
+def _promotion_doubt(primitive: str, text: Text) -> Suspect:
+    return replace(reason("attribute", text), id=f"master-{primitive}", resources=(primitive,))
 
 
 def by_agent(attribute: str) -> Suspect:

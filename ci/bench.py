@@ -372,7 +372,7 @@ def _bench_failover(arguments: argparse.Namespace) -> dict[str, Any]:
         scenario: bench_failover.measure(arguments.rounds, arguments.nodes, arguments.family, scenario)
         for scenario in bench_failover.GOALS
     }
-    loads = [one["busy"] for rounds in scenarios.values() for one in rounds]
+    loads = [figures["busy"] for rounds in scenarios.values() for figures in rounds]
     host = {**_host(), "family": arguments.family, "nodes": arguments.nodes, "loads": loads}
     print(bench_table.caption(host, arguments.rounds), end="\n\n")
     print(bench_failover.table(scenarios))

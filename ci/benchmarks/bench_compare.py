@@ -130,7 +130,7 @@ def goals_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
             ours = _values(rounds, "this", name, unit)
             theirs = _values(rounds, "this" if base else "other", base or name, unit)
             if ours and theirs:
-                ratios = [one / other for one, other in zip(ours, theirs, strict=True)]
+                ratios = [value / other for value, other in zip(ours, theirs, strict=True)]
                 yield bench_table.goal_row(f"{name} / {base or commit}, {UNITS[unit]}", ratios, limit)
 
     return bench_table.table(bench_table.GOAL_HEAD, list(rows()))

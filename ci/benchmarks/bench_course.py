@@ -29,7 +29,7 @@ def measure(nodes: int, family: str) -> dict[str, dict[str, float]]:
     try:
         _labctl("up", "--nodes", str(nodes), "--family", family)
         told = json.loads(_labctl("exercise", "--json"))["exercises"]
-        names = [each["id"] for each in told if not each["needs"]]
+        names = [exercise["id"] for exercise in told if not exercise["needs"]]
         figures: dict[str, dict[str, float]] = {name: {} for name in GOALS}
         for name in _first_of_each_start(names):
             _labctl("exercise", name, "--reset")
@@ -49,8 +49,8 @@ def measure(nodes: int, family: str) -> dict[str, dict[str, float]]:
 def _first_of_each_start(names: Sequence[str]) -> list[str]:
     """The exercises that make every state and kept start that these begin from."""
     found: dict[str, str] = {}
-    for each in map(catalog.load().find, names):
-        found.setdefault(each.id if each.keep else each.start, each.id)
+    for exercise in map(catalog.load().find, names):
+        found.setdefault(exercise.id if exercise.keep else exercise.start, exercise.id)
     return list(found.values())
 
 
@@ -58,7 +58,7 @@ def table(rounds: Sequence[dict[str, dict[str, float]]]) -> str:
     """Over all exercises and rounds: median and range, how many kept the goal, the slowest; Markdown."""
     rows = []
     for figure, goal in GOALS.items():
-        every = [(seconds, name) for one in rounds for name, seconds in one[figure].items()]
+        every = [(seconds, name) for figures in rounds for name, seconds in figures[figure].items()]
         kept = sum(seconds <= goal for seconds, _ in every)
         slowest = ", ".join(f"{name} {seconds:.1f}" for seconds, name in sorted(every, reverse=True)[:3])
         rows.append(
@@ -66,7 +66,7 @@ def table(rounds: Sequence[dict[str, dict[str, float]]]) -> str:
              f"{kept} of {len(every)}", slowest]
         )  # fmt: skip
     count = len(rounds[0]["start"])
-    middle = median(sum(one["start"].values()) for one in rounds)
+    middle = median(sum(figures["start"].values()) for figures in rounds)
     return (
         bench_table.table([f"{count} exercises", "seconds", "goal", "kept", "slowest"], rows)
         + f"\n\nAll starts one after the other: {middle:.0f} s."

@@ -95,17 +95,18 @@ def table(scenarios: Mapping[str, Sequence[Mapping[str, Any]]]) -> str:
         names = [*PHASES, ANSWERS, ALL]
         rows = []
         for before, name in zip(["", *names], names, strict=False):
-            spent = [one["at"][name] - (one["at"][before] if before else 0.0) for one in rounds]
-            over = [one["at"][name] for one in rounds]
+            spent = [figures["at"][name] - (figures["at"][before] if before else 0.0) for figures in rounds]
+            over = [figures["at"][name] for figures in rounds]
             rows.append([name, bench_table.spread(spent), bench_table.spread(over)])
-        away = median(one["at"][ANSWERS] for one in rounds)
+        away = median(figures["at"][ANSWERS] for figures in rounds)
         goal = GOALS.get(scenario, GOALS[""])
         head = [scenario or "default", "the phase, s", "since the power was cut, s"]
-        load = bench_table.spread([one["busy"] for one in rounds])
+        load = bench_table.spread([figures["busy"] for figures in rounds])
         tables.append(
             bench_table.table(head, rows)
             + f"\n\nThe VIP is away for {away:.1f} s (goal: at most {goal:.0f}); {len(rounds)} failovers, "
-            + f"{sum(one['dc'] for one in rounds)} of them of the DC; processors busy before each: {load}."
+            + f"{sum(figures['dc'] for figures in rounds)} of them of the DC; "
+            + f"processors busy before each: {load}."
         )
     return "\n\n".join(tables)
 
@@ -169,12 +170,12 @@ def _settled(engine: Engine, names: Mapping[str, str]) -> str:
 
     def whole() -> str:
         seen[:] = [state.ask(engine.node(name)) for name in names.values()]
-        views = [view for each in seen if (view := each.cluster) and view.dc and view.healthy == set(names)]
+        views = [view for state in seen if (view := state.cluster) and view.dc and view.healthy == set(names)]
         return views[0].dc if len(views) == len(names) else ""
 
     dc = wait_until(
         "all members", whole, timeout=SETTLE_SECONDS, every=0.5,
-        last_seen=lambda: "\n".join(each.failure or repr(each.cluster) for each in seen),
+        last_seen=lambda: "\n".join(state.failure or repr(state.cluster) for state in seen),
     )  # fmt: skip
     engine.node(names[dc]).run(["crm_resource", "--wait", "--timeout=120"], timeout=130)
     time.sleep(2.0)  # monitors that begin when a resource has started
@@ -184,7 +185,7 @@ def _settled(engine: Engine, names: Mapping[str, str]) -> str:
 def _place(engine: Engine, name: str, host: str, address: str) -> None:
     """Have the group run on this node, in one change, and stay where it goes later."""
     dummies = "".join(
-        f'<primitive id="{each}" class="ocf" provider="pacemaker" type="Dummy"/>' for each in SERVICES
+        f'<primitive id="{service}" class="ocf" provider="pacemaker" type="Dummy"/>' for service in SERVICES
     )
     document = f"""<configuration><resources><group id="bench">
       <meta_attributes id="bench-meta">

@@ -63,7 +63,7 @@ def measure(nodes: int, family: str, timed: Timed) -> dict[str, float]:
 def table(rounds: Sequence[dict[str, float]]) -> str:
     rows = []
     for name in rounds[0]:
-        values, goal = [one[name] for one in rounds], GOALS.get(name)
+        values, goal = [figures[name] for figures in rounds], GOALS.get(name)
         verdict = ["", ""] if goal is None else [f"≤ {goal}", "yes" if median(values) <= goal else "**no**"]
         rows.append([name, spread(values), *verdict])
     return markdown(["", "median (range)", "goal", "met"], rows)

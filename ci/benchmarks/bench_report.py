@@ -78,7 +78,7 @@ def table(rounds: Sequence[Figures]) -> str:
         [
             case,
             *(
-                bench_table.spread([own[case][key] for own in rounds], digits=1)
+                bench_table.spread([figures[case][key] for figures in rounds], digits=1)
                 for key in ("cpu", "plain", "mib")
             ),
         ]
@@ -89,13 +89,17 @@ def table(rounds: Sequence[Figures]) -> str:
         small, large = f"100 MB{kind}", f"1000 MB{kind}"
         goals += [
             bench_table.goal_row(
-                f"{small} to tar and grep", [own[small]["cpu"] / own[small]["plain"] for own in rounds], 5
+                f"{small} to tar and grep",
+                [figures[small]["cpu"] / figures[small]["plain"] for figures in rounds],
+                5,
             ),
             bench_table.goal_row(
-                f"{large} to 100 MB", [own[large]["cpu"] / own[small]["cpu"] for own in rounds], 11
+                f"{large} to 100 MB",
+                [figures[large]["cpu"] / figures[small]["cpu"] for figures in rounds],
+                11,
             ),
             bench_table.goal_row(
-                f"{large}, memory to 300 MiB", [own[large]["mib"] / 300 for own in rounds], 1
+                f"{large}, memory to 300 MiB", [figures[large]["mib"] / 300 for figures in rounds], 1
             ),
         ]
     head = ("logs", "`why --report`, CPU s", "tar and grep, CPU s", "MiB")

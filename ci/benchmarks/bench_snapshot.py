@@ -53,18 +53,18 @@ def table(rounds: Sequence[dict[str, float]]) -> str:
     lines = [
         (
             f"Snapshots with {CHANGED_MB} MB changed, {len(rounds)} rounds "
-            f"(snapshot: {statistics.median(one['size'] for one in rounds):.0f} MiB)"
+            f"(snapshot: {statistics.median(figures['size'] for figures in rounds):.0f} MiB)"
         ),
         "",
         "| | median | range | goal |",
         "| --- | ---: | ---: | --- |",
     ]
     for name, goal in GOALS.items():
-        values = [one[name] for one in rounds if name in one]
+        values = [figures[name] for figures in rounds if name in figures]
         if values:
             middle = statistics.median(values)
             lines.append(f"| {name} | {middle:.2f} s | {min(values):.2f} to {max(values):.2f} s | {goal} |")
-    ratios = [one["restore"] / one["up"] for one in rounds]
+    ratios = [figures["restore"] / figures["up"] for figures in rounds]
     lines.append(
         f"| restore / up | {statistics.median(ratios):.2f} | {min(ratios):.2f} to {max(ratios):.2f} | 1.2 |"
     )
@@ -73,9 +73,9 @@ def table(rounds: Sequence[dict[str, float]]) -> str:
 
 def _change(nodes: int) -> None:
     """Write new bytes, which nothing can compress or share, evenly into all nodes."""
-    each = CHANGED_MB // nodes
+    per_node = CHANGED_MB // nodes
     for number in range(1, nodes + 1):
-        words = ["dd", "if=/dev/urandom", "of=/root/changed", "bs=1M", f"count={each}", "status=none"]
+        words = ["dd", "if=/dev/urandom", "of=/root/changed", "bs=1M", f"count={per_node}", "status=none"]
         _labctl("exec", f"node{number}", "--lab", LAB, "--", *words)
 
 

@@ -71,13 +71,17 @@ def goal_row(title: str, ratios: Sequence[float], limit: float) -> list[str]:
 
 def against_plain(rounds: Sequence[Mapping[str, Any]]) -> str:
     """The main table: every command, and `up` against the plain sequence."""
-    plains = [one["plain"]["total"] for one in rounds if one.get("plain")]
+    plains = [figures["plain"]["total"] for figures in rounds if figures.get("plain")]
     rows = [["plain sequence", spread(plains, digits=1), "", ""]]
     for name in COMMANDS:
         title = "labctl up, until pcsd answers" if name == "up" else f"labctl {name}"
-        rows.append([title, spread([one[name] for one in rounds if one.get(name) is not None]), "", ""])
-    rows.append(["processor seconds of up", spread([one["work"] for one in rounds], digits=1), "", ""])
-    ratios = [one["up"] / one["plain"]["total"] for one in rounds if one.get("plain")]
+        rows.append(
+            [title, spread([figures[name] for figures in rounds if figures.get(name) is not None]), "", ""]
+        )
+    rows.append(
+        ["processor seconds of up", spread([figures["work"] for figures in rounds], digits=1), "", ""]
+    )
+    ratios = [figures["up"] / figures["plain"]["total"] for figures in rounds if figures.get("plain")]
     rows.append(goal_row("up / plain, pair by pair", ratios, RATIO_GOAL))
     return table(["", "seconds: median (range)", "goal", "met"], rows)
 
@@ -86,11 +90,13 @@ def steps(rounds: Sequence[Mapping[str, Any]]) -> str:
     """The plain sequence's steps and the stages of `labctl up`, medians."""
     rows = []
     for label, series in (
-        ("plain", [one["plain"]["steps"] for one in rounds if one.get("plain")]),
-        ("up", [one["stages"] for one in rounds if one.get("stages")]),
+        ("plain", [figures["plain"]["steps"] for figures in rounds if figures.get("plain")]),
+        ("up", [figures["stages"] for figures in rounds if figures.get("stages")]),
     ):
-        names = dict.fromkeys(name for one in series for name in one)
-        rows += [[f"{label}: {name}", spread([one[name] for one in series if name in one])] for name in names]
+        names = dict.fromkeys(name for steps in series for name in steps)
+        rows += [
+            [f"{label}: {name}", spread([steps[name] for steps in series if name in steps])] for name in names
+        ]
     return table(["step", "seconds: median (range)"], rows)
 
 
@@ -99,7 +105,8 @@ def by_size(scale: Mapping[int, Sequence[Mapping[str, Any]]]) -> str:
     rows = []
     for count, rounds in sorted(scale.items()):
         cells = [
-            spread([one[name] for one in rounds if one.get(name) is not None], digits=1) for name in COMMANDS
+            spread([figures[name] for figures in rounds if figures.get(name) is not None], digits=1)
+            for name in COMMANDS
         ]
         rows.append([str(count), *cells])
     return table(["nodes", *(f"{name} (s)" for name in COMMANDS)], rows)

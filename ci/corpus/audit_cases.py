@@ -134,8 +134,8 @@ def observe(
     configuration = CibConfiguration(cib)
     resource = configuration.resources()[service]
     parts, is_promotable = configuration.members(resource), "promotable" in configuration.meta(resource)
-    own = [instance for instance in working if instance.resource in parts]
-    serving = [instance for instance in own if instance.role == "promoted" or not is_promotable]
+    instances = [instance for instance in working if instance.resource in parts]
+    serving = [instance for instance in instances if instance.role == "promoted" or not is_promotable]
     places = [{instance.node for instance in serving if instance.resource == part} for part in parts]
     nodes = frozenset(set.union(*places))
     if not all(places):
@@ -149,7 +149,7 @@ def observe(
     }
     if len(nodes | rivals) > 1 and (is_promotable or resource.tag != "clone"):
         return ObservedService("at-risk", nodes | rivals)
-    if all(instance.since < began for instance in own):
+    if all(instance.since < began for instance in instances):
         return ObservedService("unaffected", nodes)
     return ObservedService("recovers", nodes, max(instance.since for instance in serving) - began)
 

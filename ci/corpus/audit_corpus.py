@@ -36,7 +36,11 @@ def examine(file: Path, family: str) -> Counter[str]:
         raise KeyboardInterrupt
     services = [service for scenario in result.scenarios for service in scenario.services]
     counts = Counter(f"outcome {service.outcome}" for service in services)
-    counts.update(f"{own.outcome}, cause {code}" for own in services for code in {c.code for c in own.causes})
+    counts.update(
+        f"{service.outcome}, cause {code}"
+        for service in services
+        for code in {c.code for c in service.causes}
+    )
     return counts + Counter({"files audited": 1, "scenarios": result.examined})
 
 

@@ -110,17 +110,22 @@ def replay(seed: int, number: int, scenarios: int, family: str, name: str) -> It
                 before = twin.restore()
                 audit = lab.audit(kinds=[kinds[index % len(kinds)]])
                 choices = sorted(audit.scenarios, key=lambda scenario: scenario.key)
-                weights = [max(WEIGHTS.get(own.outcome, 1) for own in each.services) for each in choices]
+                weights = [
+                    max(WEIGHTS.get(service.outcome, 1) for service in scenario.services)
+                    for scenario in choices
+                ]
                 [scenario] = chance.choices(choices, weights)
                 began = twin.inject(scenario.failures[0])
                 working = twin.settle(scenario.failures[0], began)
                 unfenced = twin.unfenced(scenario.failures[0], before)
                 found = {
-                    own.id: observe(cluster.cib, own.id, working, began, unfenced)
-                    for own in scenario.services
+                    service.id: observe(cluster.cib, service.id, working, began, unfenced)
+                    for service in scenario.services
                 }
-                outages = sum(bool(own.outage and found[own.id].outage) for own in scenario.services)
-                outcomes = Counter[str](own.outcome for own in scenario.services)
+                outages = sum(
+                    bool(service.outage and found[service.id].outage) for service in scenario.services
+                )
+                outcomes = Counter[str](service.outcome for service in scenario.services)
                 yield Replay(scenario.key, outcomes, outages, list(differences(scenario.services, found)))
 
 
@@ -168,9 +173,9 @@ class ReplayedCluster:
         running = self.running() if failure.kind == "split" else []
         return {
             node: [
-                own
-                for own in before
-                if own.node in running and (own.node in failure.nodes) != (node in failure.nodes)
+                instance
+                for instance in before
+                if instance.node in running and (instance.node in failure.nodes) != (node in failure.nodes)
             ]
             for node in running
         }

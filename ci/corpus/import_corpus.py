@@ -71,9 +71,9 @@ def excluded(file: Path, most: int) -> str:
         return "bundles"
     if cib.find("configuration/resources//nvpair[@name='remote-node']") is not None:
         return "guest nodes"
-    remotes = {one.get("id") for one in cib.iterfind("configuration//primitive[@type='remote']")}
+    remotes = {primitive.get("id") for primitive in cib.iterfind("configuration//primitive[@type='remote']")}
     nodes = cib.iterfind("configuration/nodes/node")
-    members = [one for one in nodes if one.get("type") != "remote" and one.get("uname") not in remotes]
+    members = [node for node in nodes if node.get("type") != "remote" and node.get("uname") not in remotes]
     return "" if 2 <= len(members) <= most - len(remotes) else "number of nodes"
 
 
@@ -108,7 +108,7 @@ def compare(file: Path, sandbox: Sandbox) -> dict[str, bool]:
         twin = cibfile.read(Path(result.cib)).root
     before, after = simulate(sandbox, original), simulate(sandbox, replay(original, twin, result))
     devices = fence_devices(twin)
-    added = devices - {one.get("id") for one in original.iterfind(".//primitive")}
+    added = devices - {primitive.get("id") for primitive in original.iterfind(".//primitive")}
     return {
         "same result": placement(before, "revised_cluster_status")
         == placement(after, "revised_cluster_status", added)
@@ -120,7 +120,11 @@ def compare(file: Path, sandbox: Sandbox) -> dict[str, bool]:
 
 def fence_devices(twin: ET.Element) -> set[str]:
     configuration = CibConfiguration(twin)
-    return {one.attrib["id"] for one in configuration.primitives() if configuration.agent(one) == FENCE_AGENT}
+    return {
+        primitive.attrib["id"]
+        for primitive in configuration.primitives()
+        if configuration.agent(primitive) == FENCE_AGENT
+    }
 
 
 def replay(original: ET.Element, twin: ET.Element, result: ImportResult) -> ET.Element:
@@ -128,15 +132,18 @@ def replay(original: ET.Element, twin: ET.Element, result: ImportResult) -> ET.E
 
     Attributes that the twin has made permanent are removed from the status, so that the twin's must count.
     """
-    ids = {one.before: one.after for one in result.substitutions if one.kind == "node-id"}
-    permanent = {one.subject for one in result.substitutions if one.kind == "attribute"}
+    ids = {change.before: change.after for change in result.substitutions if change.kind == "node-id"}
+    permanent = {change.subject for change in result.substitutions if change.kind == "attribute"}
     cib = ET.Element("cib", {**original.attrib, "validate-with": twin.get("validate-with", "")})
     cib.extend([next(twin.iter("configuration")), copy.deepcopy(next(original.iterfind("status")))])
     if dc := cib.get("dc-uuid"):
         cib.set("dc-uuid", ids.get(dc, dc))
     old, new = (CibConfiguration(root) for root in (original, twin))
-    agents = {one.get("id"): new.agent(one) for one in new.primitives()}
-    replaced = {(one.get("id"), old.agent(one).type): agents[one.get("id")] for one in old.primitives()}
+    agents = {primitive.get("id"): new.agent(primitive) for primitive in new.primitives()}
+    replaced = {
+        (primitive.get("id"), old.agent(primitive).type): agents[primitive.get("id")]
+        for primitive in old.primitives()
+    }
     for node in cib.iterfind("status/node_state"):
         node.set("id", ids.get(node.get("id", ""), node.get("id", "")))
         for block in node.iterfind("transient_attributes/*"):
@@ -163,7 +170,7 @@ def placement(
     output: ET.Element, section: str, without: Collection[str] = (), *, healthy: bool = False
 ) -> Placement:
     """healthy: only what a twin carries over: configured resources that work, on nodes that are online."""
-    online = {one.get("name") for one in output.iterfind(f"{section}/nodes/node[@online='true']")}
+    online = {node.get("name") for node in output.iterfind(f"{section}/nodes/node[@online='true']")}
     found: Placement = Counter()
     for resource in output.iterfind(f"{section}/resources//resource"):
         name, role = _base(resource.get("id", "")), resource.get("role")
@@ -190,15 +197,15 @@ def initial(twin: ET.Element) -> Placement:
 
 def fenced(output: ET.Element) -> set[str | None]:
     tasks = output.iterfind("actions/node_action")
-    return {one.get("node") for one in tasks if re.search("reboot|off", one.get("task", ""))}
+    return {task.get("node") for task in tasks if re.search("reboot|off", task.get("task", ""))}
 
 
 def actions(output: ET.Element, devices: set[str]) -> list[list[tuple[str, str]]]:
     """The transition's summary, without its reasons and its actions on fence devices."""
     return sorted(
-        sorted(pair for pair in one.items() if pair[0] != "reason")
-        for one in output.iterfind("actions/*")
-        if _base(one.get("resource", "")) not in devices
+        sorted(pair for pair in action.items() if pair[0] != "reason")
+        for action in output.iterfind("actions/*")
+        if _base(action.get("resource", "")) not in devices
     )
 
 
@@ -237,7 +244,7 @@ def in_lab(file: Path, sandbox: Sandbox) -> bool:
     )
     if not ok:
         print(f"  only in the lab: {list(found - predicted)}\n  only predicted: {list(predicted - found)}")
-        print(*(f"  {one.attrib}" for one in troubles), sep="\n")
+        print(*(f"  {trouble.attrib}" for trouble in troubles), sep="\n")
     return ok
 
 

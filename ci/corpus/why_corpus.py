@@ -86,16 +86,19 @@ class Reference:
         status = root.find("revised_cluster_status")
         if status is None:
             raise LabError("The reference simulation failed.")
-        lost = {one.get("name") for one in status.iterfind("nodes/node[@unclean='true'][@online='false']")}
+        lost = {node.get("name") for node in status.iterfind("nodes/node[@unclean='true'][@online='false']")}
         roles = {
-            (one.get("id", ""), node.get("name", "")): one.get("role") in PROMOTED
-            for one in status.iter("resource")
-            for node in one.iterfind("node")
-            if one.get("role") in STARTED and node.get("name") not in lost
+            (resource.get("id", ""), node.get("name", "")): resource.get("role") in PROMOTED
+            for resource in status.iter("resource")
+            for node in resource.iterfind("node")
+            if resource.get("role") in STARTED and node.get("name") not in lost
         }
         corrected = dict(roles)
         _correct(corrected, root)
-        return [[(name, node, role) for (name, node), role in one.items()] for one in (roles, corrected)]
+        return [
+            [(name, node, role) for (name, node), role in placement.items()]
+            for placement in (roles, corrected)
+        ]
 
 
 def _correct(roles: dict[tuple[str, str], bool], output: ET.Element) -> None:
@@ -105,12 +108,14 @@ def _correct(roles: dict[tuple[str, str], bool], output: ET.Element) -> None:
     simulated result that sorts before a recorded one.
     """
     unique = {
-        one.get("id") for clone in output.iterfind(".//*[@unique='true']") for one in clone.iter("resource")
+        resource.get("id")
+        for clone in output.iterfind(".//*[@unique='true']")
+        for resource in clone.iter("resource")
     }
     before = Counter(
-        (one.get("id"), node.get("name"))
-        for one in output.iterfind("cluster_status//resource")
-        for node in one
+        (resource.get("id"), node.get("name"))
+        for resource in output.iterfind("cluster_status//resource")
+        for node in resource
     )
     for action in output.iterfind("transition/*"):
         name, node, task = action.get("resource", ""), action.get("node", ""), action.get("op")
@@ -155,8 +160,8 @@ def judged(saved: SavedCluster, reference: Reference, name: str, account: Resour
     (revised, truth), members = reference.roles(saved.cib), cluster.members(name)
     runs, promoted = nodes_of(truth, members), nodes_of(truth, members, promoted=True)
     texts = [line.text for line in account.lines]
-    could = any("could run on this node" in one.message for one in account.places)
-    barred = any(one.codes and one.node in runs for one in account.places)
+    could = any("could run on this node" in place.message for place in account.places)
+    barred = any(place.codes and place.node in runs for place in account.places)
     if (
         (runs, promoted) != (set(account.will_run), set(account.will_promote))
         or barred
@@ -179,7 +184,7 @@ def judged(saved: SavedCluster, reference: Reference, name: str, account: Resour
             yield "promoted instances not named"
     if not runs and cluster.top(name) in {*cluster.elements, *cluster.guests}:
         yield "stopped resources"
-        if any(one.effect == "stopped" and one.causes for one in account.findings):
+        if any(finding.effect == "stopped" and finding.causes for finding in account.findings):
             yield "stopped resources with a cause"
     yield from _confirmations(saved, reference, account, truth)
 
@@ -198,7 +203,7 @@ def _confirmations(
             if not reference.rechecks:
                 continue
             yield "causes checked again"
-            rest = [one for one in cause.remedy if one is not cause.suspect]
+            rest = [suspect for suspect in cause.remedy if suspect is not cause.suspect]
             if not is_reached(finding.goal, roles(cause.remedy)) or is_reached(finding.goal, roles(rest)):
                 yield "causes not confirmed"
 
@@ -215,9 +220,9 @@ def examine(path: Path, reference: Reference) -> list[dict[str, Any]]:
             if account := saved.of_resource(name):
                 counts, lines = (
                     list(judged(saved, reference, name, account)),
-                    [one.text for one in account.lines],
+                    [line.text for line in account.lines],
                 )
-                places = [f"{one.node}: {one.message}" for one in account.places]
+                places = [f"{place.node}: {place.message}" for place in account.places]
                 records.append(
                     {"file": path.name, "name": name, "counts": counts, "lines": lines, "nodes": places}
                 )
@@ -239,9 +244,9 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=2)
     arguments = parser.parse_intermixed_args()
     files = [
-        one
-        for one in sorted(arguments.directory.glob("*"))
-        if one.suffix in (".xml", ".bz2") and (not arguments.names or one.stem in arguments.names)
+        path
+        for path in sorted(arguments.directory.glob("*"))
+        if path.suffix in (".xml", ".bz2") and (not arguments.names or path.stem in arguments.names)
     ]
     if not files:
         parser.error("no files found")

@@ -38,7 +38,7 @@ def up(options: list[str], archive: Path, *, cache: bool) -> None:
     """Load the cached image, start the lab, and save its image if that is another one."""
     loaded = optional("image", "load", str(archive)) if archive.exists() else {}
     name = lab("up", *options)["lab"]
-    family = next(one["family"] for one in lab("ls")["labs"] if one["lab"] == name)
+    family = next(entry["family"] for entry in lab("ls")["labs"] if entry["lab"] == name)
     hit = loaded.get("family") == family
     saved = optional("image", "save", str(archive), "--family", family) if cache and not hit else {}
     append(

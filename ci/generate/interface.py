@@ -22,7 +22,7 @@ def _entries(name: str, command: Any) -> Iterator[str]:
     for option in command.params:
         if option.param_type_name == "option":
             flag = option.opts[0]
-            yield from (f"{name} {each}" for each in (*option.opts, *option.secondary_opts))
+            yield from (f"{name} {flag}" for flag in (*option.opts, *option.secondary_opts))
             yield from (f"{name} {flag}={choice}" for choice in _choices(command, option))
             if option.envvar:
                 yield f"{name} {flag} ${option.envvar}"

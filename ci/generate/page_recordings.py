@@ -69,7 +69,7 @@ def is_whole(state: LiveState) -> bool:
         state.health == "up"
         and cluster.sides[0].observers == cluster.nodes
         and not any(link.down for link in cluster.links)
-        and all(one.role == "Started" for one in cluster.sides[0].resources)
+        and all(resource.role == "Started" for resource in cluster.sides[0].resources)
     )
 
 
@@ -137,7 +137,7 @@ def failed_start(lab: Lab) -> None:
         recorder.until(
             lambda state: (
                 (side := state.clusters[0].sides[0]).failures
-                and any(one.id == "w2" and one.role == "Stopped" for one in side.resources)
+                and any(resource.id == "w2" and resource.role == "Stopped" for resource in side.resources)
             )
         )
 

@@ -48,8 +48,10 @@ DEVICES = [(2, 1), (4, 1), (3, None), (4, None)]
 
 def conf(votes: Sequence[int], options: Mapping[str, object], device: str = "") -> str:
     nodes = [
-        section("node", [("ring0_addr", f"127.0.0.{n}"), ("name", n), ("nodeid", n), ("quorum_votes", own)])
-        for n, own in enumerate(votes, 1)
+        section(
+            "node", [("ring0_addr", f"127.0.0.{n}"), ("name", n), ("nodeid", n), ("quorum_votes", node_votes)]
+        )
+        for n, node_votes in enumerate(votes, 1)
     ]
     quorum = section("quorum", [("provider", "corosync_votequorum"), *options.items()], [device])
     return section("totem", [("version", 2), ("cluster_name", "x")]) + section("nodelist", [], nodes) + quorum
@@ -91,12 +93,12 @@ def answer(program: str, text: str, count: int) -> dict[str, object]:
 def answers(program: str) -> Iterator[dict[str, object]]:
     for votes, options in CLUSTERS:
         yield answer(program, conf(votes, options), len(votes))
-    for count, own in DEVICES:
-        algorithm = section("net", [("algorithm", "ffsplit" if own else "lms")])
-        values = [("model", "net"), ("timeout", 2000), *[("votes", own)] * bool(own)]
+    for count, device_votes in DEVICES:
+        algorithm = section("net", [("algorithm", "ffsplit" if device_votes else "lms")])
+        values = [("model", "net"), ("timeout", 2000), *[("votes", device_votes)] * bool(device_votes)]
         yield answer(program, conf([1] * count, {}, section("device", values, [algorithm])), count)
 
 
 if __name__ == "__main__":
-    lines = [json.dumps(own) + "\n" for own in answers(next(iter(sys.argv[1:]), "corosync-vqsim"))]
+    lines = [json.dumps(answer) + "\n" for answer in answers(next(iter(sys.argv[1:]), "corosync-vqsim"))]
     RECORDING.write_text("".join(lines))

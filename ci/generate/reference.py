@@ -122,7 +122,7 @@ specific code has the general one of its class, and may get a specific one in a 
 def page() -> str:
     """The whole page."""
     known = commands()
-    rows = [[f"[{name}](#{name.replace(' ', '-')})", _summary(one)] for name, one in known.items()]
+    rows = [[f"[{name}](#{name.replace(' ', '-')})", _summary(command)] for name, command in known.items()]
     variables = [[f"`{name}`", meaning or _as_option(name, known)] for name, meaning in VARIABLES.items()]
     codes = [[str(code), meaning] for code, meaning in EXIT_CODES.items()]
     parts = [
@@ -150,16 +150,22 @@ def commands() -> dict[str, Command]:
 def _below(name: str, command: Command) -> Iterator[tuple[str, Command]]:
     yield name, command
     if isinstance(command, TyperGroup):
-        for word, each in command.commands.items():
-            yield from _below(f"{name} {word}", cast("Command", each))
+        for word, subcommand in command.commands.items():
+            yield from _below(f"{name} {word}", cast("Command", subcommand))
 
 
 def _section(name: str, command: Command) -> str:
     """A command's heading, help, usage, and a table of its arguments and options."""
-    rows = [_argument(each) for each in command.params if isinstance(each, TyperArgument) and each.help]
-    rows += [_option(each, command) for each in command.params if isinstance(each, TyperOption)]
+    rows = [
+        _argument(parameter)
+        for parameter in command.params
+        if isinstance(parameter, TyperArgument) and parameter.help
+    ]
+    rows += [
+        _option(parameter, command) for parameter in command.params if isinstance(parameter, TyperOption)
+    ]
     table = "\n" + _table(["option", "meaning", "default"], rows) if rows else ""
-    examples = "".join(f"    {each}\n" for each in getattr(command.callback, "examples", ()))
+    examples = "".join(f"    {example}\n" for example in getattr(command.callback, "examples", ()))
     table += f"\nExamples:\n\n{examples}" if examples else ""
     return f"### {name}\n\n{cleandoc(command.help or '')}\n\n    {_usage(name, command)}\n{table}"
 
@@ -169,13 +175,13 @@ def _summary(command: Command) -> str:
 
 
 def _usage(name: str, command: Command) -> str:
-    arguments = [each for each in command.params if isinstance(each, TyperArgument)]
-    words = [argument_usage(each) for each in arguments]
+    arguments = [parameter for parameter in command.params if isinstance(parameter, TyperArgument)]
+    words = [argument_usage(argument) for argument in arguments]
     if isinstance(command, TyperGroup):
         words.append("COMMAND …")
     elif command.allow_extra_args and not arguments:
         words.append("[-- ARGUMENT…]")
-    options = ["[OPTION]…"] if any(isinstance(each, TyperOption) for each in command.params) else []
+    options = ["[OPTION]…"] if any(isinstance(parameter, TyperOption) for parameter in command.params) else []
     return " ".join([name, *options, *words])
 
 
@@ -214,9 +220,9 @@ def _default(parameter: TyperArgument | TyperOption) -> str:
 def _as_option(variable: str, known: dict[str, Command]) -> str:
     """What a variable means that takes an option's place."""
     for command in known.values():
-        for each in command.params:
-            if isinstance(each, TyperOption) and each.envvar == variable:
-                return f"As `{each.opts[0]}`."
+        for parameter in command.params:
+            if isinstance(parameter, TyperOption) and parameter.envvar == variable:
+                return f"As `{parameter.opts[0]}`."
     raise SystemExit(f"reference: no option reads {variable}; describe it in VARIABLES")
 
 
@@ -233,9 +239,11 @@ def error_codes() -> set[str]:
 
 def _error_code_rows() -> list[list[str]]:
     classes = [
-        each for each in vars(errors).values() if isinstance(each, type) and issubclass(each, errors.LabError)
+        value
+        for value in vars(errors).values()
+        if isinstance(value, type) and issubclass(value, errors.LabError)
     ]
-    areas = {"general": sorted({"not_found", *(each.code for each in classes)})}
+    areas = {"general": sorted({"not_found", *(error_class.code for error_class in classes)})}
     for code in sorted(error_codes()):
         areas.setdefault(code.partition(".")[0], []).append(code)
     return [[area, ", ".join(f"`{code}`" for code in codes)] for area, codes in areas.items()]

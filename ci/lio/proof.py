@@ -69,7 +69,7 @@ def step_up(driver: str, family: str = "debian") -> str:
     up("--nodes", "2", "--family", family, "--storage", driver)
     status = json.loads(labctl("status", "--lab", LAB, "--json").stdout)["storage"]
     show(status["driver"] == driver, f"the driver is {status}")
-    show(all(one["logged_in"] for one in status["sessions"]), str(status["sessions"]))
+    show(all(session["logged_in"] for session in status["sessions"]), str(status["sessions"]))
     return "two nodes online, quorate, both logged in"
 
 
@@ -86,7 +86,7 @@ def step_devices() -> str:
     show(ids["node1"] == ids["node2"] and ids["node1"].count("wwn-0x6001405") == 3, str(ids))
     show(len(numbers) == 6, f"the nodes share devices: {numbers}")
     sessions = Path("/sys/class/iscsi_session").iterdir()
-    initiators = {(one / "initiatorname").read_text().strip() for one in sessions}
+    initiators = {(session / "initiatorname").read_text().strip() for session in sessions}
     show(initiators == {f"iqn.2023-02.com.example:node{n}.init" for n in (1, 2)}, str(initiators))
     ports = {path.read_text().strip() for path in Path("/sys/class/iscsi_connection").glob("*/port")}
     show(ports == {"3260"}, f"SELinux would not let iscsid connect to {ports}")
@@ -127,8 +127,8 @@ def step_validate() -> str:
     """`validate` passes."""
     done = labctl("validate", "--lab", LAB, "--json", check=False)
     checks = json.loads(done.stdout)["checks"]
-    failed = [f"{one['id']} {one.get('node') or ''}: {one['message']}" for one in checks
-              if one["status"] == "failed"]  # fmt: skip
+    failed = [f"{check['id']} {check.get('node') or ''}: {check['message']}" for check in checks
+              if check["status"] == "failed"]  # fmt: skip
     show(done.ok and checks and not failed, "; ".join(failed))
     return f"{len(checks)} checks, none failed"
 

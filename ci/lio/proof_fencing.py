@@ -72,8 +72,8 @@ def step_fence_without_target() -> str:
         seconds = fence("node2", "node1")
         show(not lab.is_on("node2"), "node2 is still on")
         lab.start("target")
-    sessions = [one.initiator for one in lio_kernel.sessions()]
-    show(not any("node2" in one for one in sessions), f"sessions: {sessions}")
+    sessions = [session.initiator for session in lio_kernel.sessions()]
+    show(not any("node2" in initiator for initiator in sessions), f"sessions: {sessions}")
     up()
     back("node2")
     return f"fenced in {seconds:.0f} s while its writer waited for the target; back after the target was"
@@ -82,7 +82,8 @@ def step_fence_without_target() -> str:
 def step_fence_scsi() -> str:
     """Persistent reservations through the nodes' own sessions, and fence_scsi where nodes may send them."""
     disks = {
-        one.initiator.split(":")[1].removesuffix(".init"): one.luns[2].disk for one in lio_kernel.sessions()
+        session.initiator.split(":")[1].removesuffix(".init"): session.luns[2].disk
+        for session in lio_kernel.sessions()
     }
     able = node("node1", "sg_persist -n -i -k /dev/sdd", check=False).ok
 

@@ -48,8 +48,8 @@ def step_cgroups() -> str:
 @contextlib.contextmanager
 def _host_targets_unchanged() -> Iterator[None]:
     """Give the host a target of its own, and compare the kernel's targets and backstores afterwards."""
-    had_fabric, own = lio_kernel.has_fabric(), lio_kernel.target_folder(HOST_TARGET)
-    own.mkdir(parents=True)
+    had_fabric, host_target = lio_kernel.has_fabric(), lio_kernel.target_folder(HOST_TARGET)
+    host_target.mkdir(parents=True)
     try:
         first = kernel_state()
         yield
@@ -145,9 +145,9 @@ def step_logins() -> str:
 
 def _failed_logins() -> list[str]:
     checks = json.loads(labctl("validate", "--lab", LAB, "--json", check=False).stdout)["checks"]
-    logins = [one for one in checks if "login" in one["id"] and one["status"] != "skipped"]
+    logins = [check for check in checks if "login" in check["id"] and check["status"] != "skipped"]
     show(logins, "validate did not log in")
-    return sorted({one["id"] for one in logins if one["status"] == "failed"})
+    return sorted({check["id"] for check in logins if check["status"] == "failed"})
 
 
 def step_profiles() -> str:

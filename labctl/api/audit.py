@@ -105,7 +105,9 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     known = lab.resolved()
     with lab.engine() as engine:
         facts = examine_resources(engine, known, since=0).facts
-        running = {own.name: own for own in rosters(known.lab, facts) if own.view and own.reference}
+        running = {
+            roster.name: roster for roster in rosters(known.lab, facts) if roster.view and roster.reference
+        }
         if not running:
             raise ActionFailed(
                 Text("No node of lab {lab} reports a running cluster.", lab=lab.name),
@@ -268,7 +270,7 @@ def _plan(baseline: Baseline, options: AuditOptions, *, is_old: bool) -> list[Fa
 
     def is_wanted(failure: InjectedFailure) -> bool:
         is_named = not (wanted and failure.instance) or any(
-            own in wanted for own in cluster.names(failure.target)
+            name in wanted for name in cluster.names(failure.target)
         )
         return failure.kind in kinds and is_named
 

@@ -208,5 +208,8 @@ def _case(name: str, findings: list[AuditFinding]) -> CheckResult:
     if errors := [finding for finding in findings if finding.fails]:
         hints = dict.fromkeys(line for error in errors for line in (error.fix, *error.reproduce))
         return failed(name, None, " ".join(error.message for error in errors), "\n".join(hints))
-    lines = (" ".join(filter(None, (f"{label(own)}: {own.message}", own.waived))) for own in findings)
+    lines = (
+        " ".join(filter(None, (f"{label(finding)}: {finding.message}", finding.waived)))
+        for finding in findings
+    )
     return skipped(name, None, " ".join(lines)) if findings else passed(name, None, "")

@@ -58,7 +58,7 @@ def forward(lab: LabHandle, address: str, port: int, host_port: int | None = Non
     Use the result with `with`. Raises HostLacks.
     """
     lab.require_running()
-    if not all(0 < each < 65536 for each in (port, host_port) if each is not None):
+    if not all(0 < number < 65536 for number in (port, host_port) if number is not None):
         raise UsageError(Text("The port must be a number from 1 to 65535."), code="forward.invalid_port")
     try:
         address = str(IPv4Address(address))

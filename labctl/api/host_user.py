@@ -48,7 +48,7 @@ def open_browser(url: str) -> bool:
 
 def browser_command(url: str, environment: Mapping[str, str]) -> list[str]:
     """The first installed program of $BROWSER, else the desktop's opener; empty if there is no desktop."""
-    candidates = [one for one in environment.get("BROWSER", "").split(os.pathsep) if one.strip()]
+    candidates = [command for command in environment.get("BROWSER", "").split(os.pathsep) if command.strip()]
     # Not wslview: few distributions have it, and it first requests the URL itself, which uses up a ticket.
     if opener := wsl.windows_program("rundll32.exe"):
         candidates.append(shlex.join([str(opener), "url.dll,FileProtocolHandler"]))

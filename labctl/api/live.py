@@ -38,7 +38,7 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
             flags = {"connecting": first_answers.are_due(seen), "concealed": lab.paths.concealed.exists()}
             changed = (seen, flags) != (last, last_flags)
             # An unfinished failover also ends by the passing of time.
-            if changed or (timeline and not all(one.done for one in timeline.failovers)):
+            if changed or (timeline and not all(failover.done for failover in timeline.failovers)):
                 before, timeline = timeline, _timeline(seen)
                 if changed or timeline != before:
                     state = live_state(lab.name, seen).model_copy(update=flags)
@@ -58,7 +58,7 @@ class _FirstAnswers:
     def are_due(self, seen: WatchedLab) -> bool:
         if self._deadline is None:
             self._deadline = Deadline(FIRST_ANSWER_SECONDS, seen.known.timeout_factor if seen.known else 1.0)
-        if all(name in seen.reports for name, one in seen.machines.items() if one.state is State.ON):
+        if all(name in seen.reports for name, machine in seen.machines.items() if machine.state is State.ON):
             self._deadline = Deadline.fixed(0)
         return not self._deadline.expired
 
@@ -70,8 +70,8 @@ def unobservable(name: str, problem: str) -> results.Update:
 
 
 def _timeline(seen: WatchedLab) -> results.Timeline:
-    resources = (one for _, sides in seen.clusters for side in sides for one in side.view.resources)
-    devices = {one.id for one in resources if one.fences}
+    resources = (resource for _, sides in seen.clusters for side in sides for resource in side.view.resources)
+    devices = {resource.id for resource in resources if resource.fences}
     outside = seen.machines.keys() - {
         name for roster, _ in seen.clusters if roster.found for name in roster.machines
     }
@@ -83,9 +83,13 @@ def _timeline(seen: WatchedLab) -> results.Timeline:
     return results.Timeline(
         events=[
             results.TimelineEvent(
-                at=one.at, kind=one.kind, about=one.about, node=one.node or None, message=describe(one)
+                at=event.at,
+                kind=event.kind,
+                about=event.about,
+                node=event.node or None,
+                message=describe(event),
             )
-            for one in shown[-MAX_EVENTS:]
+            for event in shown[-MAX_EVENTS:]
         ],
         failovers=found[-MAX_FAILOVERS:],
     )

@@ -56,7 +56,7 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
     if node:
         names = [TARGET if target else description.node(node).name]
     else:
-        names = [each.name for each in description.nodes]
+        names = [spec.name for spec in description.nodes]
         sections = [
             Log(name=file.name, source="file", text=_last_lines(files.tail(file, LOG_BYTES), lines))
             for file in sorted(lab.paths.logs.glob("*.log"))

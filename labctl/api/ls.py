@@ -51,13 +51,13 @@ def _info(name: str) -> LabInfo:
     except LabError:
         version, nodes, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
     running = bubble.find(paths) is not None
-    forwards = [ForwardedPort.of(*each) for each in bubble.forwards(paths)] if running else []
+    forwards = [ForwardedPort.of(*forward) for forward in bubble.forwards(paths)] if running else []
     return LabInfo(
         lab=name,
         state="up" if running else "off",
         nodes=nodes,
         family=family,
         version=version,
-        ports=[each.host_port for each in forwards],
+        ports=[forward.host_port for forward in forwards],
         forwards=forwards,
     )

@@ -64,7 +64,7 @@ class Node:
         expires, and when the operation is cancelled.
         Raises TimedOut, ActionFailed if the node is not running, and with `check` CommandFailed.
         """
-        if not argv or not all(isinstance(each, str | os.PathLike | int) for each in argv):
+        if not argv or not all(isinstance(argument, str | os.PathLike | int) for argument in argv):
             raise UsageError(
                 Text("Pass the command and each of its arguments as a separate string."),
                 code="exec.no_command",

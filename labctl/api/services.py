@@ -76,8 +76,8 @@ def addresses(lab: LabHandle) -> ServiceAddresses:
         facts = examine_resources(engine, known, since=0).facts
     services = []
     for roster in rosters(known.lab, facts):
-        own = facts.get(roster.reference or "")
-        if isinstance(own, NodeFacts) and (configuration := read_configuration(own.whole_cib)):
+        answer = facts.get(roster.reference or "")
+        if isinstance(answer, NodeFacts) and (configuration := read_configuration(answer.whole_cib)):
             services += addresses_in(configuration, known.lab)
     return ServiceAddresses(services=services)
 
@@ -91,7 +91,7 @@ def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceA
             top = configuration.lineage(primitive)[-1]
             members = list(top.iter("primitive"))
             candidates = members if len(members) > 1 else configuration.primitives()
-            agents = " ".join(configuration.agent(each).type for each in candidates)
+            agents = " ".join(configuration.agent(primitive).type for primitive in candidates)
             has_proxy = any(name in agents for name in ("apache", "httpd", "nginx", "haproxy"))
             port = f":{TOMCAT_PORT}" if "tomcat" in agents and not has_proxy else ""
             services.append(ServiceAddress(url=f"http://{address}{port}/", resource=top.get("id", "")))

@@ -43,8 +43,8 @@ class SshConfig(Result):
         """The content of a file for `ssh -F`."""
         lines = []
         for host in self.hosts:
-            own = {"HostName": host.address, "Port": host.port, "User": self.user}
-            settings = {**own, "IdentityFile": f'"{self.identity_file}"', **self.options}
+            connection = {"HostName": host.address, "Port": host.port, "User": self.user}
+            settings = {**connection, "IdentityFile": f'"{self.identity_file}"', **self.options}
             lines += [
                 f"Host {' '.join(host.names)}",
                 *(f"  {name} {value}" for name, value in settings.items()),
@@ -179,8 +179,8 @@ def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[s
         "machines": [node.name for node in nodes if node.mode == "vm"],
     }
     if not description.is_one_cluster:
-        for each in description.clusters:  # Ansible does not allow dashes in group names
-            groups[each.cluster.name.replace("-", "_")] = [node.name for node in each.nodes]
+        for view in description.clusters:  # Ansible does not allow dashes in group names
+            groups[view.cluster.name.replace("-", "_")] = [node.name for node in view.nodes]
         for node in description.others:
             groups.setdefault(node.role, []).append(node.name)
     # Hosts and groups share one namespace in Ansible.

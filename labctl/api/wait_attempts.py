@@ -62,7 +62,9 @@ class WaitAttempt:
         view = self.ask(seen_by).view if seen_by else roster.view
         if view is None or not view.dc:
             raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
-        if stale := sorted({one for name in view.online if (one := roster.machine_of(name))} - {*self.on}):
+        if stale := sorted(
+            {machine for name in view.online if (machine := roster.machine_of(name))} - {*self.on}
+        ):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view
 

@@ -122,8 +122,10 @@ def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]
         except NotYet as found:
             problem = found
     if having := [(roster, view) for roster, view in views if find(view, resource)]:
-        return max(having, key=lambda one: any(each.runs for each in find(one[1], resource)))
-    known = {name for _, view in views for each in view.resources for name in (each.id, *each.parents)}
+        return max(having, key=lambda pair: any(instance.runs for instance in find(pair[1], resource)))
+    known = {
+        name for _, view in views for instance in view.resources for name in (instance.id, *instance.parents)
+    }
     raise problem or NotYet(
         Text(
             "there is no resource {resource}{nearest}",
@@ -136,27 +138,37 @@ def _cluster_with(now: WaitAttempt, resource: str) -> tuple[Roster, ClusterView]
 def _nodes_in_state(
     roster: Roster, view: ClusterView, instances: list[Resource], wanted: ResourceState
 ) -> list[str]:
-    def reached(each: Resource) -> bool:
-        if each.pending not in ("", "Monitoring") or each.failed or view.lost.intersection(each.nodes):
+    def reached(instance: Resource) -> bool:
+        if (
+            instance.pending not in ("", "Monitoring")
+            or instance.failed
+            or view.lost.intersection(instance.nodes)
+        ):
             return False
-        return each.is_promoted if wanted == "promoted" else each.is_settled
+        return instance.is_promoted if wanted == "promoted" else instance.is_settled
 
-    there = [each for each in instances if reached(each)]
+    there = [instance for instance in instances if reached(instance)]
     if wanted == "stopped":
-        done = not any(each.active or each.runs for each in instances)
+        done = not any(instance.active or instance.runs for instance in instances)
     elif wanted == "promoted":
         done = bool(there)
     else:
-        done = {_primitive(each) for each in there} == {_primitive(each) for each in instances}
+        done = {_primitive(instance) for instance in there} == {
+            _primitive(instance) for instance in instances
+        }
     if not done:
         found = (
             " ".join(
-                [each.id, "FAILED" if each.failed else each.role, *(_name_of(roster, n) for n in each.nodes)]
+                [
+                    instance.id,
+                    "FAILED" if instance.failed else instance.role,
+                    *(_name_of(roster, n) for n in instance.nodes),
+                ]
             )
-            for each in instances
+            for instance in instances
         )
         raise NotYet(", ".join(found))
-    return sorted({_name_of(roster, node) for each in there for node in each.nodes})
+    return sorted({_name_of(roster, node) for instance in there for node in instance.nodes})
 
 
 def _primitive(instance: Resource) -> str:
@@ -202,11 +214,11 @@ def _membership(now: WaitAttempt, machine: str, *, confirmed: bool) -> str:
     """
     roster = roster_of(now.clusters, machine)
     if roster is None or (entry := roster.entry(machine)) is None:
-        for each in now.clusters:  # which machines are remote nodes, only a running cluster can tell
-            now.view(each)
+        for known_cluster in now.clusters:  # which machines are remote nodes, only a running cluster can tell
+            now.view(known_cluster)
         return "offline"
     view = now.view(roster, seen_by=machine if confirmed and entry.kind == "member" else "")
-    member = next((each for each in view.nodes if each.name == entry.name), None)
+    member = next((member for member in view.nodes if member.name == entry.name), None)
     if member is None:
         return "offline"
     states = {

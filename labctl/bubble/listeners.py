@@ -53,19 +53,21 @@ def fitting(
     Those that no forward needs any more are closed for everybody who holds them.
     host: a file descriptor of the host's network namespace.  Raises OSError, HostLacks.
     """
-    left = [one for one in inherited if one.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)]
+    left = [
+        candidate for candidate in inherited if candidate.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
+    ]
     found: dict[int, socket.socket] = {}
     # Single ports first: a range takes what is left, as it did when the lab started.
     for at in sorted(range(len(forwards)), key=lambda at: forwards[at].last - forwards[at].first):
         wanted = forwards[at]
-        for one in left:
-            if wanted.first <= one.getsockname()[1] <= wanted.last:
-                found[at] = one
-                left.remove(one)
+        for listener in left:
+            if wanted.first <= listener.getsockname()[1] <= wanted.last:
+                found[at] = listener
+                left.remove(listener)
                 break
-    for one in left:
-        one.shutdown(socket.SHUT_RDWR)
-        one.detach()  # the daemon names it again when it starts again
+    for listener in left:
+        listener.shutdown(socket.SHUT_RDWR)
+        listener.detach()  # the daemon names it again when it starts again
     return [found.get(at) or _on_host(host, wanted) for at, wanted in enumerate(forwards)]
 
 

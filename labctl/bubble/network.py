@@ -61,7 +61,9 @@ def ruleset(addresses: Iterable[str]) -> str:
     One ruleset for all nodes; netavark makes none (labctl.lab.bubble).
     """
     networks = [str(ip_interface(address).network) for address in addresses]
-    rules = [f"ip saddr {own} ip daddr != {{ {own}, {MULTICAST} }} masquerade" for own in networks]
+    rules = [
+        f"ip saddr {network} ip daddr != {{ {network}, {MULTICAST} }} masquerade" for network in networks
+    ]
     if not rules:
         return ""
     chain = "\n".join(["type nat hook postrouting priority 100;", *rules])

@@ -20,19 +20,19 @@ def nodes(record: ClassRecord) -> int:
     return len(describe(Lab(), record.lab).nodes)
 
 
-def require_memory(count: int, each: float, free: Sequence[int]) -> None:
+def require_memory(count: int, per_lab: float, free: Sequence[int]) -> None:
     """free: the bytes on each host. Raises HostLacks."""
-    _require(Text("memory"), count, each, HOST_MEMORY, free)
+    _require(Text("memory"), count, per_lab, HOST_MEMORY, free)
 
 
-def require_disk(count: int, each: float, free: Sequence[int]) -> None:
+def require_disk(count: int, per_lab: float, free: Sequence[int]) -> None:
     """free: the bytes on each host. Raises HostLacks."""
-    _require(Text("disk space"), count, each, HOST_DISK, free)
+    _require(Text("disk space"), count, per_lab, HOST_DISK, free)
 
 
-def _require(resource: Text, count: int, each: float, reserve: float, free: Sequence[int]) -> None:
+def _require(resource: Text, count: int, per_lab: float, reserve: float, free: Sequence[int]) -> None:
     # Incus gives each member the same number of instances, whatever its size, so the smallest one decides.
-    most = len(free) * max(0, int((min(free, default=0) - reserve) // each))
+    most = len(free) * max(0, int((min(free, default=0) - reserve) // per_lab))
     if count > most:
         raise HostLacks(
             Text(
@@ -40,7 +40,7 @@ def _require(resource: Text, count: int, each: float, reserve: float, free: Sequ
                 " free. That is enough for {most}.",
                 resource=resource,
                 count=count,
-                needed=(count * each + len(free) * reserve) / GIB,
+                needed=(count * per_lab + len(free) * reserve) / GIB,
                 free=sum(free) / GIB,
                 most=most,
             ),

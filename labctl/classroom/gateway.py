@@ -132,7 +132,9 @@ class Gateway:
         self._reload()
         page = scope["path_params"]["page"]
         given = _token_of(scope).encode()
-        token = next((one for one in self._tokens(page) if secrets.compare_digest(one.encode(), given)), None)
+        token = next(
+            (token for token in self._tokens(page) if secrets.compare_digest(token.encode(), given)), None
+        )
         if token is None:
             error = NotPermitted(
                 Text("This link is not valid."),
@@ -155,8 +157,10 @@ class Gateway:
                 self._pages[student.id] = self._place.page(self._record, student, self.hosts)
         return self._pages[student.id]
 
-    async def _serve_socket(self, app: ASGIApp, scope: Scope, receive: Receive, own: StudentSocket) -> None:
-        revoked = asyncio.ensure_future(own.revoked.wait())
+    async def _serve_socket(
+        self, app: ASGIApp, scope: Scope, receive: Receive, connection: StudentSocket
+    ) -> None:
+        revoked = asyncio.ensure_future(connection.revoked.wait())
 
         async def receive_until_revoked() -> Message:
             received = asyncio.ensure_future(receive())
@@ -167,38 +171,43 @@ class Gateway:
             return {"type": "websocket.disconnect", "code": 1008} if revoked.done() else received.result()
 
         async def send(message: Message) -> None:
-            await own.send(message)
+            await connection.send(message)
             if message["type"] == "websocket.accept":
-                own.accepted = True
-                await self._introduce(own)
-                await self._announce_visitors(own)
+                connection.accepted = True
+                await self._introduce(connection)
+                await self._announce_visitors(connection)
 
-        self._connections.setdefault(own.page, set()).add(own)
+        self._connections.setdefault(connection.page, set()).add(connection)
         try:
             await app(scope, receive_until_revoked, send)
         finally:
-            self._connections[own.page].remove(own)
+            self._connections[connection.page].remove(connection)
             revoked.cancel()
-            await self._announce_visitors(own)
+            await self._announce_visitors(connection)
 
-    async def _introduce(self, own: StudentSocket) -> None:
+    async def _introduce(self, connection: StudentSocket) -> None:
         """Tell a tab whose lab it shows, and record that the student has opened their link."""
-        if own.is_events and (student := self._students.get(own.page)):
-            if own.token == student.token:
+        if connection.is_events and (student := self._students.get(connection.page)):
+            if connection.token == student.token:
                 with contextlib.suppress(OSError):  # a full disk must not lock the student out
                     self._store.note_opened(student)
             message = {"type": "student", "id": student.id, "name": student.name}
-            await _tell(own, message)
+            await _tell(connection, message)
 
     async def _announce_visitors(self, changed: StudentSocket) -> None:
         """Tell the student's tabs whether the teacher has any connection to their lab."""
         connections = self._connections[changed.page]
-        count = int(any(one.token == self._record.token for one in connections))
+        count = int(any(connection.token == self._record.token for connection in connections))
         message = {"type": "visitors", "count": count}
         is_student = changed.page in self._students and changed.token == self._students[changed.page].token
-        for one in [changed] if is_student else list(connections):
-            if one in connections and one.accepted and one.is_events and one.token != self._record.token:
-                await _tell(one, message)
+        for candidate in [changed] if is_student else list(connections):
+            if (
+                candidate in connections
+                and candidate.accepted
+                and candidate.is_events
+                and candidate.token != self._record.token
+            ):
+                await _tell(candidate, message)
 
 
 async def _tell(socket: StudentSocket, message: object) -> None:
@@ -212,7 +221,7 @@ def _number(student: Student) -> int | None:
 
 def _token_of(scope: Scope) -> str:
     if scope["type"] == "websocket":
-        offered = [one for one in scope["subprotocols"] if one.startswith("token.")]
+        offered = [protocol for protocol in scope["subprotocols"] if protocol.startswith("token.")]
         return offered[0].removeprefix("token.") if offered else ""
     return Headers(scope=scope).get("authorization", "").removeprefix("Bearer ")
 

@@ -45,8 +45,8 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
         time=time.time(),
         gateway=gateway.settings.url if gateway else None,
         students=[
-            _status(store, record, one, observed.get(one.id, PlacedLab("unknown")), context)
-            for one in record.enrolled
+            _status(store, record, student, observed.get(student.id, PlacedLab("unknown")), context)
+            for student in record.enrolled
         ],
         problem=problem,
     )
@@ -71,8 +71,8 @@ def _status(
     outline = exercises.outline(record, name) if attempt else None
     points = outline.points if outline else {}
     checks = [
-        FailingCheck(id=key, task=one.task, expected=points.get(key), since=epoch(one.since))
-        for key, one in failing.items()
+        FailingCheck(id=key, task=failure.task, expected=points.get(key), since=epoch(failure.since))
+        for key, failure in failing.items()
     ]
     return StudentStatus(
         **student.model_dump(include={"id", "name", "number"}),
@@ -83,7 +83,7 @@ def _status(
         opened=store.opened(student),
         started=epoch(attempt.started) if attempt else None,
         passed=bool(exam.passed) if exam else passed,
-        failing=sorted(checks, key=lambda one: (one.task is None, one.task or 0)),
+        failing=sorted(checks, key=lambda check: (check.task is None, check.task or 0)),
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
         done=_done(export),
@@ -95,10 +95,12 @@ def _status(
 def report(context: Context, name: str) -> ClassGrades:
     """Includes the students whose labs were removed."""
     record = Store(name).load()
-    students = [_grades(one, progress.record(context, record.lab_of(one))) for one in record.students]
-    started = {exercise for one in students for exercise in one.exercises}
+    students = [
+        _grades(student, progress.record(context, record.lab_of(student))) for student in record.students
+    ]
+    started = {exercise for student in students for exercise in student.exercises}
     days = course_timetable(context=context).days
-    known = [one.id for day in days for one in (*day.core, *day.optional) if one.id in started]
+    known = [entry.id for day in days for entry in (*day.core, *day.optional) if entry.id in started]
     return ClassGrades(name=name, exercises=[*known, *sorted(started.difference(known))], students=students)
 
 
@@ -106,8 +108,12 @@ def _grades(student: Student, export: Export) -> Grades:
     return Grades(
         **student.model_dump(include={"id", "name", "number"}),
         done=_done(export),
-        hints=sum(one.hints for one in export.exercises.values()),
-        solved=[name for name, one in export.activity.items() if one.solves or export.exercises[name].solved],
+        hints=sum(entry.hints for entry in export.exercises.values()),
+        solved=[
+            name
+            for name, activity in export.activity.items()
+            if activity.solves or export.exercises[name].solved
+        ],
         exercises=export.exercises,
         exam=for_teacher(export.exams),
     )
@@ -132,9 +138,11 @@ def as_csv(grades: ClassGrades, context: Context) -> bytes:
         Text("solutions used"),
     )
     rows: list[list[str | int]] = [[*map(context.translate, headings), *grades.exercises]]
-    for one in grades.students:
-        cells = [cell(one.exercises.get(name)) for name in grades.exercises]
-        rows.append([one.id, one.name, one.number, one.done, one.hints, len(one.solved), *cells])
+    for graded in grades.students:
+        cells = [cell(graded.exercises.get(name)) for name in grades.exercises]
+        rows.append(
+            [graded.id, graded.name, graded.number, graded.done, graded.hints, len(graded.solved), *cells]
+        )
     exams = _exam_columns([student.exam for student in grades.students], context)
     return to_csv([[*row, *more] for row, more in zip(rows, exams, strict=True)])
 
@@ -159,4 +167,4 @@ def _exam_columns(exams: Sequence[Sitting | None], context: Context) -> list[lis
 
 
 def _done(export: Export) -> int:
-    return sum(bool(one.passed) for one in export.exercises.values())
+    return sum(bool(entry.passed) for entry in export.exercises.values())

@@ -56,7 +56,9 @@ class _Page:
         return f'{self.text(step.why)}<p class="facts">{where}</p><pre>{html.escape(step.command)}</pre>'
 
     def _section(self, heading: str, *paragraphs: str) -> str:
-        return f"<h2>{self.text(heading)}</h2>" + "".join(f"<p>{self.text(each)}</p>" for each in paragraphs)
+        return f"<h2>{self.text(heading)}</h2>" + "".join(
+            f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs
+        )
 
     def _list(self, heading: str, tag: str, items: Iterable[str]) -> str:
         joined = "".join(f"<li>{item}</li>" for item in items)

@@ -52,12 +52,12 @@ def act(
     if isinstance(action, StartExerciseTask):
         require_known(action.name, record.courses)
     if dry_run:
-        done = [outcome(record, one, action.task) for one in chosen]
+        done = [outcome(record, student, action.task) for student in chosen]
     elif isinstance(action, SubmitExamTask):
         done = _collect_exams(place, record, chosen, on_outcome)
     else:
         done = place.for_each(
-            record, chosen, action.task, lambda one: place.run(record, one, action), on_outcome
+            record, chosen, action.task, lambda student: place.run(record, student, action), on_outcome
         )
     return Outcomes(name=name, dry_run=dry_run, students=done)
 
@@ -108,8 +108,8 @@ def start_exam(
     exam = read_exam(file, record.courses).without_solution()
 
     def start(student: Student) -> None:
-        own = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
-        place.run(record, student, StartExamTask(exam=exam, seed=own, minutes=minutes, again=again))
+        paper = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
+        place.run(record, student, StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again))
 
     if dry_run:
         done = [outcome(record, student, "exam") for student in chosen]
@@ -131,5 +131,7 @@ def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run:
             code="class.no_other_host",
         )
     if dry_run:
-        return Outcomes(name=name, dry_run=True, students=[outcome(record, one, "copy") for one in chosen])
+        return Outcomes(
+            name=name, dry_run=True, students=[outcome(record, student, "copy") for student in chosen]
+        )
     return Outcomes(name=name, dry_run=False, students=place.for_each(record, chosen, "copy", place.copy))

@@ -61,10 +61,10 @@ def up(
         if not dry_run:
             record = store.change(lambda now: described(now).model_copy(update={"key": before.key}))
             process.start(store, record, context.say)
-            done = {one.id: one for one in place.start(pending)}
+            done = {started.id: started for started in place.start(pending)}
     students = [
-        _with_step(done.get(one.id) or outcome(record, one, "none"), pending.get(one.id))
-        for one in record.enrolled
+        _with_step(done.get(student.id) or outcome(record, student, "none"), pending.get(student.id))
+        for student in record.enrolled
     ]
     given = None if dry_run else links_of(record, record.enrolled)
     return ClassStarted(
@@ -89,7 +89,7 @@ def _check(before: ClassRecord, record: ClassRecord) -> None:
     def place(of: ClassRecord) -> tuple[str, bool] | None:
         return (of.incus.project, of.incus.trusted) if of.incus else None
 
-    has_labs = any(one.instance if before.incus else one.ready for one in before.students)
+    has_labs = any(student.instance if before.incus else student.ready for student in before.students)
     if has_labs and place(before) != place(record):
         raise UsageError(
             Text(
@@ -117,10 +117,10 @@ def down(
         record = store.load()
         chosen = record.select(students) if students else list(record.students)
         if dry_run:
-            planned = [outcome(record, one, "stop" if keep else "remove") for one in chosen]
+            planned = [outcome(record, student, "stop" if keep else "remove") for student in chosen]
             return Outcomes(name=name, dry_run=True, students=planned)
         if not keep:
-            ids = [one.id for one in chosen]
+            ids = [student.id for student in chosen]
             record = store.change(lambda now: now.with_students(ids, lambda: {"token": "", "ready": False}))
         if not students:
             process.stop(store)
@@ -150,12 +150,12 @@ def links(
     """The links. renew: replace these students' links; pages that were opened with the old ones close."""
     store = Store(name)
     record = store.load()
-    ids = [one.id for one in record.select(students) if one.token]
+    ids = [student.id for student in record.select(students) if student.token]
     if renew and not dry_run:
         record = store.change(lambda now: now.with_students(ids, lambda: {"token": new_token()}))
     if renew_teacher and not dry_run:
         record = store.change(lambda now: now.model_copy(update={"token": new_token()}))
-    return links_of(record, [one for one in record.students if one.id in ids])
+    return links_of(record, [student for student in record.students if student.id in ids])
 
 
 def links_of(record: ClassRecord, students: Sequence[Student]) -> StudentLinks:
@@ -164,8 +164,13 @@ def links_of(record: ClassRecord, students: Sequence[Student]) -> StudentLinks:
         name=record.name,
         teacher=f"{url}/teacher/#token={record.token}",
         students=[
-            StudentLink(id=one.id, name=one.name, number=one.number, url=f"{url}/{one.id}/#token={one.token}")
-            for one in students
+            StudentLink(
+                id=student.id,
+                name=student.name,
+                number=student.number,
+                url=f"{url}/{student.id}/#token={student.token}",
+            )
+            for student in students
         ],
     )
 

@@ -52,12 +52,15 @@ class LocalPage:
 class ThisHost(ClassBackend):
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         running = states(current())
-        return {one.id: PlacedLab(_state(one, running.get(record.lab_of(one)))) for one in record.enrolled}
+        return {
+            student.id: PlacedLab(_state(student, running.get(record.lab_of(student))))
+            for student in record.enrolled
+        }
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         if overcommit:
             return
-        nodes, found = capacity.nodes(record), [one.state for one in pending.values()]
+        nodes, found = capacity.nodes(record), [lab.state for lab in pending.values()]
         directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
         memory, disk = psutil.virtual_memory().available, shutil.disk_usage(directory).free
         capacity.require_memory(len(found) - found.count("starting"), nodes * capacity.NODE_MEMORY, [memory])
@@ -66,7 +69,7 @@ class ThisHost(ClassBackend):
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """The first lab starts alone: it builds the image and decides the family for all."""
         record, on_event = self.store.load(), current().on_event
-        rest = [one for one in record.enrolled if one.id in pending]
+        rest = [student for student in record.enrolled if student.id in pending]
         fatal: list[HostLacks | BadFile | UsageError] = []
 
         def start(student: Student) -> None:
@@ -96,7 +99,7 @@ class ThisHost(ClassBackend):
     def end(self, record: ClassRecord, students: Sequence[Student], *, keep: bool) -> list[StudentOutcome]:
         task = Remove(keep=keep)
         return self.for_each(
-            record, students, "stop" if keep else "remove", lambda one: self.run(record, one, task)
+            record, students, "stop" if keep else "remove", lambda student: self.run(record, student, task)
         )
 
     def page(self, record: ClassRecord, student: Student, hosts: Sequence[str]) -> Page:

@@ -51,7 +51,7 @@ class ClassBackend(ABC):
 
     def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """The students whose labs have to be started."""
-        return {key: one for key, one in self.observe(record).items() if one.state != "running"}
+        return {key: lab for key, lab in self.observe(record).items() if lab.state != "running"}
 
     @abstractmethod
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:

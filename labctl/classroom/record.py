@@ -84,7 +84,7 @@ class IncusSettings(Model):
     @classmethod
     def with_remotes(cls, settings: IncusSettings | None, remotes: Sequence[str]) -> IncusSettings | None:
         """The settings with the remotes of --incus, which may end with a colon. Raises UsageError."""
-        names = tuple(one.removesuffix(":") for one in remotes)
+        names = tuple(remote.removesuffix(":") for remote in remotes)
         for name in names:
             if not re.fullmatch(INCUS_NAME, name):
                 raise UsageError(
@@ -152,7 +152,7 @@ class ClassRecord(Model):
         return f"{self.name}-{self.key}-{student.id}"
 
     def student(self, student_id: str) -> Student:
-        return next(one for one in self.students if one.id == student_id)
+        return next(student for student in self.students if student.id == student_id)
 
     def select(self, words: Sequence[str]) -> list[Student]:
         """The students with these ids, numbers or names; all enrolled ones by default. Raises UsageError."""
@@ -160,25 +160,27 @@ class ClassRecord(Model):
 
     def _find(self, word: str) -> Student:
         wanted = clean(word).casefold()
-        found = [one for one in self.students if one.id == wanted.zfill(2)] or [
-            one
-            for one in self.students
-            if wanted and (wanted == one.name.casefold() or _key(wanted) == _key(one.number))
+        found = [student for student in self.students if student.id == wanted.zfill(2)] or [
+            student
+            for student in self.students
+            if wanted and (wanted == student.name.casefold() or _key(wanted) == _key(student.number))
         ]
         if not found:
-            names = [one.name for one in self.students]
+            names = [student.name for student in self.students]
             fix = f"labctl class status{class_flag(self.name)}"
             raise unknown(Text("student"), word, (), also=names, fix=fix, code="class.student_not_found")
         if len(found) > 1:
             raise UsageError(
                 Text("Several students are named {name!r}.", name=word),
-                fix=Text("use one of their ids: {ids}", ids=", ".join(one.id for one in found)),
+                fix=Text("use one of their ids: {ids}", ids=", ".join(student.id for student in found)),
                 code="class.ambiguous_student",
             )
         return found[0]
 
     def with_students(self, ids: Sequence[str], change: Callable[[], dict[str, object]]) -> ClassRecord:
-        students = [one.model_copy(update=change()) if one.id in ids else one for one in self.students]
+        students = [
+            student.model_copy(update=change()) if student.id in ids else student for student in self.students
+        ]
         return self.model_copy(update={"students": tuple(students)})
 
     def with_student(self, student_id: str, **values: object) -> ClassRecord:
@@ -189,19 +191,24 @@ class ClassRecord(Model):
 
         Students are recognized by their number, else by their name; namesakes by their order.
         """
-        unmatched = {one.id: one for one in self.students}
-        by_number = {_key(one.number): one for one in reversed(self.students) if one.number}
+        unmatched = {student.id: student for student in self.students}
+        by_number = {_key(student.number): student for student in reversed(self.students) if student.number}
         known = [by_number.get(_key(entry.number)) for entry in entries]
         for student in filter(None, known):
             del unmatched[student.id]
         by_name: dict[str, list[Student]] = {}
         for student in unmatched.values():
             by_name.setdefault(student.name.casefold(), []).append(student)
-        students = {one.id: one for one in self.students}
+        students = {student.id: student for student in self.students}
         for entry, numbered in zip(entries, known, strict=True):
             namesakes = by_name.get(entry.name.casefold(), [])
             found = numbered or next(
-                (one for one in namesakes if one.id in unmatched and not (one.number and entry.number)), None
+                (
+                    namesake
+                    for namesake in namesakes
+                    if namesake.id in unmatched and not (namesake.number and entry.number)
+                ),
+                None,
             )
             if found is None and len(students) >= MAX_STUDENTS:
                 raise UsageError(
@@ -211,7 +218,7 @@ class ClassRecord(Model):
             unmatched.pop(found.id, None)
             values = {"name": entry.name, "number": entry.number or found.number}
             students[found.id] = found.model_copy(update={**values, "token": found.token or new_token()})
-        absent = [one for one in unmatched.values() if one.token]
+        absent = [student for student in unmatched.values() if student.token]
         return self.model_copy(update={"students": tuple(students.values())}), absent
 
 

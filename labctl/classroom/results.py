@@ -54,7 +54,7 @@ class Outcomes(Result):
 
     @property
     def failed(self) -> list[StudentOutcome]:
-        return [one for one in self.students if one.error]
+        return [outcome for outcome in self.students if outcome.error]
 
 
 class StudentLink(Person):

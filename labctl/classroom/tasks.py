@@ -147,7 +147,9 @@ class ListFaults(Model):
     language: Code
 
     def run(self, lab: Lab, _: ClassLabSpec) -> JsonValue:
-        kinds = [one for one in lab.list_faults().kinds if not one.lacks and DETAILED.isdisjoint(one.options)]
+        kinds = [
+            kind for kind in lab.list_faults().kinds if not kind.lacks and DETAILED.isdisjoint(kind.options)
+        ]
         found: JsonValue = json.loads(
             encoded({"faults": kinds, "nodes": [node.name for node in lab.nodes]}, self.language)
         )

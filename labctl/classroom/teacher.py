@@ -121,7 +121,7 @@ class Teacher:
             record = self._store.load()
             days = course_timetable(courses=record.courses, context=self._context).days
             with self._context.active():
-                needs = {one.id: one.needs for one in exercises.fits(record) if one.needs}
+                needs = {fit.id: fit.needs for fit in exercises.fits(record) if fit.needs}
             return {
                 "days": days,
                 "needs": needs,
@@ -167,14 +167,20 @@ class Teacher:
         students = record.select(action.students)
         if self._task and not self._task.done():
             raise Busy(Text("The previous action is still running."), code="class.busy")
-        self._job = Job(step=action.step, waiting=[one.id for one in students])
+        self._job = Job(step=action.step, waiting=[student.id for student in students])
         loop = asyncio.get_running_loop()
 
         def note(outcome: StudentOutcome) -> None:
             loop.call_soon_threadsafe(self._note, outcome)
 
         def work() -> None:
-            labs.act(self._context, record.name, [one.id for one in students], action.task(), on_outcome=note)
+            labs.act(
+                self._context,
+                record.name,
+                [student.id for student in students],
+                action.task(),
+                on_outcome=note,
+            )
 
         async def run() -> None:
             try:
@@ -187,5 +193,5 @@ class Teacher:
 
     def _note(self, outcome: StudentOutcome) -> None:
         if job := self._job:
-            waiting = [one for one in job.waiting if one != outcome.id]
+            waiting = [student_id for student_id in job.waiting if student_id != outcome.id]
             self._job = job.model_copy(update={"waiting": waiting, "outcomes": [*job.outcomes, outcome]})

@@ -35,9 +35,15 @@ def timetable(
         return
     for day in result.days:
         rows = [
-            [one.id, one.title, str(one.minutes or ""), kind, "" if one.lab == "default" else one.lab]
+            [
+                entry.id,
+                entry.title,
+                str(entry.minutes or ""),
+                kind,
+                "" if entry.lab == "default" else entry.lab,
+            ]
             for kind, entries in ((Text("core"), day.core), (Text("optional"), day.optional))
-            for one in entries
+            for entry in entries
         ]
         title = Text(
             "{day}: {title} ({minutes} min of core)", day=day.id, title=day.title, minutes=day.minutes

@@ -52,7 +52,7 @@ def outcomes(result: Outcomes, *, as_json: bool) -> int:
         console.document(result.document())
         return FAILED if result.failed else OK
     if result.dry_run:
-        rows = [[one.id, _who(one), one.lab, STEPS[one.step]] for one in result.students]
+        rows = [[student.id, _who(student), student.lab, STEPS[student.step]] for student in result.students]
         console.table([Text("id"), Text("student"), Text("lab"), Text("planned action")], rows)
         recoveries(result)
         return OK
@@ -63,26 +63,26 @@ def outcomes(result: Outcomes, *, as_json: bool) -> int:
 
 def recoveries(result: Outcomes) -> None:
     """Say how much work each student of a lost host has to repeat."""
-    for one in result.students:
-        if one.step == "recover" and not one.error:
+    for student in result.students:
+        if student.step == "recover" and not student.error:
             state = (
                 Text(
                     "the host was lost; the lab continues from a copy that is {minutes:.0f} min old",
-                    minutes=_minutes(one.copied, time.time()),
+                    minutes=_minutes(student.copied, time.time()),
                 )
-                if one.copied
+                if student.copied
                 else Text(
                     "the host was lost, and there is no copy; the lab is recreated, and the grades are kept"
                 )
             )
-            console.warning(Text("{id} {name}: {state}", id=one.id, name=one.name, state=state))
+            console.warning(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
 
 
 def failures(result: Outcomes) -> int:
     """Print each student's error. Returns the exit code."""
-    for one in result.students:
-        if error := one.error:
-            message = Text("{id} {name}: {state}", id=one.id, name=one.name, state=error.message)
+    for student in result.students:
+        if error := student.error:
+            message = Text("{id} {name}: {state}", id=student.id, name=student.name, state=error.message)
             console.error(LabError(message, details=error.details, fix=error.fix, code=error.code))
     return FAILED if result.failed else OK
 
@@ -91,8 +91,8 @@ def links(result: StudentLinks, *, with_teacher: bool = True) -> None:
     """Not a table, which would break a link across lines. Standard output gets only the students' rows."""
     from labctl.classroom.spreadsheet import to_tabs
 
-    for one in result.students:
-        console.line(to_tabs([one.id, _who(one), one.url]))
+    for student in result.students:
+        console.line(to_tabs([student.id, _who(student), student.url]))
     if with_teacher:
         console.aside(
             Text("The teacher's link opens every lab; do not hand it out:\n{url}", url=result.teacher)
@@ -102,10 +102,10 @@ def links(result: StudentLinks, *, with_teacher: bool = True) -> None:
 def limits(result: ClassStarted) -> None:
     """Say which exercises the labs can run, and what students can do to this host."""
     unfit: dict[str, list[str]] = {}
-    for one in result.exercises:
-        if one.needs:
-            unfit.setdefault(one.needs, []).append(one.id)
-    fit = [one.id for one in result.exercises if not one.needs]
+    for exercise in result.exercises:
+        if exercise.needs:
+            unfit.setdefault(exercise.needs, []).append(exercise.id)
+    fit = [fit.id for fit in result.exercises if not fit.needs]
     console.note(
         Text("The labs can run {count} of {total} exercises.", count=len(fit), total=len(result.exercises))
     )
@@ -117,7 +117,7 @@ def limits(result: ClassStarted) -> None:
         )
     for needs, names in unfit.items():
         console.note(Joined("", ["  ", needs, ": ", ", ".join(names)]))
-    if core := [one for one in result.exercises if one.core and one.needs]:
+    if core := [fit for fit in result.exercises if fit.core and fit.needs]:
         console.warning(
             Text(
                 "The labs cannot run {count} core exercises of the timetable. Those need the built-in lab"
@@ -132,21 +132,21 @@ def limits(result: ClassStarted) -> None:
 
 
 def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
-    has_hosts = any(one.host for one in result.students)
+    has_hosts = any(student.host for student in result.students)
     rows = [
         [
-            one.id,
-            _who(one),
-            STATES[one.state],
-            Text("opened") if one.opened else "",
-            Text("exam") if one.exam else one.exercise or "",
-            _progress(one, result.time),
-            str(one.hints or ""),
-            Text("used") if one.solved else "",
-            str(one.done),
-            *([one.host or "", _copy(one, result.time)] if has_hosts else []),
+            student.id,
+            _who(student),
+            STATES[student.state],
+            Text("opened") if student.opened else "",
+            Text("exam") if student.exam else student.exercise or "",
+            _progress(student, result.time),
+            str(student.hints or ""),
+            Text("used") if student.solved else "",
+            str(student.done),
+            *([student.host or "", _copy(student, result.time)] if has_hosts else []),
         ]
-        for one in result.students
+        for student in result.students
     ]
     headings = [Text("id"), Text("student"), Text("lab"), Text("link"), Text("exercise")]
     is_exam = all(student.exam for student in result.students) and bool(result.students)
@@ -162,7 +162,7 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
 def status_warnings(result: ClassStatus) -> Iterator[str]:
     if result.problem:
         yield result.problem.message
-    if any(one.state == "lost" for one in result.students):
+    if any(student.state == "lost" for student in result.students):
         yield Text("Run `labctl class up` again to start the labs of the lost host elsewhere.")
     if result.students and not result.gateway:
         command = f"labctl class serve{class_flag(result.name)}"
@@ -171,7 +171,8 @@ def status_warnings(result: ClassStatus) -> Iterator[str]:
 
 def grades(result: ClassGrades) -> None:
     rows = [
-        [one.id, _who(one), str(one.done), str(one.hints), ", ".join(one.solved)] for one in result.students
+        [student.id, _who(student), str(student.done), str(student.hints), ", ".join(student.solved)]
+        for student in result.students
     ]
     headings = [Text("id"), Text("student"), Text("passed"), Text("hints"), Text("solutions used")]
     if any(student.exam for student in result.students):

@@ -72,7 +72,9 @@ class DefaultingGroup(Group):
     def __init__(self, **settings: Any) -> None:
         super().__init__(**settings)
         self.params = [
-            each for each in self.commands[self.options_of].params if isinstance(each, TyperOption)
+            parameter
+            for parameter in self.commands[self.options_of].params
+            if isinstance(parameter, TyperOption)
         ]
 
     def route(self, words: list[str], flags: set[str]) -> list[str]:
@@ -95,7 +97,9 @@ class DefaultingGroup(Group):
     def _split(self, args: list[str]) -> tuple[list[str], list[tuple[str, list[str]]]]:
         """The positional arguments, and each option's flag with all its words."""
         declared = [parameter for command in (self, *self.commands.values()) for parameter in command.params]
-        with_value = {flag for each in declared if not getattr(each, "is_flag", True) for flag in each.opts}
+        with_value = {
+            flag for option in declared if not getattr(option, "is_flag", True) for flag in option.opts
+        }
         words: list[str] = []
         options = []
         rest = iter(args)

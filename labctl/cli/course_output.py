@@ -109,7 +109,7 @@ def needing_another_lab(skipped: Sequence[results.Unavailable], command: str) ->
     return Text(
         "These exercises need a second lab, which `{command}` offers after the others: {names}",
         command=command,
-        names=", ".join(each.id for each in skipped),
+        names=", ".join(check.id for check in skipped),
     )
 
 
@@ -222,7 +222,9 @@ def success(result: results.Debrief, following: results.NextSteps, lab: str) -> 
     console.prose(Text("All checks passed. Exercise {id} is done.", id=result.exercise))
     if result.solution and (history := _history(result)):
         _excerpt(Text("Your commands"), history)
-        _excerpt(Text("The reference solution"), [f"{_prompt(one)} {one.command}" for one in result.solution])
+        _excerpt(
+            Text("The reference solution"), [f"{_prompt(step)} {step.command}" for step in result.solution]
+        )
     if result.lesson:
         _lesson(result.lesson)
         command = f"labctl debrief{lab_flag(result.lab)}"
@@ -233,14 +235,14 @@ def success(result: results.Debrief, following: results.NextSteps, lab: str) -> 
         )
     console.line("")
     if following.day_complete and all(
-        each.target not in ("path", following.day) for each in following.suggestions
+        suggestion.target not in ("path", following.day) for suggestion in following.suggestions
     ):
         day_complete(following.day, lab, following.skipped)
-    for each in following.suggestions:
+    for offered in following.suggestions:
         console.prose(
-            Text("Next on the beginners' path: `{next}` (resets the lab)", next=each.command)
-            if each.target == "path"
-            else Text("Next: `{next}` (resets the lab)", next=each.command)
+            Text("Next on the beginners' path: `{next}` (resets the lab)", next=offered.command)
+            if offered.target == "path"
+            else Text("Next: `{next}` (resets the lab)", next=offered.command)
         )
 
 

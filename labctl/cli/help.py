@@ -84,7 +84,9 @@ class Command(TyperCommand):
         return super().parse_args(ctx, args)
 
     def get_usage(self, ctx: Any) -> str:
-        arguments = [argument_usage(each) for each in self.params if isinstance(each, TyperArgument)]
+        arguments = [
+            argument_usage(parameter) for parameter in self.params if isinstance(parameter, TyperArgument)
+        ]
         if not arguments and ctx.allow_extra_args:
             arguments = ["[-- ARGUMENT…]"]
         return console.translate(Text("Usage: ")) + " ".join([ctx.command_path, "[OPTIONS]", *arguments])
@@ -110,8 +112,8 @@ class Group(TyperGroup):
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _prepare(self, ctx)
-        for each in self.commands.values():
-            each.help = _translated(each.help)
+        for command in self.commands.values():
+            command.help = _translated(command.help)
         if ctx.parent is None:
             listed: dict[str, Any] = {}
             for heading, names in sections().items():

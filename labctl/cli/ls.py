@@ -26,14 +26,14 @@ def ls(as_json: JsonOption = False) -> None:
     else:
         rows = [
             [
-                each.lab,
-                Text("up") if each.state == "up" else Text("off"),
-                str(each.nodes),
-                each.family,
-                " ".join(f"127.0.0.1:{port.host_port}" for port in each.forwards if port.is_pcsd),
-                each.version,
+                entry.lab,
+                Text("up") if entry.state == "up" else Text("off"),
+                str(entry.nodes),
+                entry.family,
+                " ".join(f"127.0.0.1:{port.host_port}" for port in entry.forwards if port.is_pcsd),
+                entry.version,
             ]
-            for each in result.labs
+            for entry in result.labs
         ]
         console.table(
             [Text("lab"), Text("state"), Text("nodes"), Text("family"), "pcsd", Text("version")], rows

@@ -187,7 +187,7 @@ def _print_help() -> None:
 
 
 def _completions(line: str, word: str) -> Iterator[str]:
-    before = [one for one in line.split() if one not in ("labctl", "./lab")]
+    before = [word for word in line.split() if word not in ("labctl", "./lab")]
     for name in map(str.split, ALLOWED):
         if name[: len(before)] == before and len(name) > len(before) and name[len(before)].startswith(word):
             yield f"{name[len(before)]} "

@@ -68,7 +68,10 @@ def list_(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False) -> None:
     for damaged in result.damaged:
         console.warning(damaged.problem)
     if result.snapshots:
-        rows = [[one.name, _age(one.age), one.size_text, _cluster(one), one.note] for one in result.snapshots]
+        rows = [
+            [snapshot.name, _age(snapshot.age), snapshot.size_text, _cluster(snapshot), snapshot.note]
+            for snapshot in result.snapshots
+        ]
         console.table(
             [Text("snapshot"), Text("age"), Text("size"), Text("cluster"), Text("description")], rows
         )

@@ -77,13 +77,13 @@ def _print(result: Status) -> None:
     if result.problems:
         console.heading(Text("Problems:"))
         console.checks(result.problems)
-    for each in result.forwards if result.state != "stopped" else ():
+    for forward in result.forwards if result.state != "stopped" else ():
         console.line(
             Text(
                 "127.0.0.1:{port} is forwarded to {address}:{inside}",
-                port=each.host_port,
-                address=each.address,
-                inside=each.port,
+                port=forward.host_port,
+                address=forward.address,
+                inside=forward.port,
             )
         )
     text.print_events(result.events or ())

@@ -25,7 +25,7 @@ MAX_EVENTS = 20
 WITHOUT_CLUSTER = ("stopped", "absent", "nodes")
 # The translatable names of the states in `status --json`.
 STATES = {
-    **{str(each): each for each in (
+    **{str(word): word for word in (
         Text("up"), Text("degraded"), Text("stopped"), Text("absent"), Text("off"),
         Text("on"), Text("frozen"), Text("missing"),
         Text("online"), Text("offline"), Text("enabled"), Text("disabled"), Text("failed"),
@@ -39,7 +39,7 @@ def storage_lines(storage: StorageStatus) -> list[str]:
     if storage.target is None:
         return [Text("shared disks: none ({reason})", reason=storage.reason)] if storage.reason else []
     target, sessions = storage.target, storage.sessions or []
-    absent = [each.node for each in sessions if not each.logged_in]
+    absent = [session.node for session in sessions if not session.logged_in]
     counts = {"there": len(sessions) - len(absent), "count": len(sessions)}
     lines: list[str] = [
         Text("shared disks: {iqn} at {portal}", iqn=target.iqn, portal=target.portal)
@@ -87,7 +87,7 @@ def cluster_lines(status: Status) -> list[str]:
     """One line per cluster if there are several. A single cluster is part of the headline."""
     if status.state in WITHOUT_CLUSTER:
         return []
-    return [_with_cluster(each.name, each, status.nodes) for each in status.clusters or ()]
+    return [_with_cluster(cluster.name, cluster, status.nodes) for cluster in status.clusters or ()]
 
 
 def _with_cluster(lab: str, cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
@@ -117,8 +117,8 @@ def _fencing(cluster: ClusterStatus, nodes: Sequence[NodeStatus]) -> str:
     members = [node for node in members if node.member_kind != "remote"]  # it runs no fence device
     idle = all(node.cluster in ("standby", "offline") for node in members)
     has_device = any(
-        each.agent.startswith("stonith:") and (each.nodes or (idle and not each.disabled))
-        for each in cluster.resources
+        resource.agent.startswith("stonith:") and (resource.nodes or (idle and not resource.disabled))
+        for resource in cluster.resources
     )
     if cluster.fencing == "enabled" and not has_device:
         return Text("enabled, but no fence device is running")
@@ -131,7 +131,7 @@ def _short(hosts: Sequence[str]) -> str:
 
 def node_table(status: Status) -> tuple[list[str], list[list[str]]]:
     rows = []
-    clusters = {each.name: each for each in status.clusters or ()}
+    clusters = {cluster.name: cluster for cluster in status.clusters or ()}
     for node in status.nodes:
         cluster = clusters.get(getattr(node, "cluster_name", ""), status.cluster)
         membership = "-" if cluster.configured is False else STATES[node.cluster or "offline"]
@@ -170,9 +170,9 @@ def address_legend(status: Status) -> list[str]:
 def resource_table(resources: Sequence[ResourceStatus]) -> tuple[list[str], list[list[str]]]:
     """A clone's instances in the same state share a row. Roles are not translated, to match pcs."""
     nodes: dict[tuple[str, str, str], list[str]] = {}
-    for each in resources:
-        nodes.setdefault((each.id, each.agent, _state(each)), []).extend(each.nodes)
-    rows = [[*key, _short(sorted(own))] for key, own in nodes.items()]
+    for resource in resources:
+        nodes.setdefault((resource.id, resource.agent, _state(resource)), []).extend(resource.nodes)
+    rows = [[*key, _short(sorted(names))] for key, names in nodes.items()]
     return [Text("resource"), Text("agent"), Text("state"), Text("runs on")], rows
 
 
@@ -206,13 +206,15 @@ def _state(resource: ResourceStatus) -> str:
 
 def problem_lines(status: Status) -> list[str]:
     """The root causes."""
-    roots = [each for each in status.problems if each.caused_by is None]
-    return [Text("{check}: {message}", check=each.id, message=each.message) for each in roots]
+    roots = [problem for problem in status.problems if problem.caused_by is None]
+    return [Text("{check}: {message}", check=problem.id, message=problem.message) for problem in roots]
 
 
 def print_events(events: Sequence[ClusterEvent]) -> None:
     """The most recent events in the host's time zone, with the date unless it is today."""
-    shown = [(datetime.fromisoformat(each.time).astimezone(), each.message) for each in events[-MAX_EVENTS:]]
+    shown = [
+        (datetime.fromisoformat(event.time).astimezone(), event.message) for event in events[-MAX_EVENTS:]
+    ]
     if shown:
         console.heading(Text("Recent events (times in {zone}):", zone=shown[-1][0].tzname()))
     today = datetime.now().astimezone().date()

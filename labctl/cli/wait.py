@@ -54,8 +54,8 @@ def resource(
 ) -> None:
     """Wait until a resource is started, and print the nodes that run it."""
     result = open_lab(lab).wait_for_resource(name, state=state, on=on, not_on=not_on, timeout=timeout)
-    for each in () if as_json else result.nodes:
-        console.line(each)
+    for node_name in () if as_json else result.nodes:
+        console.line(node_name)
     _done(result, as_json)
 
 

@@ -36,7 +36,9 @@ def with_files(root: Item, path: Path, *, most: int) -> tuple[Item, list[Mistake
     most: the size limit of each file, in bytes.
     """
     there = path.with_suffix(FOLDER).glob("*")
-    files = sorted(one for one in there if one.suffix.lower() in YAML and not one.name.startswith((".", "_")))
+    files = sorted(
+        file for file in there if file.suffix.lower() in YAML and not file.name.startswith((".", "_"))
+    )
     if not files or not isinstance(root.value, Mapping):
         return root, []
     cases: dict[str, MappingEntry] = {}
@@ -59,8 +61,8 @@ def key_path(exercise: Exercise, case: str, at: KeyPath) -> KeyPath:
         return (KEY, case, *at)
     if key not in Case.model_fields or not rest or not isinstance(rest[0], int):
         return at
-    number, own = rest[0], len(getattr(exercise, str(key)))
-    return at if number < own else (KEY, case, key, number - own, *rest[1:])
+    number, common = rest[0], len(getattr(exercise, str(key)))
+    return at if number < common else (KEY, case, key, number - common, *rest[1:])
 
 
 def order(exercise: Exercise) -> list[str]:

@@ -55,11 +55,11 @@ class Catalog:
     @property
     def days(self) -> tuple[str, ...]:
         """The days of the built-in course, followed by any that a teacher has added."""
-        return tuple(dict.fromkeys([*TITLES, *(each.day for each in self.exercises)]))
+        return tuple(dict.fromkeys([*TITLES, *(exercise.day for exercise in self.exercises)]))
 
     @property
     def ids(self) -> list[str]:
-        return [each.id for each in self.exercises]
+        return [exercise.id for exercise in self.exercises]
 
     def of_day(self, day: str) -> tuple[Exercise, ...]:
         """The exercises of a day or of the beginners' path, in order."""
@@ -70,7 +70,7 @@ class Catalog:
                 if exercise.path is not None
             )
             return tuple(exercise for *_, exercise in ranked)
-        return tuple(each for each in self.exercises if each.day == day)
+        return tuple(exercise for exercise in self.exercises if exercise.day == day)
 
     def find(self, word: str) -> Exercise:
         """Find an exercise by id or unique name, optionally followed by /CASE.
@@ -78,22 +78,30 @@ class Catalog:
         Raises UsageError, or BadFile if it is a teacher's exercise whose file has errors.
         """
         before, _, case = word.rpartition("/")
-        if several := [each for each in self.exercises if each.cases and before in (each.id, each.name)]:
+        if several := [
+            exercise
+            for exercise in self.exercises
+            if exercise.cases and before in (exercise.id, exercise.name)
+        ]:
             return cases.chosen(several[0], case)
-        named = [each for each in self.exercises if word in (each.id, each.name)]
+        named = [exercise for exercise in self.exercises if word in (exercise.id, exercise.name)]
         if len(named) == 1:
             return named[0]
         if named:
             raise UsageError(
                 Text("Several exercises are named {word!r}.", word=word),
-                details=Text("Matching exercises: {names}", names=", ".join(each.id for each in named)),
+                details=Text(
+                    "Matching exercises: {names}", names=", ".join(exercise.id for exercise in named)
+                ),
                 fix=f"labctl exercise {named[0].id}",
                 code="exercise.ambiguous_name",
             )
-        if wrong := [one for one in self.broken if Path(one.where.file).stem == word.rpartition("/")[2]]:
+        if wrong := [
+            mistake for mistake in self.broken if Path(mistake.where.file).stem == word.rpartition("/")[2]
+        ]:
             raise bad_course(wrong)
-        known = [each.id for each in self.exercises]
-        also = [*(each.name for each in self.exercises), *self.days, PATH]
+        known = [exercise.id for exercise in self.exercises]
+        also = [*(exercise.name for exercise in self.exercises), *self.days, PATH]
         raise unknown(
             Text("exercise"), word, known, also=also, fix="labctl exercise list", code="exercise.not_found"
         )
@@ -124,14 +132,15 @@ def load(
         added += exercises
         broken += errors
     own_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
-    if only and set(only) <= {*own_files, *(each.id for each in added)}:
+    if only and set(only) <= {*own_files, *(exercise.id for exercise in added)}:
         own_files = {name: path for name, path in own_files.items() if name in only}
-    own = _built_in(tuple(own_files.values()), None if variables is None else frozenset(variables))
-    found = {each.id: each for each in (*own, *added)}
+    built_in = _built_in(tuple(own_files.values()), None if variables is None else frozenset(variables))
+    found = {exercise.id: exercise for exercise in (*built_in, *added)}
     ranked = sorted(
-        found.values(), key=lambda each: (each.day, each.id not in own_files, each.place, each.name)
+        found.values(),
+        key=lambda exercise: (exercise.day, exercise.id not in own_files, exercise.place, exercise.name),
     )
-    return Catalog(tuple(ranked), tuple(broken), frozenset(each.id for each in added))
+    return Catalog(tuple(ranked), tuple(broken), frozenset(exercise.id for exercise in added))
 
 
 @functools.lru_cache  # a web server needs them for every list and suggestion

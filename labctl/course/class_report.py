@@ -44,8 +44,8 @@ class ClassResults:
 
     def records(self) -> Iterator[tuple[str, CourseProgress]]:
         """Each student's merged progress, sorted by name."""
-        for name, one in sorted(self.exports.items()):
-            yield name, CourseProgress(lab=str(one.get("lab", "")), exercises=_records(one))
+        for name, merged in sorted(self.exports.items()):
+            yield name, CourseProgress(lab=str(merged.get("lab", "")), exercises=_records(merged))
 
 
 def merge(folder: Path) -> ClassResults:
@@ -61,12 +61,12 @@ def merge(folder: Path) -> ClassResults:
     damaged: list[str] = []
     for path in _files_below(folder, damaged):
         try:
-            one = _read(path)
+            export = _read(path)
         except (OSError, ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             damaged.append(_skipped(path, _reason(error)))
             continue
-        found.setdefault(key(one["student"]), []).append(one)
-    exports = {one["student"]: one for one in map(_merged, found.values())}
+        found.setdefault(key(export["student"]), []).append(export)
+    exports = {merged["student"]: merged for merged in map(_merged, found.values())}
     hosts = {_merged(several)["student"]: _hosts(several) for several in found.values()}
     mixed = {student: names for student, names in hosts.items() if len(names) > 1}
     return ClassResults(exports, tuple(damaged), mixed)
@@ -106,38 +106,40 @@ def _read(path: Path) -> Export:
         raise ValueError(Text("it is not a regular file"))
     if path.stat().st_size > MAX_BYTES:
         raise ValueError(Text("the file is larger than {most} KiB", most=MAX_BYTES // 1024))
-    one: Export = json.loads(path.read_bytes())
-    if one["format"] != FORMAT:
+    export: Export = json.loads(path.read_bytes())
+    if export["format"] != FORMAT:
         raise ValueError(
             Text(
                 "the export has format version {format}, which is from another version of labctl",
-                format=one["format"],
+                format=export["format"],
             )
         )
     return {
         "format": FORMAT,
-        "student": tidy(one["student"]),
-        **({"host": str(one["host"])} if one.get("host") else {}),
-        "lab": str(one.get("lab", "")),
-        "exported": str(one["exported"]),
-        **entries(_records(one)),
-        **exam_entries(_exams(one)),
+        "student": tidy(export["student"]),
+        **({"host": str(export["host"])} if export.get("host") else {}),
+        "lab": str(export.get("lab", "")),
+        "exported": str(export["exported"]),
+        **entries(_records(export)),
+        **exam_entries(_exams(export)),
     }
 
 
 def _exams(document: Export) -> list[exam_record.Sitting]:
     """Keys that a later version has added are ignored."""
-    return [exam_record.Sitting.model_validate(each, extra="ignore") for each in document.get("exams", ())]
+    return [
+        exam_record.Sitting.model_validate(sitting, extra="ignore") for sitting in document.get("exams", ())
+    ]
 
 
-def _records(one: Export) -> dict[str, ExerciseRecord]:
+def _records(export: Export) -> dict[str, ExerciseRecord]:
     def record(name: str, values: dict[str, Any]) -> ExerciseRecord:
-        activity = one.get("activity", {}).get(name, {})
+        activity = export.get("activity", {}).get(name, {})
         known = {field: value for field, value in values.items() if field != "state"}
         known |= {field: activity[field] for field in ACTIVITY.intersection(activity)}
         return ExerciseRecord.model_validate(known)
 
-    return {name: record(name, values) for name, values in one["exercises"].items()}
+    return {name: record(name, values) for name, values in export["exercises"].items()}
 
 
 def _skipped(path: Path, reason: str) -> Text:
@@ -160,15 +162,15 @@ def _reason(error: Exception) -> str:
 
 def _hosts(exports: Iterable[Export]) -> list[str]:
     """The hosts that the exports come from. Early versions did not record one."""
-    return sorted({str(one["host"]) for one in exports if one.get("host")})
+    return sorted({str(export["host"]) for export in exports if export.get("host")})
 
 
 def _merged(exports: Iterable[Export]) -> Export:
     """The newest export, with the best record of each exercise: a learner may have several labs."""
-    by_age = sorted(exports, key=lambda one: str(one["exported"]))
+    by_age = sorted(exports, key=lambda export: str(export["exported"]))
     best: dict[str, ExerciseRecord] = {}
-    for one in by_age:
-        for name, record in _records(one).items():
+    for document in by_age:
+        for name, record in _records(document).items():
             if name not in best or _rank(record) >= _rank(best[name]):
                 best[name] = record
     return {**by_age[-1], **entries(best), **exam_entries(exam_record.merged(*map(_exams, by_age)))}

@@ -29,14 +29,14 @@ def named_by_exercises(family: str, *, machines: bool = False) -> Contents:
     Pass the result through image_contents.promised(), which drops the paths that an exercise creates.
     """
     offered = [
-        each
-        for each in catalog.load().exercises
-        if not absent_from(family, each) and (machines or not needs_vms(each))
+        exercise
+        for exercise in catalog.load().exercises
+        if not absent_from(family, exercise) and (machines or not needs_vms(exercise))
     ]
     scripts = list(_scripts(offered))
     text = "\n".join(scripts)
     used = set(variables.used(text))
-    unit_checks = [check for each in offered for check in each.checks if isinstance(check, UnitCheck)]
+    unit_checks = [check for exercise in offered for check in exercise.checks if isinstance(check, UnitCheck)]
     used |= {f"unit.{name}" for check in unit_checks for name in check.units}
     known = load_family(family)
     return Contents(

@@ -42,7 +42,9 @@ def problems(
 
     unread = list(filter(None, in_parallel(read, observed.targets(check))))
     records = journal.records(journals, {name: _node_names(observed, name) for name in journals}, programs)
-    patterns = {key: [_filled(env, one) for one in getattr(check, key)] for key in ("happened", "never")}
+    patterns = {
+        key: [_filled(env, pattern) for pattern in getattr(check, key)] for key in ("happened", "never")
+    }
     found = list(differences(records, resolve=_resolver(env, observed, check, members), **patterns))
     if found and check.found is not None:
         found = [check.found.text]
@@ -62,14 +64,14 @@ def _node_names(observed: ExerciseFacts, node: str) -> Mapping[int, str]:
     facts = observed.answered.get(node)
     nodelist = facts.corosync.nodelist if facts and facts.corosync else {}
     configured = {number: name for number, (name, _) in nodelist.items()}
-    return {one.node_id or one.index: one.hostname for one in observed.lab.nodes} | configured
+    return {node.node_id or node.index: node.hostname for node in observed.lab.nodes} | configured
 
 
 def _resolver(
     env: ExerciseEnv, observed: ExerciseFacts, check: EventsCheck, members: Sequence[str]
 ) -> Resolver:
     cib = ET.Element("cib")  # without a cluster, a name can only be an id
-    if members and any(one.resource or one.running for one in (*check.happened, *check.never)):
+    if members and any(pattern.resource or pattern.running for pattern in (*check.happened, *check.never)):
         with contextlib.suppress(LabError):
             cib = observed.cib(env.node(members[0]))
     return lambda name: primitives_of(cib, name) or frozenset({name})
@@ -95,7 +97,7 @@ def differences(
     for pattern in reversed(happened):
         since = max(index for index in range(since) if _fits(records[index], pattern, resolve))
     for pattern in never:
-        if forbidden := [one for one in records[since:] if _fits(one, pattern, resolve)]:
+        if forbidden := [record for record in records[since:] if _fits(record, pattern, resolve)]:
             yield _sentence(forbidden[0])
 
 
@@ -125,7 +127,9 @@ def _missing(
         if previous
         else Text("no {event} since the exercise started", event=_noun(pattern))
     )
-    similar = [one for one in records if pattern.event != "logged" and _same_kind(one, pattern, resolve)]
+    similar = [
+        record for record in records if pattern.event != "logged" and _same_kind(record, pattern, resolve)
+    ]
     if not similar:
         return text
     events = Joined(", ", dict.fromkeys(map(_sentence, similar[-SIMILAR:])))

@@ -315,7 +315,7 @@ def _cluster(observed: ExerciseFacts, check: ClusterCheck) -> Iterator[str]:
         yield Text("the cluster has no quorum")
     if not view.dc:
         yield Text("no DC is elected")
-    dcs = sorted({one.dc for one in seen.values() if one.dc})
+    dcs = sorted({view.dc for view in seen.values() if view.dc})
     if len(dcs) > 1:
         yield Text("the nodes report different DCs: {names}", names=", ".join(dcs))
     known = {node.name: node for node in view.nodes}

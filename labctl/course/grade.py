@@ -65,7 +65,7 @@ def _grade(
     with contextlib.ExitStack() as during_proofs:
         for check in exercise.checks:
             if not isinstance(check, Proof):
-                results += [one for one in found if one.id == check.id]
+                results += [result for result in found if result.id == check.id]
             elif missing := _missing(results, (*check.requires, *check.checks)):
                 results.append(_blocked(check, missing))
             elif not proofs:
@@ -78,27 +78,27 @@ def _grade(
                     during_proofs.enter_context(journal.excluded(env, exercise))
                 disturbed = True
                 results.append(prove(env, exercise, check, again, say))
-    return [_filled(env, one) for one in results]
+    return [_filled(env, result) for result in results]
 
 
 def _blocked(check: Check, missing: list[str]) -> PointResult:
     return skipped(check, Text("Skipped until these checks pass: {names}.", names=", ".join(missing)))
 
 
-def _filled(env: ExerciseEnv, one: PointResult) -> PointResult:
+def _filled(env: ExerciseEnv, result: PointResult) -> PointResult:
     """The result with its variables filled in, and its message prefixed with the number of its task."""
-    message = env.fill_text(one.message)
+    message = env.fill_text(result.message)
     return replace(
-        one,
-        message=Joined("", [f"{one.task}. ", message]) if one.task else message,
-        hint=env.fill(one.hint, shell=False),
-        expected=env.fill_text(one.expected),
-        found=tuple(map(env.fill_text, one.found)),
+        result,
+        message=Joined("", [f"{result.task}. ", message]) if result.task else message,
+        hint=env.fill(result.hint, shell=False),
+        expected=env.fill_text(result.expected),
+        found=tuple(map(env.fill_text, result.found)),
     )
 
 
 def _missing(results: list[PointResult], names: Iterable[str]) -> list[str]:
-    bad = {one.id for one in results if one.status is not CheckStatus.PASSED}
+    bad = {result.id for result in results if result.status is not CheckStatus.PASSED}
     return [name for name in dict.fromkeys(names) if name in bad]
 
 
@@ -113,11 +113,11 @@ def _once(
         while left:
             waited_for = {check.id for check in left}
             ready = [check for check in left if not waited_for.intersection(check.requires)]
-            known = [one for results in found.values() for one in results]
+            known = [result for results in found.values() for result in results]
             judged = pool.map(lambda check, known=known: _one(env, observed, check, known), ready)
             found |= dict(zip((check.id for check in ready), judged, strict=True))
             left = [check for check in left if check.id not in found]
-    return observed, [one for check in checks for one in found[check.id]]
+    return observed, [result for check in checks for result in found[check.id]]
 
 
 def _one(

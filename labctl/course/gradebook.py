@@ -50,13 +50,13 @@ def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
     """The keys `exercises` and `activity` of an export."""
     return {
         "exercises": {
-            name: {"state": state_of(one), **one.model_dump(mode="json", exclude=ACTIVITY)}
-            for name, one in records.items()
+            name: {"state": state_of(record), **record.model_dump(mode="json", exclude=ACTIVITY)}
+            for name, record in records.items()
         },
         "activity": {
-            name: one.model_dump(mode="json", include=ACTIVITY)
-            for name, one in records.items()
-            if one.updated or one.solves or one.failing
+            name: record.model_dump(mode="json", include=ACTIVITY)
+            for name, record in records.items()
+            if record.updated or record.solves or record.failing
         },
     }
 

@@ -78,8 +78,8 @@ def _adopt(lab: str, old: CourseProgress, student: str) -> None:
     if not old.exercises:
         return
     counted = {
-        name: one.model_copy(update={"solves": int(one.solved or one.helped)})
-        for name, one in old.exercises.items()
+        name: record.model_copy(update={"solves": int(record.solved or record.helped)})
+        for name, record in old.exercises.items()
     }
     students.change(student, lambda record: record.merged(counted, old.cases))
     copies = students_root() / "migrated"

@@ -25,15 +25,15 @@ class NextExercise:
 
 def of_day(day: Iterable[Exercise], known: CourseProgress, lab: LabSpec) -> NextExercise:
     """The day's active exercise, or else its first unpassed one that the lab can run."""
-    left = [each for each in day if not known.of(each.id).passed]
-    for each in left:
-        if each.id == known.active:
-            return NextExercise(each)
+    left = [exercise for exercise in day if not known.of(exercise.id).passed]
+    for candidate in left:
+        if candidate.id == known.active:
+            return NextExercise(candidate)
     elsewhere: list[Exercise] = []
-    for each in left:
-        if _fits(each, lab):
-            return NextExercise(each, tuple(elsewhere))
-        elsewhere.append(each)
+    for candidate in left:
+        if _fits(candidate, lab):
+            return NextExercise(candidate, tuple(elsewhere))
+        elsewhere.append(candidate)
     return NextExercise(None, tuple(elsewhere))
 
 
@@ -52,9 +52,11 @@ def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> 
     """The first day, from this one on and wrapping around, with an exercise left that the lab can run."""
     days = course.days
     here = days.index(day)
-    for each in (*days[here:], *days[:here]):
-        if any(not known.of(one.id).passed and _fits(one, lab) for one in course.of_day(each)):
-            return each
+    for candidate in (*days[here:], *days[:here]):
+        if any(
+            not known.of(exercise.id).passed and _fits(exercise, lab) for exercise in course.of_day(candidate)
+        ):
+            return candidate
     return ""
 
 
@@ -63,27 +65,29 @@ def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exer
 
     A learner who named an exercise of the path stays on it, unless they are working through its day.
     """
-    if not _fits(chosen, lab) and not all(known.of(each.id).passed for each in course.of_day(chosen.day)):
+    if not _fits(chosen, lab) and not all(
+        known.of(exercise.id).passed for exercise in course.of_day(chosen.day)
+    ):
         return chosen.day  # they have a second lab, so the rest of the day is within reach
     day = next_day(course, known, lab, chosen.day)
     path = course.of_day(PATH)
-    if all(known.of(each.id).passed or not _fits(each, lab) for each in path):
+    if all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in path):
         return day
     if known.track:
         return PATH if known.track == PATH else day
     if chosen.path is None:
         return day
-    beyond_path = set(known.exercises).difference(each.id for each in path)
+    beyond_path = set(known.exercises).difference(exercise.id for exercise in path)
     return day if beyond_path and _in_order(course.of_day(chosen.day), known, lab, chosen) else PATH
 
 
 def _in_order(exercises: tuple[Exercise, ...], known: CourseProgress, lab: LabSpec, chosen: Exercise) -> bool:
     """Whether the exercise is in this list, and all earlier ones that the lab can run are passed."""
-    ids = [each.id for each in exercises]
+    ids = [exercise.id for exercise in exercises]
     if chosen.id not in ids:
         return False
     before = exercises[: ids.index(chosen.id)]
-    return all(known.of(each.id).passed or not _fits(each, lab) for each in before)
+    return all(known.of(exercise.id).passed or not _fits(exercise, lab) for exercise in before)
 
 
 def _fits(exercise: Exercise, lab: LabSpec) -> bool:

@@ -73,7 +73,7 @@ class CourseProgress(Frozen):
 
     def cleared(self, exercises: Collection[str], *, started: str) -> CourseProgress:
         """Without the records of these exercises, except for the start time of the one just started."""
-        others = {name: one for name, one in self.exercises.items() if name not in exercises}
+        others = {name: record for name, record in self.exercises.items() if name not in exercises}
         fresh = {started: ExerciseRecord(started=self.of(started).started)}
         return self.model_copy(update={"exercises": others | fresh})
 

@@ -35,7 +35,7 @@ def prove(
     say: ProgressCallback,
 ) -> PointResult:
     """again: repeats checks once the lab is stable."""
-    wanted = [each for each in exercise.checks if each.id in check.checks]
+    wanted = [candidate for candidate in exercise.checks if candidate.id in check.checks]
     nodes = check.on or ()
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
     try:
@@ -67,11 +67,11 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
     """The distinct failures, each prefixed with its nodes."""
     nodes: dict[str, list[str]] = {}
-    for one in results:
-        if one.failed:
-            found = Joined("; ", one.found)
-            message = Text("{found} (expected: {expected})", found=found, expected=one.expected)
-            nodes.setdefault(message, []).extend([one.node] if one.node else [])
+    for outcome in results:
+        if outcome.failed:
+            found = Joined("; ", outcome.found)
+            message = Text("{found} (expected: {expected})", found=found, expected=outcome.expected)
+            nodes.setdefault(message, []).extend([outcome.node] if outcome.node else [])
     return [Joined(": ", [", ".join(on), message]) if on else message for message, on in nodes.items()]
 
 

@@ -96,10 +96,10 @@ def _each(observed: ExerciseFacts, check: QueryCheck, test: Callable[[str], list
 
 def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult]) -> PointResult:
     """One result that fails only if the check has failed on every node."""
-    if not all(each.failed for each in results):
+    if not all(outcome.failed for outcome in results):
         return result(observed, check, None, [])
-    findings = dict.fromkeys(problem for each in results for problem in each.found[each.causes :])
-    causes = dict.fromkeys(cause for each in results for cause in each.found[: each.causes])
+    findings = dict.fromkeys(problem for outcome in results for problem in outcome.found[outcome.causes :])
+    causes = dict.fromkeys(cause for outcome in results for cause in outcome.found[: outcome.causes])
     return result(observed, check, None, list(findings), list(causes))
 
 
@@ -237,7 +237,9 @@ def _keyless(env: ExerciseEnv, check: LoginCheck, word: str) -> bool:
 def _port(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, name: str) -> list[str]:
     address = str(observed.lab.node(name).address(observed.lab.cluster.links[0]))
     # A node's firewall does not block the node itself, so the source's ports are tested from another one.
-    source = check.source if name != check.source else next(one for one in observed.nodes if one != name)
+    source = (
+        check.source if name != check.source else next(other for other in observed.nodes if other != name)
+    )
     state, why = try_port(
         env.node(source),
         env.node(name),
@@ -297,7 +299,7 @@ def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str
         return [check.found.text, *actual]
     if not found:
         return actual or [Text("the cluster configuration has no matching entry")]
-    ids = ", ".join(one.get("id", one.tag) for one in found)
+    ids = ", ".join(element.get("id", element.tag) for element in found)
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
 
 
@@ -314,12 +316,12 @@ def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
     return [
         Text(
             "{what} is {found}, not {right}",
-            what=one.get("name") if one.tag == "nvpair" and attribute == "value" else attribute,
+            what=element.get("name") if element.tag == "nvpair" and attribute == "value" else attribute,
             found=value,
             right=last["value"],
         )
-        for one in (_elements(answer.stdout) if answer.ok else [])[:1]
-        if (value := one.get(attribute)) is not None
+        for element in (_elements(answer.stdout) if answer.ok else [])[:1]
+        if (value := element.get(attribute)) is not None
     ]
 
 

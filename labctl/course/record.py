@@ -83,19 +83,25 @@ def failing(
     record: ExerciseRecord, failed: Mapping[str, int | None], skipped: Collection[str]
 ) -> dict[str, Failure]:
     """The failures after an evaluation. failed: each check's task. A skipped check keeps its entry."""
-    kept = {name: one for name, one in record.failing.items() if name in failed or name in skipped}
+    kept = {name: failure for name, failure in record.failing.items() if name in failed or name in skipped}
     return {name: Failure(since=now(), task=task) for name, task in failed.items()} | kept
 
 
 def better(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
     """Of two records of one exercise: the passed one, the one without the solution, else the later one."""
-    return max(first, second, key=lambda one: (bool(one.passed), bool(one.passed) > one.solved, one.started))
+    return max(
+        first,
+        second,
+        key=lambda record: (bool(record.passed), bool(record.passed) > record.solved, record.started),
+    )
 
 
 def continued(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
     """Of two copies of one record: the one that changed last, or else the first, with the better pass."""
-    latest = max(first, second, key=lambda one: (one.started, one.updated))
-    best = max(latest, first, second, key=lambda one: (bool(one.passed), bool(one.passed) > one.solved))
+    latest = max(first, second, key=lambda record: (record.started, record.updated))
+    best = max(
+        latest, first, second, key=lambda record: (bool(record.passed), bool(record.passed) > record.solved)
+    )
     solves = max(first.solves, second.solves)
     return latest.model_copy(
         update={**best.model_dump(include={"passed", "hints", "solved"}), "solves": solves}

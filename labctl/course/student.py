@@ -49,12 +49,12 @@ class StudentRecord(Frozen):
         """With these sittings, unless it has their results already, and with the later review."""
         if not (exams := exam_record.merged(self.exams, sittings)):
             return self
-        latest = max(filter(None, (self.review, review)), key=lambda each: each.started, default=None)
+        latest = max(filter(None, (self.review, review)), key=lambda sitting: sitting.started, default=None)
         return self.model_copy(update={"format": FORMAT, "exams": exams, "review": latest})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
         """With the better record of each exercise."""
-        best = {name: better(self.exercises.get(name, one), one) for name, one in exercises.items()}
+        best = {name: better(self.exercises.get(name, record), record) for name, record in exercises.items()}
         both = {"exercises": {**self.exercises, **best}, "cases": {**cases, **self.cases}}
         return self.model_copy(update=both)
 
@@ -91,7 +91,9 @@ def _is_id(text: str) -> bool:
 def _is_plausible(record: ExerciseRecord) -> bool:
     """Raises ValueError for a time that is none."""
     optional = filter(None, (record.started, record.passed, record.finished, record.updated))
-    times = map(dt.datetime.fromisoformat, (*optional, *(one.since for one in record.failing.values())))
+    times = map(
+        dt.datetime.fromisoformat, (*optional, *(failure.since for failure in record.failing.values()))
+    )
     return (
         len(record.model_dump_json()) <= MAX_ENTRY
         and all(map(_is_id, record.failing))

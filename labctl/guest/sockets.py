@@ -58,9 +58,12 @@ def connected_peers(pid: int) -> list[Peer]:
         try:
             if not str(entry.readlink()).startswith("socket:"):
                 continue
-            with duplicate(pid, int(entry.name)) as own:
-                if own.family in (socket.AF_INET, socket.AF_INET6) and own.type == socket.SOCK_STREAM:
-                    found.append(_peer_of(own, int(entry.name)))
+            with duplicate(pid, int(entry.name)) as connection:
+                if (
+                    connection.family in (socket.AF_INET, socket.AF_INET6)
+                    and connection.type == socket.SOCK_STREAM
+                ):
+                    found.append(_peer_of(connection, int(entry.name)))
         except OSError as error:
             if error.errno in (errno.ENOSYS, errno.EPERM):
                 return peers(pid)

@@ -130,7 +130,7 @@ def _wait(pid: int) -> int:
 
 
 def _mount(source: str, target: str, kind: str, flags: int, data: str = "") -> None:
-    names = [os.fsencode(each) or None for each in (source, target, kind)]
+    names = [os.fsencode(argument) or None for argument in (source, target, kind)]
     _check(_libc.mount(*names, ctypes.c_ulong(flags), os.fsencode(data) or None), f"mount {target}")
 
 

@@ -96,8 +96,8 @@ def judge_cgroups(mode: Cgroups, mountable: bool) -> RequirementFinding:
     if mountable:
         if mode is Cgroups.UNIFIED:
             return RequirementFinding("cgroups", True, Text("cgroup mode: {mode}", mode=mode))
-        own = Text("cgroup mode: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
-        return RequirementFinding("cgroups", True, own)
+        message = Text("cgroup mode: {mode}; each lab mounts a private cgroup2 file system", mode=mode)
+        return RequirementFinding("cgroups", True, message)
     return RequirementFinding(
         "cgroups",
         False,

@@ -39,7 +39,7 @@ def counter_khz(*, cpuinfo: Path = Path("/proc/cpuinfo")) -> int | None:
     def both() -> tuple[int, int]:
         """Counter and nanoseconds of one moment: of a few tries the one that nothing came between."""
         tries = [(time.monotonic_ns(), read(), time.monotonic_ns()) for _ in range(20)]
-        before, counted, after = min(tries, key=lambda each: each[2] - each[0])
+        before, counted, after = min(tries, key=lambda sample: sample[2] - sample[0])
         return counted, (before + after) // 2
 
     first, began = both()

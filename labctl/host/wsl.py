@@ -40,7 +40,7 @@ def shares_loopback() -> bool:
 
 def windows_drive(path: Path) -> str:
     """The drive that has this Linux path, e.g. C:; empty if the path is not on one."""
-    existing = next(each for each in (path, *path.parents) if each.exists())
+    existing = next(directory for directory in (path, *path.parents) if directory.exists())
     match = re.match(r"[A-Za-z]:", _translate("-w", str(existing.resolve())))
     return match[0] if match else ""
 

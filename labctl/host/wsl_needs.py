@@ -33,8 +33,11 @@ def advise(general: Sequence[RequirementFinding], state: Path, images: Path) -> 
     """WSL's own findings, then the general ones with the fixes for WSL. images: labctl's directory images."""
     if not wsl.version():
         return list(general)
-    own = [*_essentials(state), *_source(images), *_disk(), _network()]
-    return [*own, *(each if each.ok else replace(each, fix=_fix(each)) for each in general)]
+    specific = [*_essentials(state), *_source(images), *_disk(), _network()]
+    return [
+        *specific,
+        *(finding if finding.ok else replace(finding, fix=_fix(finding)) for finding in general),
+    ]
 
 
 def _essentials(state: Path) -> Iterator[RequirementFinding]:

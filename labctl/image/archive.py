@@ -126,7 +126,7 @@ def _describe(tar: Path) -> tuple[dict[str, Any], list[str]]:
 
 
 def _document(archive: tarfile.TarFile, name: str) -> bytes:
-    member = next((one for one in archive if one.name == name and one.isfile()), None)
+    member = next((member for member in archive if member.name == name and member.isfile()), None)
     file = archive.extractfile(member) if member else None
     if file is None:
         raise ValueError(f"{name!r}: not found")

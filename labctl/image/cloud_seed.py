@@ -114,11 +114,11 @@ def payload(source: Path) -> bytes:
 
 
 def _family(family: Family, folder: Path, source: Path) -> None:
-    own = family_files(
+    files = family_files(
         source, family, "family.sh", "finish.sh", "packages", "vm/prepare.sh", "vm/packages.txt"
     )
     moved = {"vm/prepare.sh": "prepare.sh", "vm/packages.txt": "packages/vm.txt"}
-    stage({moved.get(name, name): content for name, content in own.items()}, folder)
+    stage({moved.get(name, name): content for name, content in files.items()}, folder)
     root = below(family_files(source, family, "root"), "root")
     stage(read_files(source / "images/node", ".") | root, folder / "node")
     stage_additions(source, family.name, folder / "vm")

@@ -75,8 +75,12 @@ def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
 
 def input_files(source: Path, family: Family) -> Files:
     """The build context of a family's node image. The family's own files are in family/."""
-    own = {f"family/{name}": content for name, content in family_files(source, family, *_NODE_PARTS).items()}
-    return read_files(source, "Containerfile.node", "images/common", "images/node", "images/iscsi") | own
+    of_family = {
+        f"family/{name}": content for name, content in family_files(source, family, *_NODE_PARTS).items()
+    }
+    return (
+        read_files(source, "Containerfile.node", "images/common", "images/node", "images/iscsi") | of_family
+    )
 
 
 def inputs_hash(source: Path, family: Family) -> str:

@@ -101,7 +101,7 @@ def _pull_first(
     """With auto, the first family in auto's order that the repository has."""
     store = current.store
     candidates = auto_order.candidates(family, current.store)
-    *preferred, last = dict.fromkeys(reference.name(published_tag(one)) for one in candidates)
+    *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
     current.begin_changes(*preferred, last)
 
     def fetch(name: str) -> tuple[BuiltImage, str]:

@@ -116,7 +116,7 @@ def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbo
     directory = store.graph_root / "overlay"
     try:
         chain = reversed(store.layer_chains()[image["layer"]])
-        layers = tuple(f"l/{(directory / one['id'] / 'link').read_text()}" for one in chain)
+        layers = tuple(f"l/{(directory / layer['id'] / 'link').read_text()}" for layer in chain)
         copies = (directory / layer / EMPTY_CIB.lstrip("/") for layer in layers)
         empty_cib = next(filter(Path.is_file, copies)).read_text()
     except (KeyError, FileNotFoundError, StopIteration):  # removed meanwhile, or not a node image

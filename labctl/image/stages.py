@@ -56,15 +56,15 @@ class _Stages:
         self._done: Counter[str] = Counter()
 
     def line(self, text: str) -> None:
-        own = isinstance(text, Text)
+        is_message = isinstance(text, Text)
         with contextlib.suppress(OSError):  # the build itself reports a full disk
-            if not own and self.log is None:
+            if not is_message and self.log is None:
                 self.log = self._new_log()
                 self._say(_full_log(self.log))
             if self.log and not isinstance(text, Measured):
                 with self.log.open("a", encoding="utf-8", errors="replace") as file:
                     file.write(f"{text}\n")
-        if shown := text if own else self._progress(without_colours(text)):
+        if shown := text if is_message else self._progress(without_colours(text)):
             self._say(shown)
 
     def _new_log(self) -> Path:

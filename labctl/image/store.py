@@ -115,11 +115,20 @@ class ImageStore:
 
         context: the directory that COPY takes files from.  The caller must hold the store's lock.
         """
-        with self.temporary_directory() as own:
-            file = own / "Containerfile"
+        with self.temporary_directory() as directory:
+            file = directory / "Containerfile"
             file.write_text(text, encoding="utf-8")
             fixed = ("--isolation=chroot", "--network=host", "--layers", "--force-rm", *NO_LABELS)
-            arguments = ("build", *fixed, *options, "--file", str(file), "--tag", tag, str(context or own))
+            arguments = (
+                "build",
+                *fixed,
+                *options,
+                "--file",
+                str(file),
+                "--tag",
+                tag,
+                str(context or directory),
+            )
             return self.podman_stream(*arguments, timeout=timeout, on_line=on_line)
 
     def inspect(self, reference: str) -> dict[str, Any] | None:
@@ -160,8 +169,8 @@ class ImageStore:
             ' "$@" unmount "$ref" >/dev/null; exit $rc'
         )
         argv = self.isolated("sh", "-c", reader, "sh", reference, first, second, *self.podman_argv("image"))
-        one, _, two = run.run(argv, timeout=60, env=self.environment).stdout.partition("\036")
-        return one, two
+        first_text, _, second_text = run.run(argv, timeout=60, env=self.environment).stdout.partition("\036")
+        return first_text, second_text
 
     def require_free_space(self, needed: int = BUILD_NEEDS) -> None:
         """Raises HostLacks where the store's disk has less than needed bytes free."""

@@ -61,7 +61,10 @@ class Transaction:
 
     def _restore(self, name: str, before: dict[str, list[str]]) -> None:
         after = _names_by_id(self.store)
-        old, new = (next((one for one in known if name in known[one]), "") for known in (before, after))
+        old, new = (
+            next((candidate for candidate in known if name in known[candidate]), "")
+            for known in (before, after)
+        )
         if new in ("", old):
             return
         if new not in before and after[new] == [name]:

@@ -140,12 +140,12 @@ def image_id(node_image: str, source: Path, family: str) -> str:
 
 
 def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: ProgressCallback) -> None:
-    own = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
+    of_family = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
     text = f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
     tag, log = vm_tag(image.family), BuildLog(on_line)
     store.prepare()
     with store.temporary_directory() as folder:
-        stage(below(own, "vm") | read_files(source / "images/vm", "add-kernel"), folder)
+        stage(below(of_family, "vm") | read_files(source / "images/vm", "add-kernel"), folder)
         result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=folder)
     if result.ok:
         return
@@ -171,8 +171,8 @@ def stage_additions(source: Path, family: str, target: Path) -> None:
 
     What masks.txt names becomes a link to /dev/null.
     """
-    own = below(family_files(source, load_family(family), "vm/root"), "vm/root")
-    stage(read_files(source / "images/vm/root", ".") | own, target)
+    of_family = below(family_files(source, load_family(family), "vm/root"), "vm/root")
+    stage(read_files(source / "images/vm/root", ".") | of_family, target)
     for name in masked(source):
         kind = "system-generators" if name.endswith("-generator") else "system"
         link = target / "etc/systemd" / kind / name

@@ -50,7 +50,7 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
         pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
-        if part is Component.COROSYNC and any(_is_edited(own, old) for own, old in pairs):
+        if part is Component.COROSYNC and any(_is_edited(new, old) for new, old in pairs):
             values = {"keys": ", ".join(keys)}
             note(
                 Text(
@@ -64,16 +64,16 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
         elif part is Component.CIB:
             own_cib.reload(context)
         else:
-            for own, old in pairs if part in OF_CLUSTER else [(context, before)]:
-                _DO[part](own, old)
+            for view, old in pairs if part in OF_CLUSTER else [(context, before)]:
+                _DO[part](view, old)
     return left
 
 
 def _of_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
     """Each cluster that existed before the change, paired with its previous description."""
     old = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
-    found = [(own, old.get(own.lab.nodes[0].cluster)) for own in context.clusters]
-    return [(own, cluster) for own, cluster in found if cluster]
+    found = [(new, old.get(new.lab.nodes[0].cluster)) for new in context.clusters]
+    return [(new, cluster) for new, cluster in found if cluster]
 
 
 def _everywhere(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:

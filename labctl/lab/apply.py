@@ -155,18 +155,24 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
             lent_key.lend(context.paths, user)
         hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
     living = _cluster_configuration(
-        [one.node for one in actions if one.setup is ClusterSetup.JOIN], context, members
+        [action.node for action in actions if action.setup is ClusterSetup.JOIN], context, members
     )
     # No node starts until all exist: a booting cluster takes the CPU from podman, and every node that
     # arrives late costs the others a new ring.
-    _by_node([one for one in actions if one.do in BUILDING], lambda one: _build(one, context, living))
+    _by_node(
+        [action for action in actions if action.do in BUILDING],
+        lambda action: _build(action, context, living),
+    )
     # A target that is changed disconnects its initiators: they log in afterwards.
     late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
     # Nodes that start together must not wait for each other: the early ones would fence the late ones.
     peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
-    rest = [one for one in actions if one.do is not Do.REMOVE_NODE]
-    for stage in ([one for one in rest if one.do not in late], [one for one in rest if one.do in late]):
-        _by_node(stage, lambda one: _perform(one, context, living, peers))
+    rest = [action for action in actions if action.do is not Do.REMOVE_NODE]
+    for stage in (
+        [action for action in rest if action.do not in late],
+        [action for action in rest if action.do in late],
+    ):
+        _by_node(stage, lambda action: _perform(action, context, living, peers))
 
 
 def _cluster_configuration(
@@ -334,10 +340,10 @@ def _start(context: UpContext, node: NodeSpec) -> None:
 
 
 def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
-    own = context.of_cluster(node)
+    of_cluster = context.of_cluster(node)
     return cluster_files(
-        own.lab,
-        own.secrets,
+        of_cluster.lab,
+        of_cluster.secrets,
         empty_cib=context.image.empty_cib,
         corosync_log=context.family_paths["corosync_log"],
         first=setup is ClusterSetup.FIRST,

@@ -182,8 +182,8 @@ def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
         # All of a node or network that came or went, with what is None in it.
         whole = len({_get(tree, path[:2]) is _ABSENT for tree in (old, new)}) > 1
         paths.add(tuple(path[:2] if whole else path))
-    for each in paths:
-        _put(new, each, _get(old, each))
+    for changed in paths:
+        _put(new, changed, _get(old, changed))
     plain = _plain(new)
     plain["nodes"].sort(key=lambda node: node["index"])
     return LabSpec.model_validate({**plain, "source": now.source})
@@ -194,23 +194,23 @@ def _tree(lab: LabSpec) -> Any:
 
 
 def _by_name(value: Any) -> Any:
-    if isinstance(value, list) and value and all(isinstance(each, dict) and "name" in each for each in value):
+    if isinstance(value, list) and value and all(isinstance(item, dict) and "name" in item for item in value):
         # A dot would end the name in a key; interfaces may have one.
-        return _Named({each["name"].replace(".", "_"): _by_name(each) for each in value})
-    return {key: _by_name(each) for key, each in value.items()} if isinstance(value, dict) else value
+        return _Named({item["name"].replace(".", "_"): _by_name(item) for item in value})
+    return {key: _by_name(item) for key, item in value.items()} if isinstance(value, dict) else value
 
 
 def _plain(value: Any) -> Any:
     if isinstance(value, _Named):
-        return [_plain(each) for each in value.values() if each]
-    return {key: _plain(each) for key, each in value.items()} if isinstance(value, dict) else value
+        return [_plain(item) for item in value.values() if item]
+    return {key: _plain(item) for key, item in value.items()} if isinstance(value, dict) else value
 
 
 def _leaves(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
     """Every single value by its path."""
     if isinstance(value, dict):
-        for key, each in value.items():
-            yield from _leaves(each, f"{path}.{key}" if path else key)
+        for key, item in value.items():
+            yield from _leaves(item, f"{path}.{key}" if path else key)
     else:
         yield path, value
 

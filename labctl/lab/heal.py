@@ -71,10 +71,11 @@ def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) ->
     """The failed checks as `up` reports them: no hint is `up` itself, or a command that it has just run."""
     tried = {(action.node, action.argv) for action in done}
     return tuple(
-        replace(one, hint=one.look)
-        if re.search(r"(^|&& )labctl up\b", one.hint) or (one.fix and (one.fix.node, one.fix.argv) in tried)
-        else one
-        for one in wrong
+        replace(result, hint=result.look)
+        if re.search(r"(^|&& )labctl up\b", result.hint)
+        or (result.fix and (result.fix.node, result.fix.argv) in tried)
+        else result
+        for result in wrong
     )
 
 
@@ -85,13 +86,13 @@ def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[li
     """
     done: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     seen = seen or examine(context.engine, context.known, active_tests=True)
-    if repair and any(one.do is Do.RESTORE_FENCING for one in repairs(seen.failures, context.until)):
+    if repair and any(repair.do is Do.RESTORE_FENCING for repair in repairs(seen.failures, context.until)):
         # A fence device that moves to a node that has just come back is stopped for a moment.
         _await_idle(context)
         seen = examine(context.engine, context.known, active_tests=True)
     for _ in range(ROUNDS):
-        planned = {_key(one): one for one in repairs(seen.failures, context.until)} if repair else {}
-        untried = {key: one for key, one in planned.items() if key not in done}
+        planned = {_key(repair): repair for repair in repairs(seen.failures, context.until)} if repair else {}
+        untried = {key: repair for key, repair in planned.items() if key not in done}
         if not untried:
             break
         perform(list(untried.values()), context)

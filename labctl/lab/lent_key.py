@@ -19,8 +19,8 @@ def lend(paths: LabPaths, user: int) -> Path:
     if user == 0:
         return original
     folder.mkdir(parents=True, exist_ok=True)
-    for each in (folder, *folder.parents[:2]):
-        each.chmod(0o755)  # whatever the umask is
+    for directory in (folder, *folder.parents[:2]):
+        directory.chmod(0o755)  # whatever the umask is
     path = folder / str(user)
     with contextlib.suppress(FileNotFoundError):
         if path.read_bytes() == key and path.stat().st_uid == user:

@@ -58,7 +58,9 @@ class Logins:
         if all(reasons.values()):
             return results
         key = secrets.load_or_make(self.paths.secrets, self.lab.name).ssh_public.strip()
-        errors, key_listed = self._by_password(node, key, [one for one in BY_PASSWORD if not reasons[one]])
+        errors, key_listed = self._by_password(
+            node, key, [login for login in BY_PASSWORD if not reasons[login]]
+        )
         if not reasons[KEY]:
             errors[KEY] = self._by_key(node)
         for check, error in errors.items():

@@ -97,9 +97,9 @@ def observe(
     more = driver.question(lab) if driver else ""
 
     def member(name: str) -> NodeFacts:
-        own = (facts or {}).get(name)
-        if isinstance(own, NodeFacts) and "units" not in own.silent:
-            return own
+        answer = (facts or {}).get(name)
+        if isinstance(answer, NodeFacts) and "units" not in answer.silent:
+            return answer
         # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
         return state.ask(engine.node(name), more)
 

@@ -100,10 +100,10 @@ def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> Non
     states = own_cib.initial_state(cib)
 
     def restore(machine: NodeSpec) -> None:
-        own = states.get(machine.member_name.lower(), own_cib.NodeState({}, {}))
-        if lines := "".join(f"{role} {name}\n" for name, role in own.roles.items()):
+        state = states.get(machine.member_name.lower(), own_cib.NodeState({}, {}))
+        if lines := "".join(f"{role} {name}\n" for name, role in state.roles.items()):
             context.engine.node(machine.name).run(["sh", "-c", PLACE], stdin=lines, timeout=SECONDS)
-        for name, value in own.attributes.items() if machine.is_member else ():
+        for name, value in state.attributes.items() if machine.is_member else ():
             argv = ["attrd_updater", f"--name={name}", f"--update={value}"]
             context.engine.node(machine.name).run(argv, timeout=SECONDS)
 

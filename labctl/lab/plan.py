@@ -201,7 +201,9 @@ def _cluster_setup(
         return ClusterSetup.NONE
     if roster.found:
         return ClusterSetup.JOIN
-    others = [one.name for one in roster.lab.nodes if one.name != node.name and one.name in observed.machines]
+    others = [
+        peer.name for peer in roster.lab.nodes if peer.name != node.name and peer.name in observed.machines
+    ]
     # Machines that are off may hold a configuration that we cannot see; they come up first.
     if any(observed.state(name) is not State.ON or observed.members[name].conf for name in others):
         return ClusterSetup.NONE

@@ -61,7 +61,7 @@ def _message(rule: Rule) -> str:
     width = 70 if advice.isascii() else 36  # Hangul is two columns wide
     rows = textwrap.wrap(advice, width, break_long_words=False, break_on_hyphens=False)
     return "\n".join(
-        [*(f"labctl: {row}" for row in rows), *(f"    {one}" for one in rule.command.splitlines())]
+        [*(f"labctl: {row}" for row in rows), *(f"    {line}" for line in rule.command.splitlines())]
     )
 
 
@@ -156,7 +156,9 @@ def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
     for theirs, ours in _differences(slides.paths, family.paths):
         # Even on success: an editor creates the missing file, which nothing reads.
         yield Rule("always", literal(theirs), _renamed(theirs, ours))
-    theirs, ours = (f"/etc/{each.values.get('web_server', 'httpd')}" for each in (slides, family))
+    theirs, ours = (
+        f"/etc/{distribution.values.get('web_server', 'httpd')}" for distribution in (slides, family)
+    )
     if theirs != ours:  # the directory itself; the files in it have rules of their own
         yield Rule("always", f"{literal(theirs)}(/conf)?/?([^[:alnum:]/._-].*)?$", _renamed(theirs, ours))
     for theirs, ours in _differences(slides.units, family.units):
@@ -166,11 +168,11 @@ def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
         )
 
 
-def _differences(slides: Mapping[str, str], own: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def _differences(slides: Mapping[str, str], actual: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     """A template unit, such as postgresql@.service, also has a plain one."""
     for key, theirs in slides.items():
-        if key not in NO_RULE and own.get(key, theirs).replace("@.", ".") != theirs.replace("@.", "."):
-            yield theirs, own[key]
+        if key not in NO_RULE and actual.get(key, theirs).replace("@.", ".") != theirs.replace("@.", "."):
+            yield theirs, actual[key]
 
 
 def _renamed(theirs: str, ours: str) -> Text:

@@ -56,9 +56,9 @@ def find(engine: Engine, lab: LabSpec, observed: ObservedLab) -> Iterator[Remote
     """The remote nodes whose cluster is running. A machine that a user has made a member is left alone."""
     clusters = observed.rosters(lab)
     for node in lab.remotes:
-        candidates = (roster_of(clusters, one.name) for one in (node, *lab.cluster_of(node).nodes))
+        candidates = (roster_of(clusters, spec.name) for spec in (node, *lab.cluster_of(node).nodes))
         roster = next(filter(None, candidates), None)
-        if roster and roster.reference and all(one.machine != node.name for one in roster.members):
+        if roster and roster.reference and all(member.machine != node.name for member in roster.members):
             key = remote.ask(engine.node(roster.reference), engine.timeout_factor).key
             yield Remote(node, roster, roster.reference, key, _daemon(engine, node))
 
@@ -69,16 +69,16 @@ def _daemon(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
     return None
 
 
-def plan(one: Remote) -> list[PlanAction]:
+def plan(remote: Remote) -> list[PlanAction]:
     """What a remote node lacks. Pure: no I/O."""
-    actions, machine, daemon, view = [], one.node.name, one.daemon, one.roster.view
-    if daemon and not (daemon.key and daemon.key == one.key):
+    actions, machine, daemon, view = [], remote.node.name, remote.daemon, remote.roster.view
+    if daemon and not (daemon.key and daemon.key == remote.key):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
     elif daemon and not (daemon.running and daemon.enabled):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("Pacemaker Remote is stopped or disabled")))
-    if one.roster.entry(machine) is None:
+    if remote.roster.entry(machine) is None:
         actions.append(PlanAction(Do.ADD_REMOTE, machine, Text("the cluster has no connection to the node")))
-    elif view and _has_failed(view, one.name) and one.name not in view.healthy:
+    elif view and _has_failed(view, remote.name) and remote.name not in view.healthy:
         actions.append(
             PlanAction(Do.RECONNECT, machine, Text("the cluster's connection to the node has failed"))
         )
@@ -108,110 +108,118 @@ def connect(
 def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> list[PlanAction]:
     done: list[PlanAction] = []
     awaited: list[Remote] = []
-    for one in find(context.engine, context.lab, observed):
-        actions = plan(one)
+    for remote_node in find(context.engine, context.lab, observed):
+        actions = plan(remote_node)
         kinds = {action.do for action in actions}
-        if not configure and (Do.ADD_REMOTE in kinds or (one.daemon and not one.daemon.enabled)):
+        if not configure and (
+            Do.ADD_REMOTE in kinds or (remote_node.daemon and not remote_node.daemon.enabled)
+        ):
             continue
         for action in actions:
             context.announce(action, Text("connecting the remote node"))
             if action.do is Do.START_REMOTE:
-                _start(context, one)
+                _start(context, remote_node)
             elif action.do is Do.ADD_REMOTE:
-                _add(context, one)
+                _add(context, remote_node)
         done += actions
-        view = one.roster.view
-        is_online = view and one.name in view.healthy and one.daemon and one.daemon.connected
-        if not (is_online or (view and _is_disabled(view, one.name))):
-            awaited.append(one)
+        view = remote_node.roster.view
+        is_online = (
+            view and remote_node.name in view.healthy and remote_node.daemon and remote_node.daemon.connected
+        )
+        if not (is_online or (view and _is_disabled(view, remote_node.name))):
+            awaited.append(remote_node)
     if awaited:
         context.say(Text("waiting for the remote nodes"))
-        together(awaited, lambda one: _await(context, one))
+        together(awaited, lambda remote_node: _await(context, remote_node))
     return done
 
 
-def _start(context: UpContext, one: Remote) -> None:
+def _start(context: UpContext, remote_node: Remote) -> None:
     """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
-    engine, machine = context.engine, context.engine.node(one.node.name)
-    if one.daemon and not one.daemon.installed:
+    engine, machine = context.engine, context.engine.node(remote_node.node.name)
+    if remote_node.daemon and not remote_node.daemon.installed:
         raise ActionFailed(
-            Text("The image of {node} lacks Pacemaker Remote (pacemaker-remoted).", node=one.node.name),
+            Text(
+                "The image of {node} lacks Pacemaker Remote (pacemaker-remoted).", node=remote_node.node.name
+            ),
             fix=Text("add it to the image, then recreate the lab"),
             code="remote.not_installed",
         )
     action = "start"
-    if not (one.daemon and one.daemon.key and one.daemon.key == one.key):
-        if one.key:
-            key = engine.node(one.member).get(remote.KEY)
+    if not (remote_node.daemon and remote_node.daemon.key and remote_node.daemon.key == remote_node.key):
+        if remote_node.key:
+            key = engine.node(remote_node.member).get(remote.KEY)
         else:
-            key = context.secrets.of_cluster(one.node.cluster).pacemaker_key
-            for member in filter(engine.is_on, (each.name for each in one.roster.lab.nodes)):
+            key = context.secrets.of_cluster(remote_node.node.cluster).pacemaker_key
+            for member in filter(engine.is_on, (spec.name for spec in remote_node.roster.lab.nodes)):
                 engine.node(member).put(pacemaker_key_files(key))
         machine.put(pacemaker_key_files(key))
-        action = "start" if one.daemon and one.daemon.connected else "restart"  # it caches the key
+        action = (
+            "start" if remote_node.daemon and remote_node.daemon.connected else "restart"
+        )  # it caches the key
     for words in ("enable", action):
         machine.run(["systemctl", words, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
 
 
-def _add(context: UpContext, one: Remote) -> None:
-    member = context.engine.node(one.member)
+def _add(context: UpContext, remote_node: Remote) -> None:
+    member = context.engine.node(remote_node.member)
     present = member.run(["cibadmin", "--query", "--scope=configuration"], timeout=SYSTEMCTL_SECONDS).stdout
-    taken = {each.name.lower() for each in one.roster.entries}
-    if one.name.lower() in taken or remote.has_resource(present, one.name):
+    taken = {entry.name.lower() for entry in remote_node.roster.entries}
+    if remote_node.name.lower() in taken or remote.has_resource(present, remote_node.name):
         raise ActionFailed(
             Text(
                 "Cannot add {node} as a remote node: the cluster uses the name {name} for something else.",
-                node=one.node.name,
-                name=one.name,
+                node=remote_node.node.name,
+                name=remote_node.name,
             ),
-            fix=f"labctl exec{lab_flag(context.lab.name)} {one.member} -- pcs config",
+            fix=f"labctl exec{lab_flag(context.lab.name)} {remote_node.member} -- pcs config",
             code="remote.name_in_use",
         )
     added = remote.additions(
-        context.lab, one.node, present, ClusterTimeouts(context.timeout_factor).operation_seconds
+        context.lab, remote_node.node, present, ClusterTimeouts(context.timeout_factor).operation_seconds
     )
     argv = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     member.run(argv, stdin=ET.tostring(added, encoding="unicode"), timeout=SYSTEMCTL_SECONDS)
 
 
 def _has_failed(view: ClusterView, connection: str) -> bool:
-    failed = {each.resource for each in view.failures} | {each.resource for each in view.counts}
+    failed = {failure.resource for failure in view.failures} | {count.resource for count in view.counts}
     return connection in failed and not _is_disabled(view, connection)
 
 
 def _is_disabled(view: ClusterView, connection: str) -> bool:
-    return any(each.id == connection and each.disabled for each in view.resources)
+    return any(resource.id == connection and resource.disabled for resource in view.resources)
 
 
-def _await(context: UpContext, one: Remote) -> None:
+def _await(context: UpContext, remote: Remote) -> None:
     """Wait until the node is online, or until the idle cluster leaves it offline, e.g. because of a ban.
 
     The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.
     """
-    engine, members = context.engine, [node.name for node in one.roster.lab.nodes]
+    engine, members = context.engine, [node.name for node in remote.roster.lab.nodes]
     idle, is_cleaned = 0, False
-    fix = f"labctl why {one.node.name}{lab_flag(context.lab.name)}"
+    fix = f"labctl why {remote.node.name}{lab_flag(context.lab.name)}"
 
     def outcome() -> str:
         nonlocal idle, is_cleaned
-        member, view = next(state.cluster_views(engine, [one.member, *members]), ("", None))
-        daemon = _daemon(engine, one.node)
+        member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
+        daemon = _daemon(engine, remote.node)
         if view is None or daemon is None or not daemon.running:
             return ""
-        is_online = one.name in view.healthy
+        is_online = remote.name in view.healthy
         if is_online and not daemon.connected:
             return ""
-        if is_online and not (context.fencing and fence_device(one.node) in view.stopped_devices):
+        if is_online and not (context.fencing and fence_device(remote.node) in view.stopped_devices):
             return "online"
-        is_lost = any(node.name == one.name and node.unclean for node in view.nodes)
+        is_lost = any(node.name == remote.name and node.unclean for node in view.nodes)
         idle = 0 if is_lost or dc_is_busy(engine.node(member)) else idle + 1
-        if idle and not (is_online or is_cleaned) and _has_failed(view, one.name):
-            argv = ["crm_resource", "--cleanup", f"--resource={one.name}"]
+        if idle and not (is_online or is_cleaned) and _has_failed(view, remote.name):
+            argv = ["crm_resource", "--cleanup", f"--resource={remote.name}"]
             idle, is_cleaned = 0, engine.node(member).run(argv, timeout=SYSTEMCTL_SECONDS, check=False).ok
         return "" if idle < IDLE_POLLS else "online" if is_online else "offline"
 
     found = wait_until(
-        Text("the remote node {node} to come online", node=one.node.name),
+        Text("the remote node {node} to come online", node=remote.node.name),
         outcome,
         timeout=context.deadline(CONNECT_SECONDS),
         every=scaled(POLL_SECONDS, context),
@@ -220,5 +228,5 @@ def _await(context: UpContext, one: Remote) -> None:
     )
     if found == "offline":
         context.say(
-            Text("the cluster leaves the remote node {node} offline: {fix}", node=one.node.name, fix=fix)
+            Text("the cluster leaves the remote node {node} offline: {fix}", node=remote.node.name, fix=fix)
         )

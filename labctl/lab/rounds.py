@@ -92,14 +92,14 @@ def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
     """The nodes fenced after this observation, or being fenced. A command in such a node fails."""
 
     def history(rosters: Iterable[Roster]) -> set[FenceEvent]:
-        return {one for roster in rosters if roster.view for one in roster.view.fencings}
+        return {fencing for roster in rosters if roster.view for fencing in roster.view.fencings}
 
     try:
         current = history(current_rosters(context.engine, context.lab))
     except LabError:
         return []
-    ended = {one for one in history(observed.rosters(context.lab)) if one.status != "pending"}
-    return sorted({one.target for one in current - ended if one.status != "failed"})
+    ended = {fencing for fencing in history(observed.rosters(context.lab)) if fencing.status != "pending"}
+    return sorted({fencing.target for fencing in current - ended if fencing.status != "failed"})
 
 
 def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:

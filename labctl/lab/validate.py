@@ -35,8 +35,8 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
 def _awaited_pcsd(engine: Engine, facts: Facts) -> bool:
     """Wait for pcsd on nodes that have just booted. Returns whether the facts are out of date."""
     waited = False
-    for name, own in facts.items():
-        if isinstance(own, NodeFacts) and "units" not in own.silent and not own.runs("pcsd"):
+    for name, answer in facts.items():
+        if isinstance(answer, NodeFacts) and "units" not in answer.silent and not answer.runs("pcsd"):
             try:
                 waited |= await_pcsd(engine.node(name))
             except LabError:  # the checks report it

@@ -90,7 +90,9 @@ def latest_passed() -> list[AcceptanceVerdict]:
     except OSError:  # `doctor` also runs without root
         return []
     passed = [verdict for path in oldest_first if (verdict := _read(path)) and verdict.passed]
-    return list({(each.combination.family, each.combination.mode): each for each in passed}.values())
+    return list(
+        {(verdict.combination.family, verdict.combination.mode): verdict for verdict in passed}.values()
+    )
 
 
 def tolerated_units(image: str) -> frozenset[str]:

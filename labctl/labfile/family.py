@@ -242,7 +242,7 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         lineage.insert(0, file)
         if file.extends is None:
             return lineage
-        possible = sorted(known.keys() - {each.name for each in lineage})
+        possible = sorted(known.keys() - {ancestor.name for ancestor in lineage})
         if file.extends not in possible:
             raise BadFile(
                 Text(

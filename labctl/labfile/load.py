@@ -73,7 +73,7 @@ def load_lab(
     read = read_files(files, environment, nodes=nodes)
     if read.form is None or read.mistakes:
         raise bad_file(read.mistakes, _fix(read.mistakes))
-    for notice in notices(read.root, read.form, own=(data_file("compose.yaml"), SCENARIOS)):
+    for notice in notices(read.root, read.form, built_in=(data_file("compose.yaml"), SCENARIOS)):
         say(notice)
     lab = _lab(name, main, read.form, Project(project(file, overrides), environment, say))
     return with_cib(lab if nodes is None else resized(lab, nodes), project(file, overrides))
@@ -120,10 +120,16 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
     root = without_outdated(root)
-    mistakes = [one for one in mistakes if one.code not in ("merge", "variable") or is_read(one.path)]
+    mistakes = [
+        mistake for mistake in mistakes if mistake.code not in ("merge", "variable") or is_read(mistake.path)
+    ]
     if nodes is not None and nodes >= MIN_NODES:
         root, gone = first_nodes(root, nodes)
-        mistakes = [one for one in mistakes if one.path[:1] != ("services",) or one.path[1] not in gone]
+        mistakes = [
+            mistake
+            for mistake in mistakes
+            if mistake.path[:1] != ("services",) or mistake.path[1] not in gone
+        ]
     form, wrong = validated(ComposeForm, root, refused=REFUSED)
     part = completed(_readable_part(root.plain()))
     mistakes += wrong + root.mistakes(crosscheck(part, root.plain(), wanted=nodes))

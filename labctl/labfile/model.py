@@ -270,8 +270,8 @@ class LabSpec(LabSections):
             if other.name != node.name
             for name in (other.name, other.hostname.partition(".")[0], *other.aliases)
         )
-        own = (node.hostname, node.name, *node.aliases, *([] if is_taken else [short]))
-        return tuple(dict.fromkeys(own))
+        names = (node.hostname, node.name, *node.aliases, *([] if is_taken else [short]))
+        return tuple(dict.fromkeys(names))
 
     @property
     def has_arbitrator(self) -> bool:

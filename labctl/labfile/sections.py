@@ -90,8 +90,8 @@ def without_empty(model: type[BaseModel], data: object) -> object:
         return {}
     if not isinstance(data, dict):
         return data
-    own = {field.alias or name for name, field in model.model_fields.items() if not field.is_required()}
-    return {key: value for key, value in data.items() if value is not None or key not in own}
+    optional = {field.alias or name for name, field in model.model_fields.items() if not field.is_required()}
+    return {key: value for key, value in data.items() if value is not None or key not in optional}
 
 
 def left_open(value: Any) -> Any:

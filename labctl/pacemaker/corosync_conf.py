@@ -34,11 +34,13 @@ class CorosyncConf:
     is_complete: bool
 
     def has(self, path: str) -> bool:
-        return any(own == path for own, _ in self.sections)
+        return any(section_path == path for section_path, _ in self.sections)
 
     def value(self, path: str, key: str) -> str:
         """The last value of the key, also in a repeated section; "" if it has none."""
-        given = [values[key] for own, values in self.sections if own == path and key in values]
+        given = [
+            values[key] for section_path, values in self.sections if section_path == path and key in values
+        ]
         return given[-1] if given else ""
 
     @property

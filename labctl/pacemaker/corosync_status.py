@@ -59,10 +59,10 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
     entries = [nodelist_entry(node) for node in _numbered(values, "nodelist.node")]
     nodelist = {node.id: (node.name or "".join(node.addresses[:1]), node.addresses) for node in entries}
     fields = dict(re.findall(r"^([A-Z][\w ]+): +(.*?) *$", quorum, re.MULTILINE))
-    own, own_links = _number(fields.get("Node ID", "")), _links(links)
+    local_id, own_links = _number(fields.get("Node ID", "")), _links(links)
     if re.search(r"transport udpu?$", links, re.MULTILINE):
         # These report a peer's address as their link's (exec/totemudpu.c, totemudpu_nodestatus_get).
-        rings = nodelist.get(own, ("", ()))[1]
+        rings = nodelist.get(local_id, ("", ()))[1]
         own_links = tuple(replace(link, address=rings[0] if rings else "") for link in own_links)
     return Corosync(
         links=own_links,
@@ -75,7 +75,7 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
         needed=_number(fields.get("Quorum", "")),
         flags=frozenset(fields.get("Flags", "").split()),
         device=values.get("quorum.device.model", ""),
-        id=own,
+        id=local_id,
         votes=sum(node.votes for node in entries),
     )
 

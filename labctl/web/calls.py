@@ -45,7 +45,7 @@ async def until_set(event: asyncio.Event, timeout: float | None = None) -> None:
 
 async def until_first_ends(*coroutines: Coroutine[Any, Any, None]) -> None:
     """Run them together. When one returns or raises, the others are cancelled."""
-    tasks = [asyncio.create_task(each) for each in coroutines]
+    tasks = [asyncio.create_task(coroutine) for coroutine in coroutines]
     try:
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
     finally:

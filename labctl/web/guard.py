@@ -110,7 +110,7 @@ class RequireToken:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         given = [Headers(scope=scope).get("authorization", ""), *scope.get("subprotocols", ())]
         valid = (f"Bearer {self._token}".encode(), f"token.{self._token}".encode())
-        if not any(secrets.compare_digest(one.encode(), each) for one in given for each in valid):
+        if not any(secrets.compare_digest(offered.encode(), token) for offered in given for token in valid):
             error = NotPermitted(
                 Text("The access token is missing or wrong."),
                 fix=Text("open the address that `labctl web` printed"),

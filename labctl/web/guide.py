@@ -34,7 +34,7 @@ def tree(markdown: str, diagrams: Mapping[str, str] | None = None) -> list[Tree]
 
 
 def _children(node: SyntaxTreeNode) -> list[Tree]:
-    return [each for child in node.children for each in _converted(child)]
+    return [converted for child in node.children for converted in _converted(child)]
 
 
 def _converted(node: SyntaxTreeNode) -> list[Tree]:

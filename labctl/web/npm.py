@@ -33,9 +33,11 @@ def settings(homes: Iterable[Path], environment: Mapping[str, str] = os.environ)
         for name, value in environment.items()
         if name.lower().startswith("npm_config_") and value
     }
-    own = [Path(variables["userconfig"])] if "userconfig" in variables else [one / ".npmrc" for one in homes]
+    user_files = (
+        [Path(variables["userconfig"])] if "userconfig" in variables else [home / ".npmrc" for home in homes]
+    )
     found = {}
-    for path in (*GLOBAL_FILES, *own):
+    for path in (*GLOBAL_FILES, *user_files):
         try:
             lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
         except OSError:

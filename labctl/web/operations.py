@@ -61,7 +61,7 @@ class Operations:
         )
         self._running[name] = cancel, asyncio.create_task(self._run(name, action, cancel, language))
         self._change(name)
-        for old in [one for one in self._all if one not in self._running][:-MAX_KEPT]:
+        for old in [operation for operation in self._all if operation not in self._running][:-MAX_KEPT]:
             del self._all[old]
             self._board.remove(old)
         return self._all[name]

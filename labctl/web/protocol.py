@@ -121,7 +121,9 @@ def parsed(model: type[T] | TypeAdapter[T], data: str | bytes | Mapping[str, str
     try:
         return adapter.validate_python(data) if isinstance(data, Mapping) else adapter.validate_json(data)
     except ValidationError as error:
-        lines = [f"{'.'.join(map(str, one['loc']))}: {one['msg']}"[:200] for one in error.errors()[:10]]
+        lines = [
+            f"{'.'.join(map(str, detail['loc']))}: {detail['msg']}"[:200] for detail in error.errors()[:10]
+        ]
         raise UsageError(
             Text("The request is not valid."), details="\n".join(lines), code="web.invalid_request"
         ) from None
@@ -136,9 +138,9 @@ def encoded(value: object, language: Code) -> str:
             fields = type(item).model_fields.items()
             return {field.alias or name: plain(getattr(item, name)) for name, field in fields}
         if isinstance(item, Mapping):
-            return {key: plain(each) for key, each in item.items()}
+            return {key: plain(value) for key, value in item.items()}
         if isinstance(item, list | tuple):
-            return [plain(each) for each in item]
+            return [plain(value) for value in item]
         return str(item) if isinstance(item, PurePath) else translate(item, catalogue)
 
     return json.dumps(plain(value), separators=(",", ":"))

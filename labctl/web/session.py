@@ -105,4 +105,4 @@ class LabSession:
         if self._state is None or self._state.phase != "running" or self._state.busy:
             return False
         changing = ("course.start", "course.continue", "course.check", "course.finish", "course.predict")
-        return not any(one.action in changing for one in self.operations.running())
+        return not any(operation.action in changing for operation in self.operations.running())

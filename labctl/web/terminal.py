@@ -226,7 +226,9 @@ class Terminal:
 
     def _regulate(self) -> None:
         """Read only as fast as the fastest tab shows the output; the program then blocks in write(2)."""
-        lags = [one.unacknowledged + self._end - (one.position or self._end) for one in self._viewers]
+        lags = [
+            viewer.unacknowledged + self._end - (viewer.position or self._end) for viewer in self._viewers
+        ]
         wanted = min(lags, default=self._unwatched) < WINDOW_BYTES
         if self._fd is not None and wanted != self._reading:
             self._reading = wanted

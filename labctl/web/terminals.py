@@ -117,7 +117,8 @@ class Terminals:
 
     def _post(self) -> None:
         listed = [
-            {"id": name, "target": _target(name), "state": one.state} for name, one in self._terminals.items()
+            {"id": name, "target": _target(name), "state": terminal.state}
+            for name, terminal in self._terminals.items()
         ]
         self._board.post("terminals", {"terminals": listed})
 

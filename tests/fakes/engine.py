@@ -58,11 +58,11 @@ class FakeEngine:
 
     def observe(self) -> Mapping[str, ObservedMachine]:
         with self._call("observe"):
-            return {name: each for name, each in self._machines.items() if name not in self._appliances}
+            return {name: machine for name, machine in self._machines.items() if name not in self._appliances}
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
         with self._call("appliances"):
-            return {name: each for name, each in self._machines.items() if name in self._appliances}
+            return {name: machine for name, machine in self._machines.items() if name in self._appliances}
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         with self._call("create", node.name, image, tuple(file.path for file in files)):

@@ -61,7 +61,7 @@ class Cli:
         """Its stdout; exit code and the lines of stderr (without "iscsiadm: ") must be these."""
         code = iscsiadm.main(line.split())
         out, complaints = self._capsys.readouterr()
-        told = tuple(each.removeprefix("iscsiadm: ") for each in complaints.splitlines())
+        told = tuple(line.removeprefix("iscsiadm: ") for line in complaints.splitlines())
         assert (code, told) == (rc, err), f"iscsiadm {line}\n{out}"
         return out.rstrip("\n")
 

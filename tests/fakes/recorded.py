@@ -65,19 +65,19 @@ def edited(edit: Edit, *nodes: str) -> Table:
     """The healthy lab with some nodes' facts changed; all nodes' when none is named."""
     table = facts("healthy")
     for name in nodes or tuple(table):
-        own = table[name]
-        assert isinstance(own, NodeFacts)
-        table[name] = edit(own)
+        answer = table[name]
+        assert isinstance(answer, NodeFacts)
+        table[name] = edit(answer)
     return table
 
 
 def part(name: str, **changes: Any) -> Edit:
     """An edit of one of a node's facts that has parts itself."""
 
-    def edit(own: NodeFacts) -> NodeFacts:
-        before = getattr(own, name)
+    def edit(answer: NodeFacts) -> NodeFacts:
+        before = getattr(answer, name)
         assert before is not None
-        return replace(own, **{name: replace(before, **changes)})
+        return replace(answer, **{name: replace(before, **changes)})
 
     return edit
 

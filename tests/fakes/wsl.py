@@ -55,4 +55,8 @@ class Distribution:
 def keepers(pid):
     """The processes that keep the distribution running for this process."""
     wanted = ["labctl.host.wsl_keeper", str(pid)]
-    return [each for each in psutil.process_iter(["cmdline"]) if (each.info["cmdline"] or [])[-2:] == wanted]
+    return [
+        process
+        for process in psutil.process_iter(["cmdline"])
+        if (process.info["cmdline"] or [])[-2:] == wanted
+    ]

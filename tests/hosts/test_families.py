@@ -62,5 +62,7 @@ def test_a_bare_base_from_a_registry_becomes_a_working_lab(state):
         "up", *lab, "--family", "debian", "--storage", "userspace", "--nodes", "2", env=env, timeout=SECONDS
     )
     checks = json.loads(labctl("validate", *lab, "--json", env=env).stdout)["checks"]
-    assert {"storage.data", "login.password"} <= {one["id"] for one in checks if one["status"] == "passed"}
+    assert {"storage.data", "login.password"} <= {
+        check["id"] for check in checks if check["status"] == "passed"
+    }
     assert labctl("exec", *lab, "node1", "--", "sh", "-c", question(promised(debian)), env=env).stdout == ""

@@ -90,7 +90,7 @@ def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
         assert "\n" not in note
     assert "acceptance" in stages(first)
     assert labs() == ["t-first"]
-    cached = {(one.combination.family, one.passed, one.check) for one in verdicts.load_all()}
+    cached = {(verdict.combination.family, verdict.passed, verdict.check) for verdict in verdicts.load_all()}
     assert cached == {("no-agent", False, "image.contents"), ("works", True, "")}
     assert json.loads(labctl("build", "--json").stdout)["family"] == "works"
 
@@ -129,7 +129,7 @@ def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
     refused(result, FAILED, f" {check}:", fix="doctor --report")
     assert labs() == []
     assert not any(of_the_lab(NAME).values())
-    assert not any(one.passed for one in verdicts.load_all())
+    assert not any(verdict.passed for verdict in verdicts.load_all())
 
 
 def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
@@ -137,7 +137,7 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
     family("works")
     (note,) = up("t-noisy")["notes"]
     assert "unrelated.service" in note
-    assert [(each.passed, each.tolerated_units) for each in verdicts.load_all()] == [
+    assert [(verdict.passed, verdict.tolerated_units) for verdict in verdicts.load_all()] == [
         (True, ("unrelated.service",))
     ]
     lab = Driver("t-noisy")
@@ -146,11 +146,11 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
     assert lab.json("validate")["failed"] == 0
     assert not up("t-noisy")["changed"]
     findings = json.loads(labctl("doctor", "--json").stdout)["findings"]
-    assert [each["status"] for each in findings if each["id"] == "failed-units"] == ["warning"]
+    assert [finding["status"] for finding in findings if finding["id"] == "failed-units"] == ["warning"]
 
     lab("exec", "node1", "--", "systemd-run", "--wait", "--unit=mine", "false", check=False)
     checks = json.loads(lab("validate", "--json", check=False).stdout)["checks"]
-    assert [(each["id"], each["node"]) for each in checks if each["status"] == "failed"] == [
+    assert [(check["id"], check["node"]) for check in checks if check["status"] == "failed"] == [
         ("node.units", "node1")
     ]
 

@@ -200,7 +200,7 @@ def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
 def test_clone_options(lab, write):
     options = ("globally-unique=true", "clone-max=4", "clone-node-max=2", "promoted-max=2")
     check = '[ "$OCF_RESKEY_CRM_meta_clone_max $OCF_RESKEY_CRM_meta_promoted_max" = "4 2" ] || exit 1'
-    report = run_test(lab, write("replica", on("start", check)), *(f"--meta={each}" for each in options))
+    report = run_test(lab, write("replica", on("start", check)), *(f"--meta={option}" for option in options))
     assert (report.modes, report.having("failed"), report.having("skipped")) == (
         ["promotable"],
         [],
@@ -251,7 +251,7 @@ def test_an_interrupted_test_leaves_nothing(lab, write, tmp_path, during, number
     def reached():
         if during == "direct-start":
             return lab.on("node1", "test", "-e", state, check=False).ok
-        return any(each.is_promoted for each in lab.view(*NODES).resources)
+        return any(resource.is_promoted for resource in lab.view(*NODES).resources)
 
     wait_until(during, reached, timeout=lab.timeout, every=0.5, last_seen=lambda: begun.said)
     begun.signal(number)
@@ -277,7 +277,7 @@ def recorded_calls(lab):
         variables = dict(line.split("=", 1) for line in block.splitlines())
         variables = {name: value for name, value in variables.items() if name not in ONLY_UNDER_PACEMAKER}
         for name in variables.keys() & {
-            f"OCF_RESKEY_CRM_meta_notify_{each}_uname" for each in ("all", "available")
+            f"OCF_RESKEY_CRM_meta_notify_{state}_uname" for state in ("all", "available")
         }:
             variables[name] = sorted(variables[name].split())  # the order is arbitrary
         names = ("interval", "notify_type", "notify_operation")

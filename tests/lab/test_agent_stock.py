@@ -48,8 +48,8 @@ def test_ping(lab, tmp_path):
 
 
 def test_ipaddr2(lab, tmp_path):
-    own = lab.json("inventory")["_meta"]["hostvars"]["node1"]["labctl_addresses"]["default"]
-    address = own.rpartition(".")[0] + ".240"
+    node_address = lab.json("inventory")["_meta"]["hostvars"]["node1"]["labctl_addresses"]["default"]
+    address = node_address.rpartition(".")[0] + ".240"
     check(lab, tmp_path, "heartbeat/IPaddr2", ip=address, cidr_netmask=24)
     assert not any(address in lab.on(node, "ip", "address").stdout for node in NODES)
 
@@ -139,5 +139,5 @@ def test_paf_with_streaming_replication(lab, tmp_path):
     }
     newest = max(set().union(*histories.values()))
     assert int(newest.partition(".")[0], 16) >= 5
-    assert sum(newest in each for each in histories.values()) == 2
+    assert sum(newest in history for history in histories.values()) == 2
     everywhere(lab, "! pgrep -x postgres")

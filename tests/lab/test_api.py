@@ -52,9 +52,9 @@ def test_two_labs_are_driven_from_two_threads(pair):
 
     with ThreadPoolExecutor(2) as pool:
         configured = list(pool.map(use, labs))
-    assert [re.findall(r"Resource: (\S+)", each) for each in configured] == [["t-api-a"], ["t-api-b"]]
+    assert [re.findall(r"Resource: (\S+)", text) for text in configured] == [["t-api-a"], ["t-api-b"]]
     for lab in labs:
-        stages = {each.message for each in received[lab.name] if isinstance(each, events.StageStarted)}
+        stages = {event.message for event in received[lab.name] if isinstance(event, events.StageStarted)}
         assert lab.created
         assert stages == {stage.name for stage in lab.up_result.stages}
 

@@ -84,9 +84,9 @@ def proxy(store, tmp_path, monkeypatch):
         pytest.skip("the test's proxy needs a mirror that speaks http and is reached without another proxy")
     with Proxy(store.archives()) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        own = tmp_path / "apt.conf"
-        own.write_text(f'Acquire::http::Proxy "http://127.0.0.1:{server.server_port}";\n')
-        monkeypatch.setenv("APT_CONFIG", str(own))
+        apt_conf = tmp_path / "apt.conf"
+        apt_conf.write_text(f'Acquire::http::Proxy "http://127.0.0.1:{server.server_port}";\n')
+        monkeypatch.setenv("APT_CONFIG", str(apt_conf))
         yield server
         server.shutdown()
 

@@ -94,7 +94,7 @@ def observed(lab, name="node1"):
         "roles": sorted((item.get("id"), item.get("role")) for item in status.iter("resource")),
         "online": {item.get("name") for item in status.iterfind("nodes/node[@online='true']")},
         "events": [item.attrib for tag in ("failure", "fence_event") for item in status.iter(tag)],
-        "running": sorted(name for each in lab.nodes for name in shell(each, STATE_FILES).split()),
+        "running": sorted(name for node in lab.nodes for name in shell(node, STATE_FILES).split()),
     }
 
 

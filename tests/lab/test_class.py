@@ -26,7 +26,9 @@ def class_(*words, check=True):
 
 
 def labs():
-    return [one["lab"] for one in json.loads(labctl("ls", "--json").stdout)["labs"] if NAME in one["lab"]]
+    return [
+        entry["lab"] for entry in json.loads(labctl("ls", "--json").stdout)["labs"] if NAME in entry["lab"]
+    ]
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +51,7 @@ def test_up_continues_after_a_kill_and_leaves_running_labs_alone(file):
     started = class_("up", str(file))
     assert (steps(started), started["links"]) == ([("start", None)] * 2, links)
     assert steps(class_("up", str(file))) == [("none", None)] * 2
-    assert [one["state"] for one in class_("status")["students"]] == ["running"] * 2
+    assert [student["state"] for student in class_("status")["students"]] == ["running"] * 2
 
 
 @pytest.mark.timeout(1800)
@@ -107,4 +109,7 @@ def test_down_leaves_only_the_grades(file):
     assert (labs(), class_("links")["students"]) == ([], [])
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.1", port), 10)
-    assert [(one["done"], one["hints"]) for one in class_("report")["students"]] == [(1, 1), (0, 0)]
+    assert [(student["done"], student["hints"]) for student in class_("report")["students"]] == [
+        (1, 1),
+        (0, 0),
+    ]

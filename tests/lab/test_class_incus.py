@@ -39,7 +39,7 @@ class Class:
         return self.json("up", str(self.file), check=check)
 
     def status(self):
-        return {one["id"]: one for one in self.json("status")["students"]}
+        return {student["id"]: student for student in self.json("status")["students"]}
 
     def link(self, student):
         return self.json("links", student)["students"][0]["url"]
@@ -47,7 +47,11 @@ class Class:
     def instances(self, student=""):
         """The state and the member of each, by name."""
         found = self.cluster.instances()
-        return {name: one for name, one in found.items() if f"-{student}" in name and name != self.foreign}
+        return {
+            name: instance
+            for name, instance in found.items()
+            if f"-{student}" in name and name != self.foreign
+        }
 
     def running(self, student):
         return [name for name, (state, _) in self.instances(f"{student}-").items() if state == "Running"]
@@ -102,7 +106,7 @@ def test_up_continues_after_a_kill_and_after_incus_was_full(class_):
 
     assert steps(class_.up()) == [("none", None)] * 4
     assert [state for state, _ in class_.instances().values()] == ["Running"] * 4
-    assert {one["host"] for one in class_.status().values()} == set(MEMBERS)
+    assert {student["host"] for student in class_.status().values()} == set(MEMBERS)
 
 
 @pytest.mark.builds_on("test_up_continues_after_a_kill_and_after_incus_was_full")
@@ -111,7 +115,7 @@ def test_a_lab_in_an_instance_has_disks_and_fencing(class_):
     class_.inside("04", "wait", "node", "node2")
     class_.inside("04", "wait", "idle")
     checks = json.loads(class_.inside("04", "validate", "--json"))["checks"]
-    passed = {one["id"].partition(".")[0] for one in checks if one["status"] == "passed"}
+    passed = {check["id"].partition(".")[0] for check in checks if check["status"] == "passed"}
     assert {"storage", "fencing"} <= passed
 
 
@@ -139,10 +143,10 @@ def test_two_students_solve_an_exercise_and_the_teacher_sees_it(class_, browser)
 
 @pytest.mark.builds_on("test_up_continues_after_a_kill_and_after_incus_was_full")
 def test_a_link_opens_no_other_lab(class_):
-    labs = {name: one["lab"] for name, one in class_.status().items()}
-    for own, other in (("01", "02"), ("02", "01")):
-        page = PageClient(class_.link(own), labs[own])
-        assert page.get("/api/session")["labs"] == [labs[own]]
+    labs = {name: student["lab"] for name, student in class_.status().items()}
+    for number, other in (("01", "02"), ("02", "01")):
+        page = PageClient(class_.link(number), labs[number])
+        assert page.get("/api/session")["labs"] == [labs[number]]
         assert page.request("GET", f"/api/labs/{labs[other]}/snapshots").status_code == 404
         foreign = PageClient(class_.link(other), labs[other])
         foreign.token = page.token
@@ -153,7 +157,7 @@ def test_a_link_opens_no_other_lab(class_):
 def test_a_student_continues_when_their_host_is_lost(class_, browser):
     """The host is the one to which the gateway talks. The grade is newer than the copy."""
     cluster, links = class_.cluster, class_.json("links")
-    lost = [name for name, one in class_.status().items() if one["host"] == "m1"]
+    lost = [name for name, student in class_.status().items() if student["host"] == "m1"]
     name = lost[0]
     with new_tab(browser) as student, new_tab(browser) as teacher:
         class_("copy", name)
@@ -175,15 +179,15 @@ def test_a_student_continues_when_their_host_is_lost(class_, browser):
         expect(teacher.find(row, passed=True)).to_be_visible()
         recovered = class_.up()
         assert recovered["links"] == links
-        assert steps(recovered) == [("recover" if one in lost else "none", None) for one in IDS]
-        copied = {one["id"]: one["copied"] for one in recovered["students"] if one["copied"]}
+        assert steps(recovered) == [("recover" if number in lost else "none", None) for number in IDS]
+        copied = {student["id"]: student["copied"] for student in recovered["students"] if student["copied"]}
         assert list(copied) == [name]
         assert began < copied[name] < time.time()
 
         expect(student.find(lost=True)).to_have_count(0)
         student.run("node1", "test -e /root/copied && test ! -e /root/late && pcs status >/dev/null")
     status = class_.status()
-    assert [one["state"] for one in status.values()] == ["running"] * 4
+    assert [student["state"] for student in status.values()] == ["running"] * 4
     assert (status[name]["passed"], status[name]["hints"]) == (True, 1)
 
 
@@ -197,7 +201,7 @@ def test_a_returning_host_starts_no_duplicate(class_):
     assert set(old.values()) == {"Stopped"}
     class_.up()
     assert old.keys().isdisjoint(class_.instances())
-    assert [len(class_.running(one)) for one in IDS] == [1] * 4
+    assert [len(class_.running(number)) for number in IDS] == [1] * 4
 
 
 @pytest.mark.builds_on("test_a_returning_host_starts_no_duplicate")
@@ -220,7 +224,7 @@ def test_the_gateway_copies_every_instance_to_another_member(class_):
     log = Store(NAME).directory / "gateway.log"
     wait_until(
         "a copy of each instance",
-        lambda: all(one["copied"] for one in class_.status().values()),
+        lambda: all(student["copied"] for student in class_.status().values()),
         timeout=1800,
         every=15,
         last_seen=log.read_text,
@@ -246,4 +250,4 @@ def test_down_leaves_only_the_grades(class_):
     assert cluster.incus("image", "list", "--columns", "l", "--format", "csv").split() == [BASE]
     assert process.find(Store(NAME)) is None
     assert class_.json("report") == grades
-    assert sum(one["done"] for one in grades["students"]) == 3
+    assert sum(student["done"] for student in grades["students"]) == 3

@@ -73,9 +73,11 @@ def outside_host(tmp_path: Path) -> Iterator[tuple[str, int]]:
     """Address and PID of a test host outside the lab: a network namespace, one veth away from this one."""
     holder = spawn(["unshare", "--net", "sleep", "300"], log_file=tmp_path / "holder.log")
     inside = ["nsenter", "--net", "--target", str(holder.pid), "--"]
-    own = Path("/proc/self/ns/net").readlink()
+    host_namespace = Path("/proc/self/ns/net").readlink()
     wait_until(
-        "the test host's namespace", lambda: Path(f"/proc/{holder.pid}/ns/net").readlink() != own, timeout=10
+        "the test host's namespace",
+        lambda: Path(f"/proc/{holder.pid}/ns/net").readlink() != host_namespace,
+        timeout=10,
     )
     try:
         for words in (

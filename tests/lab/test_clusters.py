@@ -37,7 +37,7 @@ def dr(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]
 def validated(lab: Driver) -> list[tuple[str, str | None]]:
     """The checks that fail."""
     document = json.loads(lab("validate", "--json", check=False).stdout)
-    return [(one["id"], one["node"]) for one in document["checks"] if one["status"] == "failed"]
+    return [(check["id"], check["node"]) for check in document["checks"] if check["status"] == "failed"]
 
 
 class TestQuorumDeviceHost:
@@ -84,10 +84,10 @@ class TestTwoClusters:
     def test_each_cluster_is_one_of_its_own(self, dr: Driver) -> None:
         assert validated(dr) == []
         document = dr.json("status")
-        assert [each["online"] for each in document["clusters"]] == [
+        assert [cluster["online"] for cluster in document["clusters"]] == [
             [name + FQDN for name in s] for s in SITES
         ]
-        assert [each["name"] for each in document["clusters"]] == ["ha_cluster_lab", "DRsite"]
+        assert [cluster["name"] for cluster in document["clusters"]] == ["ha_cluster_lab", "DRsite"]
         assert document["cluster"] == document["clusters"][0]
         keys = [dr.on(name, "sha256sum", "/etc/corosync/authkey").stdout for name in ALL]
         assert keys[0] == keys[1] != keys[2] == keys[3]

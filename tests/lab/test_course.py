@@ -207,7 +207,9 @@ def test_a_slides_command_names_its_replacement(lab: Driver) -> None:
     shown = lab.engine.node("node1").run(
         ["bash", "-li"], stdin="\n".join([*replacements, "exit 0\n"]), timeout=LONG
     )
-    assert [one for one in replacements.values() if one not in shown.stderr] == [], shown.stderr
+    assert [replacement for replacement in replacements.values() if replacement not in shown.stderr] == [], (
+        shown.stderr
+    )
 
 
 @pytest.mark.timeout(600)
@@ -228,11 +230,11 @@ def test_results_for_a_teacher(lab: Driver, tmp_path: Path) -> None:
     assert graded(lab, "--junit", str(tmp_path / "one.xml"))["done"]
     assert "<testcase" in (tmp_path / "one.xml").read_text()
     everything = json.loads(lab("check", "--all", "--json").stdout)
-    assert {one["id"]: one["status"] for one in everything["checks"]}["day1/ssh"] == "passed"
+    assert {check["id"]: check["status"] for check in everything["checks"]}["day1/ssh"] == "passed"
     lab("progress", "export", str(tmp_path / "kim.json"), "--student", "kim")
     [student] = json.loads(lab("progress", "report", str(tmp_path), "--json").stdout)["students"]
     assert (student["student"], student["exercises"]["day1/ssh"]["state"]) == ("kim", "done")
     lab("exercise", "day1", "--reset")
     told = json.loads(lab("progress", "show", "--json").stdout)
-    day1 = {told["exercises"][each.id]["state"] for each in COURSE.of_day("day1")}
+    day1 = {told["exercises"][exercise.id]["state"] for exercise in COURSE.of_day("day1")}
     assert day1 == {"todo", "open"}

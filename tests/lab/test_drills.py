@@ -54,9 +54,9 @@ def drill(lab: Driver, *words: str, code: int = OK) -> dict[str, Any]:
 def begin(lab: Driver, *words: str, until: str = "injecting fault 1 ") -> Begun:
     """A drill that is under way, and has said these words: by default, that its fault begins."""
     argv = [*LABCTL, "drill", *words, "--lab", lab.name]
-    one = Begun(argv, lab.log / f"{lab.name}.log", None)
-    one.await_words(until, timeout=LONG)
-    return one
+    process = Begun(argv, lab.log / f"{lab.name}.log", None)
+    process.await_words(until, timeout=LONG)
+    return process
 
 
 def failed(document: dict[str, Any]) -> set[str]:
@@ -121,8 +121,8 @@ def test_the_same_seed_brings_the_same_faults(pair: Driver) -> None:
     told = drill(pair, "cts", "--faults", "2", "--seed", "3")
     assert failed(told) == set()
     again = drill(pair, "cts", "--faults", "1", "--seed", "3", "--from", "2")
-    assert [(each["number"], each["test"], each["where"]) for each in again["faults"]] == [
-        (each["number"], each["test"], each["where"]) for each in told["faults"][1:]
+    assert [(fault["number"], fault["test"], fault["where"]) for fault in again["faults"]] == [
+        (fault["number"], fault["test"], fault["where"]) for fault in told["faults"][1:]
     ]
 
 
@@ -138,7 +138,7 @@ def test_a_node_that_fencing_leaves_off_is_switched_on_and_named(pair: Driver) -
 
 def test_a_write_that_was_lost_is_told(pair: Driver) -> None:
     """Somebody overwrites a record that was acknowledged."""
-    one = begin(pair, "failover", "--json")
+    process = begin(pair, "failover", "--json")
     where = f"seek={START // RECORD + 3} bs={RECORD} count=1 oflag=direct conv=notrunc"
     find = f"disk=$(crm_resource --resource {LOG} --get-parameter disk)"
 
@@ -148,8 +148,8 @@ def test_a_write_that_was_lost_is_told(pair: Driver) -> None:
         return any(pair.on(node, *command, check=False).ok for node in ("node1", "node2"))
 
     wait_until("a node to overwrite it", overwritten, timeout=TIMEOUT)
-    assert one.end(LONG) == FAILED
-    told = json.loads(one.said[one.said.index("{\n") :])
+    assert process.end(LONG) == FAILED
+    told = json.loads(process.said[process.said.index("{\n") :])
     assert failed(told) == {"drill.writes"}
     assert told["lost"] == 1
 
@@ -162,11 +162,11 @@ def test_a_service_that_somebody_starts_a_second_time_is_told(pair: Driver) -> N
     pair.on("node1", "pcs", "resource", "create", "sleeper", "systemd:sleeper@one")
     pair.on("node1", "crm_resource", "--wait")
     try:
-        one = begin(pair, "cts", "--faults", "1", "--seed", "1", "--resource", "sleeper", "--json")
+        process = begin(pair, "cts", "--faults", "1", "--seed", "1", "--resource", "sleeper", "--json")
         for node in ("node1", "node2"):
             pair.on(node, "systemctl", "start", "sleeper@one", check=False)
-        assert one.end(LONG) == FAILED
-        told = json.loads(one.said[one.said.index("{\n") :])
+        assert process.end(LONG) == FAILED
+        told = json.loads(process.said[process.said.index("{\n") :])
         assert "drill.twice" in failed(told)
         assert told["faults"][0]["twice"][0]["resource"] == "sleeper"
     finally:
@@ -186,10 +186,10 @@ def test_a_service_that_somebody_starts_a_second_time_is_told(pair: Driver) -> N
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupted_drill_tells_what_it_knows(pair: Driver, number: signal.Signals) -> None:
-    one = begin(pair, "failover", "--json")
-    one.signal(number)
-    assert one.end(LONG) == INTERRUPTED
-    assert json.loads(one.said[one.said.index("{\n") : one.said.rindex("}") + 1])["interrupted"]
+    process = begin(pair, "failover", "--json")
+    process.signal(number)
+    assert process.end(LONG) == INTERRUPTED
+    assert json.loads(process.said[process.said.index("{\n") : process.said.rindex("}") + 1])["interrupted"]
     assert json.loads(labctl("fault", "list", "--lab", pair.name, "--json").stdout)["active"] == []
     nothing_is_left(pair)
 
@@ -204,16 +204,16 @@ def test_the_next_call_clears_away_after_a_killed_drill(pair: Driver, words: tup
 
 
 def test_one_drill_at_a_time(pair: Driver) -> None:
-    one = begin(pair, "failover")
+    process = begin(pair, "failover")
     refused(labctl("drill", "failover", "--lab", pair.name, check=False), BUSY, "labctl drill failover")
-    assert one.end(LONG) == OK
+    assert process.end(LONG) == OK
 
 
 def test_no_fault_slips_in_while_a_drill_examines_the_lab(pair):
-    one = begin(pair, "failover", until="checking lab health")
+    process = begin(pair, "failover", until="checking lab health")
     asked = labctl("fault", "inject", "bmc-gone", "node2", "--for", "1s", "--lab", pair.name, check=False)
-    one.signal(signal.SIGINT)
-    assert one.end(LONG) == INTERRUPTED
+    process.signal(signal.SIGINT)
+    assert process.end(LONG) == INTERRUPTED
     refused(asked, BUSY, "labctl drill failover")
 
 

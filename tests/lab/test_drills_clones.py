@@ -91,12 +91,12 @@ def statuses(document):
 
 
 def clones(lab):
-    return {each["id"]: each for each in lab.json("status")["cluster"]["clones"]}
+    return {clone["id"]: clone for clone in lab.json("status")["cluster"]["clones"]}
 
 
 def promoted_machine(lab, clone_id):
     [name] = clones(lab)[clone_id]["promoted"]
-    return next(machine for machine, own in NAMES.items() if own == name)
+    return next(machine for machine, member_name in NAMES.items() if member_name == name)
 
 
 @contextlib.contextmanager
@@ -110,8 +110,8 @@ def without_fencing(lab):
 
 def test_status_counts_instances_and_promotions(shop):
     found = clones(shop)
-    assert all(each["running"] == ["Alpha", "beta"] and each["max"] == 2 for each in found.values())
-    assert {name: (each["promoted_max"], len(each["promoted"])) for name, each in found.items()} == {
+    assert all(clone["running"] == ["Alpha", "beta"] and clone["max"] == 2 for clone in found.values())
+    assert {name: (clone["promoted_max"], len(clone["promoted"])) for name, clone in found.items()} == {
         "db-clone": (1, 1),
         "opaque-clone": (1, 1),
         "both-clone": (2, 2),
@@ -126,7 +126,7 @@ def test_the_time_to_promotion(shop, name):
     told = drill(shop, "failover", "--resource", f"{name}-clone")
     [fault] = told["faults"]
     assert (fault["where"], fault["fenced"]) == (old, [old])
-    first = next(each for each in fault["promotions"] if each["clone"] == f"{name}-clone")
+    first = next(promotion for promotion in fault["promotions"] if promotion["clone"] == f"{name}-clone")
     assert first["node"] != old
     assert 0 < fault["noticed"] < fault["promoted"] == first["seconds"] <= fault["whole"]
     assert fault["recovered"] == pytest.approx(fault["promoted"])
@@ -142,24 +142,24 @@ def test_a_split_without_fencing_promotes_too_many(shop):
         "drill.promoted",
         "drill.twice",
     }
-    assert {each["clone"] for each in fault["overpromoted"]} == {"db-clone", "opaque-clone"}
-    assert all((each["nodes"], each["allowed"]) == (list(NAMES), 1) for each in fault["overpromoted"])
-    assert {each["resource"] for each in fault["twice"]} == {"app"}
+    assert {excess["clone"] for excess in fault["overpromoted"]} == {"db-clone", "opaque-clone"}
+    assert all((excess["nodes"], excess["allowed"]) == (list(NAMES), 1) for excess in fault["overpromoted"])
+    assert {overlap["resource"] for overlap in fault["twice"]} == {"app"}
 
 
 def test_a_promotion_behind_the_back_of_pacemaker_is_found(shop):
     """The seed's first fault keeps the cluster in maintenance mode for a while."""
     argv = [*LABCTL, "drill", "cts", "--faults", "1", "--seed", "0", "--resource", "db", "--json"]
-    one = Begun([*argv, "--lab", shop.name], shop.log / "drill.log", None)
-    one.await_words("injecting fault 1 ", timeout=LONG)
+    process = Begun([*argv, "--lab", shop.name], shop.log / "drill.log", None)
+    process.await_words("injecting fault 1 ", timeout=LONG)
     for node in NAMES:
         shop.on(
             node, "sh", "-c", "for _ in 1 2 3 4; do echo Promoted >/run/Stateful-db.state; sleep 0.5; done"
         )
-    assert one.end(LONG) == FAILED
-    told = json.loads(one.said[one.said.index("{\n") :])
+    assert process.end(LONG) == FAILED
+    told = json.loads(process.said[process.said.index("{\n") :])
     assert statuses(told)["drill.promoted"] == "failed"
-    assert {each["clone"] for each in told["faults"][0]["overpromoted"]} == {"db-clone"}
+    assert {excess["clone"] for excess in told["faults"][0]["overpromoted"]} == {"db-clone"}
 
 
 def test_the_test_service_runs_in_an_opt_in_cluster(shop):

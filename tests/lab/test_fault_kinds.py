@@ -58,7 +58,7 @@ def test_the_labs_daemon_is_killed(lab: Driver) -> None:
 def test_nobody_has_to_look_for_the_cause(lab: Driver) -> None:
     name = inject(lab, "cut", "node3", "--network", "storage")
     told: list[Any] = [lab.json("status"), lab.json("why", "node3"), lab.json("validate", check=False)]
-    assert [[one["id"] for one in document["faults"]] for document in told] == [[name]] * 3
+    assert [[fault["id"] for fault in document["faults"]] for document in told] == [[name]] * 3
     assert name in lab("status").stdout
     refused(labctl("snapshot", "create", "--lab", lab.name, check=False), 1, name, fix="labctl fault heal")
     assert name in lab.up_json()["notes"][0]
@@ -74,4 +74,4 @@ def test_what_is_refused(lab: Driver) -> None:
         (("cut", "node3", "--network", "storage"), f"labctl fault heal {name} --lab {lab.name}"),
     ):
         refused(fault(lab, "inject", *words, check=False), USAGE, fix=fix)
-    assert [one.id for one in active(lab.paths)] == [name]
+    assert [fault.id for fault in active(lab.paths)] == [name]

@@ -33,7 +33,7 @@ Unfit = Callable[..., RunResult]
 
 
 def container(findings: dict[str, Any]) -> dict[str, Any]:
-    [found] = [one for one in findings["findings"] if one["id"] == "container"]
+    [found] = [finding for finding in findings["findings"] if finding["id"] == "container"]
     return dict(found)
 
 

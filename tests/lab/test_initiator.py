@@ -120,7 +120,7 @@ def iscsiadm(lab: Driver, node: str, line: str, *, rc: int = 0) -> RunResult:
 
 def sessions(lab: Driver, node: str) -> list[dict[str, Any]]:
     told = lab.on(node, "sh", "-c", "cat /run/labctl-iscsi/sessions/*.json", check=False).stdout
-    return [json.loads(one) for one in re.split(r"(?<=^})\n", told, flags=re.MULTILINE) if one]
+    return [json.loads(part) for part in re.split(r"(?<=^})\n", told, flags=re.MULTILINE) if part]
 
 
 def on(lab: Driver, node: str, line: str) -> str:
@@ -160,9 +160,9 @@ class Writer:
 
 @pytest.fixture
 def writer(logged_in: Driver) -> Iterator[Writer]:
-    one = Writer(logged_in)
-    yield one
-    one.stop()
+    writer = Writer(logged_in)
+    yield writer
+    writer.stop()
 
 
 def on_disk(lab: Driver, node: str) -> int:

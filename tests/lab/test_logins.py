@@ -13,7 +13,7 @@ pytestmark = pytest.mark.minutes(1)
 
 def failures(lab):
     checks = lab.json("validate", check=False)["checks"]
-    return {(one["id"], one["node"]): one["hint"] for one in checks if one["status"] == "failed"}
+    return {(check["id"], check["node"]): check["hint"] for check in checks if check["status"] == "failed"}
 
 
 def test_a_broken_login_fails_alone_and_its_fix_works(main):
@@ -55,5 +55,5 @@ def test_logging_in_leaves_no_token(calm):
 
     before = tokens()
     checks = calm.json("validate")["checks"]
-    assert {one["status"] for one in checks if one["id"] == "login.pcsd"} == {"passed"}
+    assert {check["status"] for check in checks if check["id"] == "login.pcsd"} == {"passed"}
     assert tokens() == before

@@ -60,8 +60,8 @@ def test_a_learners_own_cluster_is_left_alone(make_lab: MakeLab) -> None:
     lab.on("node1", "pcs", "cluster", "setup", "mine", "node1" + FQDN, "node2" + FQDN)
     # Else the first election waits 20 s, for nodes that might still come.
     seed = "cibadmin --empty >cib.xml; CIB_file=$PWD/cib.xml crm_attribute --name dc-deadtime --update 2s"
-    own = "chown hacluster:haclient *; chmod 600 *"
-    lab.on("node1", "sh", "-ec", f"cd /var/lib/pacemaker/cib; {seed}; {own}")
+    set_owner = "chown hacluster:haclient *; chmod 600 *"
+    lab.on("node1", "sh", "-ec", f"cd /var/lib/pacemaker/cib; {seed}; {set_owner}")
     lab.on("node1", "pcs", "cluster", "start", "--all", "--wait")
     lab.await_online("node1", "node2")
     lab.up()
@@ -152,7 +152,9 @@ def test_a_killed_start_still_sets_the_labs_passwords(make_lab: MakeLab, tmp_pat
     begun.kill()
     lab.up(*TWO, "--override", str(file))
     checks = lab.json("validate", check=False)["checks"]
-    assert {one["status"] for one in checks if one["id"] in {"login.password", "login.pcsd"}} == {"passed"}
+    assert {check["status"] for check in checks if check["id"] in {"login.password", "login.pcsd"}} == {
+        "passed"
+    }
     assert lab.on("node1", "grep", "-rl", "r00t", "/etc", check=False).stdout == ""
 
 

@@ -72,7 +72,7 @@ def shop(built):
 
 
 def roots(lab):
-    return [one for one in lab.json("status")["problems"] if "caused_by" not in one]
+    return [problem for problem in lab.json("status")["problems"] if "caused_by" not in problem]
 
 
 def await_roots(lab, *expected):
@@ -81,7 +81,7 @@ def await_roots(lab, *expected):
 
     def reached():
         seen[:] = roots(lab)
-        return [(one["id"], one["node"]) for one in seen] == list(expected)
+        return [(problem["id"], problem["node"]) for problem in seen] == list(expected)
 
     wait_until(
         f"the root causes {expected}", reached, timeout=lab.timeout, every=1.0, last_seen=lambda: str(seen)
@@ -101,7 +101,9 @@ def follow(hint):
 
 def devices(lab):
     return sorted(
-        one["id"] for one in lab.json("status")["cluster"]["resources"] if "stonith" in one["agent"]
+        resource["id"]
+        for resource in lab.json("status")["cluster"]["resources"]
+        if "stonith" in resource["agent"]
     )
 
 
@@ -134,7 +136,7 @@ def test_on_bare_nodes_it_is_judged_and_up_adds_only_what_is_missing(built):
     [root] = await_roots(built, ("fencing.devices", "node3"))
     assert built("validate", check=False).rc == 1
     left = built.up_json("--until", "nodes")
-    assert (dos(left), [one["id"] for one in left["unrepaired"]]) == ([], ["fencing.devices"])
+    assert (dos(left), [problem["id"] for problem in left["unrepaired"]]) == ([], ["fencing.devices"])
     assert "labctl up" not in left["unrepaired"][0]["hint"]
     follow(root["hint"])
     assert devices(built) == ["bmc-node1", "bmc-node2", "fence-node3"]
@@ -188,7 +190,9 @@ def test_an_injected_fault_is_one_cause_and_its_fix_heals_it(shop, fault, root):
         wait(shop, "node", "node2", "--state", "offline")
         wait(shop, "resource", "app", "--not-on", "node2")
     [found] = await_roots(shop, root)
-    assert [one["hint"] for one in shop.json("why", "node2")["reasons"] if one["hint"]] == [found["hint"]]
+    assert [reason["hint"] for reason in shop.json("why", "node2")["reasons"] if reason["hint"]] == [
+        found["hint"]
+    ]
     follow(found["hint"])
     wait(shop, "node", "node2")
     assert shop.up_json()["unrepaired"] == []
@@ -216,7 +220,7 @@ def test_a_snapshot_restores_it(shop):
 
 def test_up_reports_a_fence_device_that_cannot_start_and_cleans_it_up_when_it_can(shop):
     sh(shop, f"pcs stonith update bmc-node2 password=wrong; {SETTLE}; pcs cluster stop Carol")
-    [root] = [one for one in shop.up_json()["unrepaired"] if "caused_by" not in one]
+    [root] = [problem for problem in shop.up_json()["unrepaired"] if "caused_by" not in problem]
     assert root["id"] == "resources.failed"
     follow(root["hint"])  # neither `up` nor the cleanup again, but a command that shows more
     assert "cleanup" not in root["hint"]

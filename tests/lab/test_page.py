@@ -385,12 +385,12 @@ def test_a_drill_requests_the_learners_own_service(lab, server, tab):
         tab.agree("drill failover", "curl")
     tab.finished("drill")
     checks = server.get(f"operations/{started.value.json()['id']}")["result"]["checks"]
-    assert [one["status"] for one in checks if one["id"] == "drill.answers"] == ["passed"]
+    assert [check["status"] for check in checks if check["id"] == "drill.answers"] == ["passed"]
     lab.on("node1", "pcs", "resource", "delete", "own")
 
 
 def test_a_drill_can_be_cancelled(lab, tab):
-    resources = {one["id"] for one in lab.json("status")["cluster"]["resources"]}
+    resources = {resource["id"] for resource in lab.json("status")["cluster"]["resources"]}
     tab.go("drill")
     tab.press("drill")
     tab.agree("drill failover")
@@ -399,7 +399,10 @@ def test_a_drill_can_be_cancelled(lab, tab):
     tab.see(action="drill", state="cancelled")
     all_online(tab)
     status = lab.json("status")
-    assert ({one["id"] for one in status["cluster"]["resources"]}, status["faults"]) == (resources, [])
+    assert ({resource["id"] for resource in status["cluster"]["resources"]}, status["faults"]) == (
+        resources,
+        [],
+    )
 
 
 # -- the course -----------------------------------------------------------------------------------

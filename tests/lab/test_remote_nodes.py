@@ -54,7 +54,7 @@ def await_app(lab):
 
 
 def resources(lab):
-    return sorted(each.id for each in lab.view("node1").resources)
+    return sorted(resource.id for resource in lab.view("node1").resources)
 
 
 def test_a_second_up_changes_nothing(lab):
@@ -68,7 +68,9 @@ def test_a_node_whose_daemon_dies_is_fenced_and_rejoins(lab):
     lab.on(REMOTE, "systemctl", "kill", "--signal=KILL", UNIT, check=False)
     lab.await_restart(REMOTE, before)
     await_app(lab)
-    assert any(one.target == NAME and one.status == "success" for one in lab.view("node1").fencings)
+    assert any(
+        fencing.target == NAME and fencing.status == "success" for fencing in lab.view("node1").fencings
+    )
 
 
 def test_up_brings_back_a_node_that_is_off(lab):

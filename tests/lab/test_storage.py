@@ -41,7 +41,9 @@ def test_status_tells_driver_target_sessions_and_disks(calm: Driver) -> None:
     assert storage["driver"] in {"lio", "userspace"}
     assert storage["reason"]
     assert storage["target"] == {"iqn": TARGET, "portal": "192.168.100.100:3260", "answers": True}
-    assert {each["node"]: each["logged_in"] for each in storage["sessions"]} == dict.fromkeys(ALL, True)
+    assert {session["node"]: session["logged_in"] for session in storage["sessions"]} == dict.fromkeys(
+        ALL, True
+    )
     assert [disk["name"] for disk in storage["disks"]] == ["sdb", "sdc", "sdd"]
     assert all(disk["nodes"] == list(ALL) and disk["size"] == 2 * 1024**3 for disk in storage["disks"])
 
@@ -62,8 +64,10 @@ def test_every_node_has_the_same_disks_by_name_and_by_id(calm: Driver) -> None:
 
 def test_nodes_are_told_by_their_full_names(calm: Driver) -> None:
     told = calm.json("status")["storage"]["sessions"]
-    assert [each["initiator"] for each in told] == [f"iqn.2023-02.com.example:{node}.init" for node in ALL]
-    assert FQDN not in "".join(each["node"] for each in told)
+    assert [session["initiator"] for session in told] == [
+        f"iqn.2023-02.com.example:{node}.init" for node in ALL
+    ]
+    assert FQDN not in "".join(session["node"] for session in told)
 
 
 # -- what up repairs ---------------------------------------------------------------------------

@@ -108,11 +108,11 @@ def test_chap_right_wrong_and_none(lab: Driver) -> None:
 
 
 def test_mutual_chap(lab: Driver) -> None:
-    one, other = (
+    incoming, other = (
         ["userid=username", "password=password"],
         ["mutual_userid=disks", "mutual_password=secret"],
     )
-    cli(lab, f"{TPG}/acls/{NODE2}", "set", "auth", *one, *other)
+    cli(lab, f"{TPG}/acls/{NODE2}", "set", "auth", *incoming, *other)
     url = f"iscsi://username%password@{ADDRESS['node1']}/{BLOCKS}/1?target_user=disks&target_password="
     assert lab.on("node2", "iscsi-inq", "-i", NODE2, f"{url}secret").ok
     false = lab.on("node2", "iscsi-inq", "-i", NODE2, f"{url}wrong", check=False)
@@ -182,8 +182,8 @@ def test_a_bad_image_is_named_and_the_others_serve(lab: Driver) -> None:
 
 def test_two_at_once_lose_nothing(lab: Driver) -> None:
     names = [f"disk{number}" for number in range(8)]
-    each = [f"targetcli backstores/fileio create {name} {DISKS}/{name}.img 1M &" for name in names]
-    sh(lab, "node1", "\n".join([*each, "wait"]))
+    commands = [f"targetcli backstores/fileio create {name} {DISKS}/{name}.img 1M &" for name in names]
+    sh(lab, "node1", "\n".join([*commands, "wait"]))
     assert all(f"o- {name} " in cli(lab, "ls", "backstores/fileio") for name in names)
 
 
@@ -233,9 +233,9 @@ def test_a_peer_that_takes_nothing_cannot_hold_the_target_up(lab: Driver) -> Non
     lab.on("node2", "systemd-run", "--quiet", "--unit=t-peer2", "--collect", *words)
     wait_until("the peer to ask again", lambda: lab.on("node2", *asked, check=False).ok, timeout=TIMEOUT)
     # Without anybody cutting it off, the target frees itself.
-    own = f"iscsi-ls -s -i {NODE2} iscsi://127.0.0.1"
+    listing = f"iscsi-ls -s -i {NODE2} iscsi://127.0.0.1"
     wait_until(
-        "the target to answer", lambda: "Lun:3" in lab.on("node1", *own.split(), check=False).stdout,
+        "the target to answer", lambda: "Lun:3" in lab.on("node1", *listing.split(), check=False).stdout,
         timeout=TIMEOUT,
     )  # fmt: skip
 

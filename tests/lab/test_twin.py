@@ -31,7 +31,11 @@ def running(lab):
     """(resource, role, node) of every instance, as Pacemaker names them."""
     status = ET.fromstring(lab.nodes[0].run("crm_mon", "--output-as=xml").stdout)
     found = status.iterfind("resources//resource")
-    return {(one.get("id"), one.get("role"), node.get("name")) for one in found for node in one.iter("node")}
+    return {
+        (resource.get("id"), resource.get("role"), node.get("name"))
+        for resource in found
+        for node in resource.iter("node")
+    }
 
 
 @pytest.fixture(scope="class")
@@ -173,7 +177,7 @@ def test_remote_node_quorum_device_ticket_and_kept_agent(make_lab, tmp_path):
 
 def test_a_backup_from_pcs_becomes_a_twin_whose_snapshot_can_be_restored(make_lab, tmp_path):
     with Lab.up(make_lab("t-source").name, nodes=2, storage="none", snapshot=False) as source:
-        node, names = source.nodes[0], [one.hostname for one in source.nodes]
+        node, names = source.nodes[0], [node.hostname for node in source.nodes]
         node.run("pcs", "resource", "create", "app", "ocf:pacemaker:Dummy", "passwd=hunter2")
         node.run("pcs", "constraint", "location", "app", "prefers", names[1])
         source.wait_for_resource("app", on="node2")

@@ -50,7 +50,10 @@ def sides(state):
 def hosts_of(name, state):
     resources = sides(state)[0]["resources"] if sides(state) else []
     return [
-        node for one in resources if one["id"] == name and one["role"] == "Started" for node in one["nodes"]
+        node
+        for resource in resources
+        if resource["id"] == name and resource["role"] == "Started"
+        for node in resource["nodes"]
     ]
 
 
@@ -188,18 +191,25 @@ def test_a_split_is_shown_from_both_sides_and_ends_in_a_failover(lab, client):
     node.run("pcs", "stonith", "update", "fence-node3", "pcmk_delay_base=15")  # time to see both sides
     with client.events() as events, client.terminal("node3") as terminal:
         state = events.until("state", lambda state: hosts_of("app", state) == ["node3"])
-        assert [(one["group"], one["clone"]) for one in sides(state)[0]["resources"]][-1] == ("shop", None)
+        assert [(resource["group"], resource["clone"]) for resource in sides(state)[0]["resources"]][-1] == (
+            "shop",
+            None,
+        )
         assert client.get("why", name="app")["runs"] == [lab.node("node3").hostname]
         terminal.until_state("connected")
 
         events.run("fault.inject", kind="cut", between="node1,node2/node3")
-        state = events.until("state", lambda state: [one["quorate"] for one in sides(state)] == [True, False])
-        assert [one["observers"] for one in sides(state)] == [["node1", "node2"], ["node3"]]
+        state = events.until(
+            "state", lambda state: [side["quorate"] for side in sides(state)] == [True, False]
+        )
+        assert [side["observers"] for side in sides(state)] == [["node1", "node2"], ["node3"]]
         assert ["node3", "node1"] in state["clusters"][0]["links"][0]["down"]
         assert [fault["kind"] for fault in state["faults"]] == ["cut"]
         events.until("state", lambda state: sides(state)[0]["nodes"]["node3"] == "unclean")
 
-        timeline = events.until("timeline", lambda found: any(one["done"] for one in found["failovers"][-1:]))
+        timeline = events.until(
+            "timeline", lambda found: any(failover["done"] for failover in found["failovers"][-1:])
+        )
         phases = {phase["kind"]: phase for phase in timeline["failovers"][-1]["phases"]}
         assert phases["detect"]["end"] < phases["fence"]["end"] - 14 < phases["start"]["end"]
         events.until("state", lambda state: hosts_of("app", state) in (["node1"], ["node2"]))
@@ -259,8 +269,10 @@ def test_an_exercise_continues_in_a_second_lab_and_is_solved_in_the_labctl_termi
 def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, client):
     with client.events() as events:
         drill = client.start("drill", name="cts", seed=1, faults=50)
-        running = events.until(drill, lambda one: any(each["kind"] == "fault" for each in one["log"]), 600)
-        assert [each["data"]["number"] for each in running["log"] if each["kind"] == "fault"] == [1]
+        running = events.until(
+            drill, lambda operation: any(event["kind"] == "fault" for event in operation["log"]), 600
+        )
+        assert [event["data"]["number"] for event in running["log"] if event["kind"] == "fault"] == [1]
         assert events.finished(client.start("snapshot.create"))["error"]["code"] == "lab.busy"
         client.request("DELETE", f"operations/{drill}")
         assert events.finished(drill)["state"] == "cancelled"

@@ -69,7 +69,7 @@ def test_a_rule_that_prevents_promotion(main, configure):
         "constraint location db-clone rule role=Promoted score=-INFINITY not_defined site",
     )
     answer = main.json("why", "db-clone")
-    assert (answer["promoted"], [one["effect"] for one in answer["causes"]]) == ([], ["unpromoted"])
+    assert (answer["promoted"], [cause["effect"] for cause in answer["causes"]]) == ([], ["unpromoted"])
     main.on("node2", "pcs", "node", "attribute", f"node2{FQDN}", "site=a")
     Lab(main.name).wait_for_resource("db-clone", state="promoted")
     assert main.json("why", "db-clone")["promoted"] == [f"node2{FQDN}"]

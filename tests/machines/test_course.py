@@ -11,7 +11,7 @@ import pytest
 
 from tests.rig.course import COURSE, IN_DEFAULT_LAB, IN_MACHINES, assert_contract, open_tester
 
-DIFFERENT = [COURSE.find(each) for each in ("day1/snapshot", "day1/network")]
+DIFFERENT = [COURSE.find(name) for name in ("day1/snapshot", "day1/network")]
 EVERY = os.environ.get("LABCTL_TEST_MACHINES") == "all"
 EXERCISES = [*(IN_DEFAULT_LAB if EVERY else DIFFERENT), *IN_MACHINES]
 
@@ -23,6 +23,6 @@ def tester(image, tmp_path_factory):
 
 
 @pytest.mark.timeout(7200)
-@pytest.mark.parametrize("exercise", EXERCISES, ids=lambda each: each.word)
+@pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.word)
 def test_exercise(tester, exercise):
     assert_contract(tester, exercise, "thorough")

@@ -82,7 +82,7 @@ def test_its_machines_are_there(vm: Driver, host: HostLibvirt) -> None:
     found = status(vm)
     assert {node["name"]: node["state"] for node in found["nodes"]} == dict.fromkeys(BOTH, "on")
     assert sorted(found["cluster"]["online"]) == FQDN
-    assert [each["logged_in"] for each in found["storage"]["sessions"]] == [True, True]
+    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
 
 
 def test_validate_passes(vm: Driver) -> None:

@@ -69,7 +69,7 @@ def test_its_machines_are_there_under_names_of_their_own(vm: Driver, host: HostL
     found = status(vm)
     assert {node["name"]: node["state"] for node in found["nodes"]} == dict.fromkeys(BOTH, "on")
     assert sorted(found["cluster"]["online"]) == FQDN
-    assert [each["logged_in"] for each in found["storage"]["sessions"]] == [True, True]
+    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
     assert vm.inside("pidof", "libvirtd", "virtqemud", check=False).stdout == ""
 
 
@@ -112,7 +112,7 @@ def test_a_fenced_node_comes_back(vm: Driver) -> None:
     assert vm.on("node2", *BOOT_ID).stdout != before
     found = status(vm)
     assert sorted(found["cluster"]["online"]) == FQDN
-    assert [each["logged_in"] for each in found["storage"]["sessions"]] == [True, True]
+    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
 
 
 def test_a_relay_that_was_killed_joins_the_machines_again(vm: Driver) -> None:

@@ -90,7 +90,7 @@ def whole(vm: Driver) -> bool:
 
 
 def is_whole(found: dict[str, Any]) -> bool:
-    logged_in = [each["logged_in"] for each in found["storage"]["sessions"]]
+    logged_in = [session["logged_in"] for session in found["storage"]["sessions"]]
     return sorted(found["cluster"]["online"]) == MEMBERS and logged_in == [True] * len(NODES)
 
 

@@ -38,7 +38,7 @@ def states_of(name, *steps):
 
 
 def codes(headlines):
-    return [code for code, _ in groupby(one["code"] for one in headlines)]
+    return [code for code, _ in groupby(headline["code"] for headline in headlines)]
 
 
 def test_a_first_cluster_starts_without_an_alarm(headlines):
@@ -47,7 +47,7 @@ def test_a_first_cluster_starts_without_an_alarm(headlines):
 
 
 def test_a_restart_raises_no_alarm(headlines):
-    assert "bad" not in {one["tone"] for one in headlines(states_of("restart"))}
+    assert "bad" not in {headline["tone"] for headline in headlines(states_of("restart"))}
     assert codes(headlines(states_of("restart", "stop")))[-1] == "stopped"
     starting = codes(headlines(states_of("restart", "start")))
     assert (starting[:2], starting[-1]) == (["stopped", "starting"], "healthy")
@@ -62,7 +62,7 @@ def test_a_fencing_is_told_step_by_step(headlines):
     said = codes(headlines(states_of("fencing", "freeze", "return")))
     steps = ["unnoticed", "fencing", "offline", "healthy"]
     assert [code for code in said if code in steps] == steps
-    assert "bad" not in {one["tone"] for one in headlines(states_of("fencing", "return"))}
+    assert "bad" not in {headline["tone"] for headline in headlines(states_of("fencing", "return"))}
 
 
 @pytest.mark.parametrize("name", ["split", "fenced-split"])
@@ -71,7 +71,7 @@ def test_a_split_is_reported_while_two_sides_have_a_dc(headlines, name):
     is_split = [sum(bool(side["dc"]) for side in state["clusters"][0]["sides"]) > 1 for state in states]
     said = headlines(states)
     assert any(is_split)
-    assert [one["code"] == "split" for one in said] == is_split
+    assert [headline["code"] == "split" for headline in said] == is_split
     assert said[-1]["code"] == "healthy"
 
 

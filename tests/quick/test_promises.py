@@ -138,7 +138,7 @@ def test_two_labs_have_the_same_addresses(lab: Driver) -> None:
         assert lab.on("node1", "ping", "-c1", "-W5", "192.168.90.130").ok
         assert not twin.on("node1", "ping", "-c1", "-W2", "192.168.90.130", check=False).ok
         known = json.loads(labctl("ls", "--json").stdout)["labs"]
-        assert len({tuple(each["ports"]) for each in known if each["lab"] in {lab.name, twin.name}}) == 2
+        assert len({tuple(entry["ports"]) for entry in known if entry["lab"] in {lab.name, twin.name}}) == 2
         assert marked(mark), "the mark does not reach the lab's processes"
         assert bool(loops_of(twin)) == (twin.json("status")["storage"]["driver"] == "userspace")
         down_leaves_nothing(twin, mark, namespaces_in(twin))
@@ -218,7 +218,9 @@ def test_a_frozen_writer_that_is_fenced_never_writes_again(lab: Driver) -> None:
 def known_off(lab: Driver, node: str) -> bool:
     """Whether node1 sees the node offline, and nobody waits for fencing."""
     view = lab.view("node1")
-    return view is not None and node + FQDN not in view.online and not any(one.unclean for one in view.nodes)
+    return (
+        view is not None and node + FQDN not in view.online and not any(node.unclean for node in view.nodes)
+    )
 
 
 def test_a_snapshot_brings_everything_back(lab: Driver) -> None:

@@ -82,7 +82,7 @@ def started(sandbox):
 
 def predicted(result, key, service="vip"):
     [scenario] = [scenario for scenario in result.scenarios if scenario.key == key]
-    [prediction] = [own for own in scenario.services if own.id == service]
+    [prediction] = [prediction for prediction in scenario.services if prediction.id == service]
     return prediction
 
 
@@ -366,7 +366,9 @@ def test_pairs_are_reported_only_if_neither_failure_does_the_harm_alone(audit):
     )
     result = audit(lab.add(level(2, "pdu")), "node", "fence-device", depth=2)
     pairs = {
-        own.key: [service.id for service in own.services] for own in result.scenarios if own.failures[1:]
+        scenario.key: [service.id for service in scenario.services]
+        for scenario in result.scenarios
+        if scenario.failures[1:]
     }
     assert pairs == {
         f"node:{NODE1}+{POWER}": ["vip"],
@@ -536,7 +538,9 @@ def test_a_waiver_needs_a_reason_and_covers_only_what_it_names(audit, tmp_path):
 
     waiver = {"id": "service.down", "failure": "node:node2*", "reason": "local disk"}
     partly = waived({**waiver, "subject": "disk"})
-    reasons = {tuple(own.subjects): own.waived for own in partly.findings if own.id == "service.down"}
+    reasons = {
+        tuple(finding.subjects): finding.waived for finding in partly.findings if finding.id == "service.down"
+    }
     assert (partly.ok, reasons) == (False, {("disk",): "local disk", ("vip",): None})
     assert waived(waiver).ok
     for wrong, code in (({"reason": " "}, "file.invalid"), ({"id": "service.dwon"}, "audit.unknown_finding")):
@@ -552,7 +556,7 @@ def test_against_reports_only_the_changes(audit, tmp_path):
     result = audit(
         on_fail(AuditedLab().add(primitive("unwatched")), "monitor", "stop"), "node", "monitor", against=old
     )
-    assert {(own.change, own.failure) for own in result.findings if own.failure} == {
+    assert {(finding.change, finding.failure) for finding in result.findings if finding.failure} == {
         ("worse", "monitor:vip"),
         ("better", POWER),
     }

@@ -48,7 +48,7 @@ def labs(context):
     """The students' labs, which exist but do not run, and have had no exam."""
     with context.active():
         record = Store(NAME).load()
-        handles = [LabHandle(record.lab_of(each), context) for each in record.students]
+        handles = [LabHandle(record.lab_of(student), context) for student in record.students]
         for lab in handles:
             lab.paths.logs.mkdir(parents=True, exist_ok=True)
             spec = load_lab(lab.name).model_copy(update={"family": "debian"})

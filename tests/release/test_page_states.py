@@ -38,7 +38,7 @@ def show(tab, server, state, path="/"):
 
 
 def boxes(locator):
-    return [one.locator("> rect").bounding_box() for one in locator.all()]
+    return [shape.locator("> rect").bounding_box() for shape in locator.all()]
 
 
 def overlap(a, b):
@@ -98,7 +98,7 @@ def test_a_broken_link_is_marked_at_its_nodes(server, tab):
     show(tab, server, states.one_link_down())
 
     def ports(network):
-        return [one.get_attribute("data-port") for one in tab.find(tab.see(network=network), of=True).all()]
+        return [port.get_attribute("data-port") for port in tab.find(tab.see(network=network), of=True).all()]
 
     assert ports("internal") == ["up", "up", "up", "down"]
     assert ports("storage") == ["partial", "partial", "up", "up"]

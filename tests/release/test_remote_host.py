@@ -106,9 +106,11 @@ def test_words_arrive_as_they_are_and_nothing_runs_as_root(remote: SshConnection
 def test_more_calls_at_once_than_one_connection_has_sessions(remote: SshConnection) -> None:
     with ThreadPoolExecutor(3 * SESSIONS) as pool:
         said = list(
-            pool.map(lambda each: remote.shell("sleep 0.2; echo $1", str(each)).stdout, range(3 * SESSIONS))
+            pool.map(
+                lambda number: remote.shell("sleep 0.2; echo $1", str(number)).stdout, range(3 * SESSIONS)
+            )
         )
-    assert said == [f"{each}\n" for each in range(3 * SESSIONS)]
+    assert said == [f"{number}\n" for number in range(3 * SESSIONS)]
 
 
 def test_a_file_arrives_whole_and_is_read_from_its_end(

@@ -143,15 +143,21 @@ def cluster(request, image, tmp_path_factory):
 
 def test_status(cluster):
     status = cluster.lab.json("status", check=False)["cluster"]
-    resources = [each for each in status["resources"] if not each["agent"].startswith("stonith:")]
-    names = {each["id"] for each in resources}
+    resources = [resource for resource in status["resources"] if not resource["agent"].startswith("stonith:")]
+    names = {resource["id"] for resource in resources}
     assert len(names) == cluster.size
     assert {
-        (each["id"], each["role"], short(node)) for each in resources for node in each["nodes"]
+        (resource["id"], resource["role"], short(node))
+        for resource in resources
+        for node in resource["nodes"]
     } == cluster.running
-    assert {each["id"] for each in resources if not each["nodes"]} == {*FAILING, EXCLUDED}
-    assert [(each["id"], each["promoted"]) for each in status["clones"]] == [("db-clone", [f"node2{FQDN}"])]
-    failures = sorted((each["resource"], each["task"], short(each["node"])) for each in status["failures"])
+    assert {resource["id"] for resource in resources if not resource["nodes"]} == {*FAILING, EXCLUDED}
+    assert [(clone["id"], clone["promoted"]) for clone in status["clones"]] == [
+        ("db-clone", [f"node2{FQDN}"])
+    ]
+    failures = sorted(
+        (failure["resource"], failure["task"], short(failure["node"])) for failure in status["failures"]
+    )
     assert failures == [("broken", "start", node) for node in NODES], status["failures"]
     assert names <= set(cluster.lab("status", check=False).stdout.replace(",", " ").split())
 
@@ -167,19 +173,19 @@ def test_validate(cluster):
 
 def test_why_follows_a_group_to_the_failed_start(cluster):
     answer = cluster.lab.json("why", "web")
-    causes = {(each["code"], each["resource"], *map(short, each["nodes"])) for each in answer["causes"]}
+    causes = {(cause["code"], cause["resource"], *map(short, cause["nodes"])) for cause in answer["causes"]}
     assert (answer["runs"], causes) == ([], {("failed", "broken", node) for node in NODES}), answer["reasons"]
 
 
 def test_why_names_the_rule(cluster):
     answer = cluster.lab.json("why", EXCLUDED)
-    causes = {(each["code"], each["id"]) for each in answer["causes"]}
+    causes = {(cause["code"], cause["id"]) for cause in answer["causes"]}
     assert (answer["runs"], causes) == ([], {("constraint", f"{EXCLUDED}-rule")}), answer["reasons"]
 
 
 def test_why_says_where_resources_run(cluster):
-    name, _, node = max(each for each in cluster.running if each[0].startswith("job"))
-    job, clone = (cluster.lab.json("why", each) for each in (name, "db-clone"))
+    name, _, node = max(instance for instance in cluster.running if instance[0].startswith("job"))
+    job, clone = (cluster.lab.json("why", resource) for resource in (name, "db-clone"))
     assert (job["runs"], job["causes"]) == ([node + FQDN], [])
     assert (clone["promoted"], clone["causes"]) == ([f"node2{FQDN}"], [])
     on_node = set(cluster.lab.json("why", "node3")["runs"])
@@ -219,8 +225,12 @@ def test_drill(cluster):
     assert (fault["where"], fault["fenced"], fault["twice"]) == ("node2", ["node2"], [])
     assert fault["promotions"][0]["clone"] == "db-clone"
     after = placement(lab)
-    assert Counter(each[:2] for each in after) == Counter(each[:2] for each in cluster.running)
-    assert {each for each in cluster.running if each[1] == "Started" and each[2] != "node2"} <= after
+    assert Counter(instance[:2] for instance in after) == Counter(
+        instance[:2] for instance in cluster.running
+    )
+    assert {
+        instance for instance in cluster.running if instance[1] == "Started" and instance[2] != "node2"
+    } <= after
     assert ("app1-srv", "Started", "node2") not in after
 
 

@@ -40,7 +40,9 @@ def network():
     with ServiceNetwork() as made, pytest.MonkeyPatch.context() as patch:
         made.start(lab)
         offered = services.ServiceAddresses(services=[services.ServiceAddress(url=HOME, resource="shop")])
-        patch.setattr(LabHandle, "require_running", lambda own: Bubble(own.name, made.bridge, made.bridge))
+        patch.setattr(
+            LabHandle, "require_running", lambda paths: Bubble(paths.name, made.bridge, made.bridge)
+        )
         patch.setattr(LabHandle, "resolved", lambda _: SimpleNamespace(lab=lab, timeout_factor=1.0))
         patch.setattr(services, "addresses", lambda _: offered)
         yield made
@@ -219,10 +221,10 @@ def test_a_path_is_sent_encoded(own_page):
 
 
 def test_only_http_addresses_of_the_lab_are_requested(any_page):
-    own = any_page.address("/")
+    address = any_page.address("/")
     for url in (
-        own,
-        own.replace("127.0.0.1", "localhost"),
+        address,
+        address.replace("127.0.0.1", "localhost"),
         f"https://{VIP}/",
         f"http://a@{VIP}/",
         HOME[:-1] + ":70000",

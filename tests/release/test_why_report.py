@@ -71,7 +71,7 @@ def test_the_scheduler_confirms_that_a_failed_stop_has_caused_the_fencing(explai
 
 def test_an_input_that_has_been_overwritten_confirms_nothing(explain):
     incident = explain(FAILED_STOP, failed_stop(), age=-86400)
-    assert (incident.confirmed, [own.file for own in incident.transitions]) == (False, [""])
+    assert (incident.confirmed, [transition.file for transition in incident.transitions]) == (False, [""])
 
 
 def test_an_input_without_the_failure_confirms_nothing(explain):

@@ -46,11 +46,11 @@ def why(family, tmp_path):
 
 
 def causes(answer):
-    return {(one.code, one.resource) for one in answer.causes}
+    return {(cause.code, cause.resource) for cause in answer.causes}
 
 
 def said(answer):
-    return " ".join(one.message for one in answer.reasons)
+    return " ".join(reason.message for reason in answer.reasons)
 
 
 @pytest.mark.parametrize("case", STOPPED)
@@ -58,7 +58,7 @@ def test_the_root_cause_of_a_stopped_resource(why, case):
     parts, properties, expected = STOPPED[case]
     answer = why(cib(*parts, **properties))
     assert (answer.scheduled.runs, causes(answer)) == ([], expected)
-    assert {one.effect for one in answer.causes} == {"stopped"}
+    assert {cause.effect for cause in answer.causes} == {"stopped"}
     assert answer.document("ko") != answer.document()
 
 
@@ -131,28 +131,34 @@ def test_why_no_instance_is_promoted(why):
     rule = by_rule("db-clone", expression("site", "not_defined"), role="Promoted")
     answer = why(cib(database(), rule, with_database("n1", 5), with_database("n2", 5)), "db")
     assert (sorted(answer.runs), answer.promoted) == (["n1", "n2"], [])
-    assert [(one.effect, one.id) for one in answer.causes] == [("unpromoted", "rule")]
+    assert [(cause.effect, cause.id) for cause in answer.causes] == [("unpromoted", "rule")]
 
 
 def test_why_the_promoted_role_moves(why):
     answer = why(cib(database(), with_database("n1", 5, "promote"), with_database("n2", 10)), "db-clone")
     assert (answer.promoted, answer.scheduled.promoted) == (["n1"], ["n2"])
-    assert [(one.effect, one.code, one.nodes) for one in answer.causes] == [("moved", "promotion", ["n1"])]
+    assert [(cause.effect, cause.code, cause.nodes) for cause in answer.causes] == [
+        ("moved", "promotion", ["n1"])
+    ]
 
 
 def test_a_failure_moves_a_resource(why):
     history = result("app"), result("app", "monitor", 5, interval=10000)
     answer = why(cib(app(monitor()), node("n1"), node("n2", *history)))
-    assert [(one.effect, one.code, one.nodes) for one in answer.causes] == [("moved", "failed", ["n2"])]
+    assert [(cause.effect, cause.code, cause.nodes) for cause in answer.causes] == [
+        ("moved", "failed", ["n2"])
+    ]
 
 
 def test_a_dependent_draws_a_resource_to_its_node(why):
     parts = app(), primitive("web"), colocation("web", "app"), location("web", "n1", id="not-n1")
     answer = why(cib(*parts, node("n1", result("app")), node("n2")))
     assert (answer.runs, answer.scheduled.runs) == (["n1"], ["n2"])
-    assert [(one.effect, one.id, one.through) for one in answer.causes] == [("moved", "not-n1", ["web"])]
+    assert [(cause.effect, cause.id, cause.through) for cause in answer.causes] == [
+        ("moved", "not-n1", ["web"])
+    ]
     settled = why(cib(*parts, node("n1"), node("n2", result("app"), result("web"))))
-    assert [one.codes for one in settled.nodes] == [["dependent"], []]
+    assert [node.codes for node in settled.nodes] == [["dependent"], []]
 
 
 def test_the_preference_at_the_end_of_a_chain_is_named(why):
@@ -165,14 +171,16 @@ def test_a_preferred_node_that_is_offline_is_named(why):
     answer = why(
         cib(app(), location("app", "n2", 100, id="wish"), node("n1", result("app")), node("n2", online=False))
     )
-    assert any("wish" in one.message and answer.nodes[1].message in one.message for one in answer.reasons)
+    assert any(
+        "wish" in reason.message and answer.nodes[1].message in reason.message for reason in answer.reasons
+    )
 
 
 def test_a_missing_instance_of_a_clone(why):
     clones = (clone(f"{name}-clone", primitive(name), interleave="true") for name in ("app", "a"))
     parts = *clones, order("a-clone", "app-clone"), location("a-clone", "n2")
     answer = why(cib(*parts, node("n1", result("a"), result("app")), node("n2")), "app-clone")
-    assert [(one.effect, one.resource, one.nodes) for one in answer.causes] == [
+    assert [(cause.effect, cause.resource, cause.nodes) for cause in answer.causes] == [
         ("missing", "a-clone", ["n2"])
     ]
 
@@ -193,7 +201,7 @@ def test_a_guest_node_leads_to_the_resource_that_provides_it(why):
 def test_a_node(why):
     answer = why(cib(app(), node("Db1.example.com", result("app"), standby="on"), node("n2")), "db1")
     assert (answer.kind, answer.runs, answer.scheduled.runs) == ("node", ["app"], [])
-    assert "pcs node unstandby Db1.example.com" in [one.hint for one in answer.reasons]
+    assert "pcs node unstandby Db1.example.com" in [reason.hint for reason in answer.reasons]
 
 
 def test_a_configuration_without_status_is_taken_to_have_online_nodes(why):

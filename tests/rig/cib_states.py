@@ -102,20 +102,23 @@ def node(name, *results, online=True, **attributes):
 
 def cib(*parts, quorum=True, **properties):
     """parts: resources, constraints, further sections and node states. Without states: n1 and n2."""
-    states = [one for one in parts if one.tag == "node_state"] or [node("n1"), node("n2")]
+    states = [part for part in parts if part.tag == "node_state"] or [node("n1"), node("n2")]
     for number, state in enumerate(states, start=1):
         state.set("id", str(number))
     configuration = section(
         "configuration",
         section("crm_config", options("cluster_property_set", {"stonith_enabled": "false", **properties})),
-        section("nodes", *(element("node", id=one.get("id"), uname=one.get("uname")) for one in states)),
         section(
-            "resources", *(one for one in parts if one.tag in ("primitive", "group", "clone", "template"))
+            "nodes", *(element("node", id=state.get("id"), uname=state.get("uname")) for state in states)
         ),
         section(
-            "constraints", *(one for one in parts if one.tag.startswith("rsc_") and one.tag != "rsc_defaults")
+            "resources", *(part for part in parts if part.tag in ("primitive", "group", "clone", "template"))
         ),
-        *(one for one in parts if one.tag in ("rsc_defaults", "op_defaults", "tags")),
+        section(
+            "constraints",
+            *(part for part in parts if part.tag.startswith("rsc_") and part.tag != "rsc_defaults"),
+        ),
+        *(part for part in parts if part.tag in ("rsc_defaults", "op_defaults", "tags")),
     )
     root = section("cib", configuration, section("status", *states))
     root.attrib.update({"validate-with": "pacemaker-3.9", "have-quorum": str(int(quorum))})

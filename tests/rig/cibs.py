@@ -10,9 +10,11 @@ def pairs(kind, set_id, /, **values):
 
 def primitive(name, agent="ocf:acme:app", /, inside="", **parameters):
     standard, *provider, kind = agent.split(":")
-    names = f'class="{standard}" type="{kind}"' + "".join(f' provider="{one}"' for one in provider)
-    own = pairs("instance_attributes", f"{name}-instance_attributes", **parameters) if parameters else ""
-    return f'<primitive id="{name}" {names}>{own}{inside}</primitive>'
+    names = f'class="{standard}" type="{kind}"' + "".join(f' provider="{vendor}"' for vendor in provider)
+    attributes = (
+        pairs("instance_attributes", f"{name}-instance_attributes", **parameters) if parameters else ""
+    )
+    return f'<primitive id="{name}" {names}>{attributes}{inside}</primitive>'
 
 
 def nodes(*names):

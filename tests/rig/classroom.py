@@ -68,7 +68,9 @@ def forget(name):
 
 def steps(result):
     """Each student's step and error code."""
-    return [(one["step"], one["error"] and one["error"]["code"]) for one in result["students"]]
+    return [
+        (student["step"], student["error"] and student["error"]["code"]) for student in result["students"]
+    ]
 
 
 class PageClient(Client):

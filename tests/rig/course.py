@@ -26,9 +26,9 @@ from tests.rig.mutations import rank
 
 COURSE = catalog.load(variables=variable_names())
 EXERCISES = [variant for exercise in COURSE.exercises for variant in exercise.variants()]
-IN_MACHINES = [each for each in EXERCISES if needs_vms(each)]
-IN_SCENARIOS = [each for each in EXERCISES if not NEED_SCENARIO.keys().isdisjoint(each.needs)]
-IN_DEFAULT_LAB = [each for each in EXERCISES if each not in [*IN_MACHINES, *IN_SCENARIOS]]
+IN_MACHINES = [exercise for exercise in EXERCISES if needs_vms(exercise)]
+IN_SCENARIOS = [exercise for exercise in EXERCISES if not NEED_SCENARIO.keys().isdisjoint(exercise.needs)]
+IN_DEFAULT_LAB = [exercise for exercise in EXERCISES if exercise not in [*IN_MACHINES, *IN_SCENARIOS]]
 LONG = 600.0  # s; pcs needs a minute for a cluster, and a busy machine several
 SEED = os.environ.get("LABCTL_TEST_SEED", "1")
 THOROUGH_SAMPLE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
@@ -39,9 +39,11 @@ SAMPLE = set(sorted(_NAMES, key=lambda name: rank(SEED, name))[:THOROUGH_SAMPLE]
 def in_containers(day: str) -> list[Any]:
     """Test parameters: a day's container exercises, those that need another lab last."""
     return [
-        pytest.param(each, id=f"{each.word}+near-misses" if each.word in SAMPLE else each.word)
-        for each in [*IN_DEFAULT_LAB, *IN_SCENARIOS]
-        if each.day == day
+        pytest.param(
+            exercise, id=f"{exercise.word}+near-misses" if exercise.word in SAMPLE else exercise.word
+        )
+        for exercise in [*IN_DEFAULT_LAB, *IN_SCENARIOS]
+        if exercise.day == day
     ]
 
 

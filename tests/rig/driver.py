@@ -129,7 +129,7 @@ class Driver:
         """The names of those that are whole; none must be damaged."""
         told = json.loads(self.snapshot("list", "--json").stdout)
         assert told["damaged"] == []
-        return [one["name"] for one in told["snapshots"]]
+        return [snapshot["name"] for snapshot in told["snapshots"]]
 
     def begin_snapshot(self, verb: str, *words: str) -> Begun:
         """Start labctl snapshot VERB and go on."""

@@ -75,9 +75,9 @@ def host_libvirt(home: Path) -> Iterator[HostLibvirt]:
         (home / name).mkdir(parents=True)
     for name, entry in (("passwd", ":x:{0}:{0}::/:/usr/sbin/nologin"), ("group", ":x:{0}:")):
         text = Path("/etc", name).read_text()
-        own = "" if "libvirt-qemu:" in text else f"libvirt-qemu{entry.format(ACCOUNT)}\n"
-        own += f"somebody{entry.format(SOMEBODY)}\n"
-        (home / name).write_text(text + own)
+        entries = "" if "libvirt-qemu:" in text else f"libvirt-qemu{entry.format(ACCOUNT)}\n"
+        entries += f"somebody{entry.format(SOMEBODY)}\n"
+        (home / name).write_text(text + entries)
     (home / "libvirtd.conf").write_text(
         f'unix_sock_dir = "{home}/sock"\nauth_unix_rw = "none"\nauth_unix_ro = "none"\n'
         'unix_sock_rw_perms = "0777"\n'

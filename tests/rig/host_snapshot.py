@@ -120,13 +120,13 @@ def loops() -> set[tuple[str, ...]]:
 
 def loops_of(lab: Driver) -> set[tuple[str, ...]]:
     """Those of the lab's nodes: what is behind them is on a file system that only its processes see."""
-    init, own = lab.bubble().init, set()
+    init, devices = lab.bubble().init, set()
     for pid in _pids():
         with contextlib.suppress(OSError):
             if _descends(pid, init):
                 mounts = Path(f"/proc/{pid}/mountinfo").read_text().splitlines()
-                own |= {line.split()[2] for line in mounts if " - fuse" in line}
-    return {loop for loop in loops() if loop[1] in own}
+                devices |= {line.split()[2] for line in mounts if " - fuse" in line}
+    return {loop for loop in loops() if loop[1] in devices}
 
 
 def marked(mark: str) -> dict[int, str]:
@@ -175,8 +175,8 @@ def alive(namespaces: set[str], *, older_than: int) -> dict[str, list[int]]:
         with contextlib.suppress(OSError):
             if int(_stat(pid)[19]) >= older_than:
                 continue
-            for each in namespaces & namespaces_of(pid):
-                found.setdefault(each, []).append(pid)
+            for namespace in namespaces & namespaces_of(pid):
+                found.setdefault(namespace, []).append(pid)
     return found
 
 

@@ -136,7 +136,7 @@ class Cluster:
     def instances(self):
         """The state and the member of each, by name."""
         listed = json.loads(self.incus("query", "/1.0/instances?recursion=1"))
-        return {one["name"]: (one["status"], one["location"]) for one in listed}
+        return {instance["name"]: (instance["status"], instance["location"]) for instance in listed}
 
     def is_online(self, name):
         answer = self.incus("query", f"/1.0/cluster/members/{name}", check=False)

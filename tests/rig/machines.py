@@ -58,7 +58,7 @@ def outputs(vm: Driver, *argv: str, nodes: Sequence[str] = ()) -> dict[str, str]
 
 def disk(vm: Driver, node: str, name: str = "sdb") -> str:
     """The disk's persistent path, from `status`."""
-    [wwn] = [each["wwn"] for each in vm.json("status")["storage"]["disks"] if each["name"] == name]
+    [wwn] = [disk["wwn"] for disk in vm.json("status")["storage"]["disks"] if disk["name"] == name]
     path = f"/dev/disk/by-id/{wwn}"
     assert vm.on(node, "test", "-b", path, check=False).ok
     return path

@@ -55,7 +55,7 @@ def effective_lines(script: str) -> list[str]:
     def observes(line: str) -> bool:
         code = OPAQUE.sub("%", line)
         return not WRITES.search(code) and all(
-            OBSERVES.fullmatch(one.strip()) for one in SEPARATOR.split(code)
+            OBSERVES.fullmatch(command.strip()) for command in SEPARATOR.split(code)
         )
 
     lines = script.replace("\\\n", " ").splitlines()
@@ -100,7 +100,11 @@ def _stated_values(exercise: Exercise) -> Iterator[tuple[str, str, str]]:
             str(2 * int(number) + 1),
         )
     for variable, kind in re.findall(r"(\{(vip|disk)\.\w+\})", text):
-        yield variable, re.escape(variable), next(one for one in OTHER_VARIABLES[kind] if one != variable)
+        yield (
+            variable,
+            re.escape(variable),
+            next(other for other in OTHER_VARIABLES[kind] if other != variable),
+        )
     for node in re.findall(r"\bnode\d+\b", text):
         others = [name for name in exercise.nodes if name != node and name.startswith("node")]
         if others:

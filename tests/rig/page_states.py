@@ -66,7 +66,7 @@ def lab(
     **changes: Any,
 ) -> live.LiveState:
     """others: machines outside the clusters.  mounts: by disk; None for a lab without shared disks."""
-    homes = {name: one for one in clusters for name in one.nodes} | dict.fromkeys(others)
+    homes = {name: cluster for cluster in clusters for name in cluster.nodes} | dict.fromkeys(others)
     nodes = [
         live.LiveNode(
             name=name, hostname=f"{name}.example.com", mode="container", role="member" if home else "plain",
@@ -129,8 +129,8 @@ def split_brain() -> live.LiveState:
     members = names(4)
     left, right = members[:2], members[2:]
     sides = [
-        side(members, [resource("vip", own[0])], lost=other, fencing_enabled=False, quorate=own is left)
-        for own, other in ((left, right), (right, left))
+        side(members, [resource("vip", near[0])], lost=other, fencing_enabled=False, quorate=near is left)
+        for near, other in ((left, right), (right, left))
     ]
     down = [pair for a in left for b in right for pair in ((a, b), (b, a))]
     return lab(cluster("ha_cluster_lab", members, *sides, down=down), mounts=DISKS)

@@ -84,7 +84,9 @@ def serving_base(family: Family, directory: Path) -> Iterator[dict[str, str]]:
 def plain_http(directory: Path, *addresses: str) -> dict[str, str]:
     """The environment in which podman reaches these addresses without TLS (containers-registries.conf(5))."""
     conf = directory / "registries.conf"
-    conf.write_text("".join(f'[[registry]]\nlocation = "{one}"\ninsecure = true\n' for one in addresses))
+    conf.write_text(
+        "".join(f'[[registry]]\nlocation = "{address}"\ninsecure = true\n' for address in addresses)
+    )
     return {"CONTAINERS_REGISTRIES_CONF": str(conf)}
 
 

@@ -34,7 +34,7 @@ class ServiceNetwork(contextlib.ExitStack):
         )
         self._nodes, self._holder = {}, None
         for node in lab.nodes[:2]:
-            [nic] = (each for each in node.interfaces if each.network == "internal")
+            [nic] = (interface for interface in node.interfaces if interface.network == "internal")
             pid = self._nodes[node.name] = self._isolated(sys.executable, str(SITE), node.name)
             peer = f"peer name eth address {mac(node.name, nic.name)} netns {pid}"
             _ip(self.bridge, f"link add {node.name} type veth {peer}", f"link set {node.name} master lab up")

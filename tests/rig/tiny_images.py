@@ -97,7 +97,11 @@ class State:
 
     def processes(self):
         everything = psutil.process_iter(["cmdline"])
-        return [one for one in everything if str(self.store.root) in " ".join(one.info["cmdline"] or ())]
+        return [
+            process
+            for process in everything
+            if str(self.store.root) in " ".join(process.info["cmdline"] or ())
+        ]
 
     def await_contents(self, wanted):
         wait_until(

@@ -40,7 +40,7 @@ class Asked(NamedTuple):
 
     def said(self) -> tuple[str, str]:
         """What is in the two files."""
-        out, err = (Path(each).read_text(errors="replace") for each in (self.out, self.err))
+        out, err = (Path(path).read_text(errors="replace") for path in (self.out, self.err))
         return out, err
 
 
@@ -62,8 +62,8 @@ class Warm:
         """Run labctl to its end. Raises TimedOut, and then all that it has started is killed."""
         with tempfile.TemporaryDirectory() as folder:
             out, err = Path(folder, "out"), Path(folder, "err")
-            for each in (out, err):
-                each.touch()
+            for path in (out, err):
+                path.touch()
             asked = Asked(list(words), {**os.environ, **CLEAN_LOCALE}, str(out), str(err))
             try:
                 code = self._ask(asked, timeout)

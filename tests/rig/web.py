@@ -144,7 +144,7 @@ class Events:
         return self.latest[kind]
 
     def finished(self, operation, timeout=600):
-        return self.until(operation, lambda one: one["state"] != "running", timeout)
+        return self.until(operation, lambda operation: operation["state"] != "running", timeout)
 
     def run(self, action, **fields):
         """The result of an action that must succeed."""

@@ -20,19 +20,28 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     complete = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
     for number, task in enumerate(exercise.tasks, start=1):
-        own = [check for check in checks if check.task == number]
-        status = next((each for each in PRECEDENCE if any(one.status.value == each for one in own)), None)
+        task_checks = [check for check in checks if check.task == number]
+        status = next(
+            (
+                candidate
+                for candidate in PRECEDENCE
+                if any(result.status.value == candidate for result in task_checks)
+            ),
+            None,
+        )
         state: results.TaskState = "done"
         if status == "failed":
             state = "failed"
         elif status == "skipped":
-            skipped = {one.id for one in own if one.status is CheckStatus.SKIPPED}
+            skipped = {result.id for result in task_checks if result.status is CheckStatus.SKIPPED}
             state = "ready" if skipped <= deferred else "blocked"
         elif status is None and not complete:
             state = "unchecked"
         text = env.fill_text(task.text)
         tasks.append(
-            results.TaskMark(number=number, text=text, status=status, state=state, problems=_problems(own))
+            results.TaskMark(
+                number=number, text=text, status=status, state=state, problems=_problems(task_checks)
+            )
         )
     return results.Marks(
         exercise=exercise.id,
@@ -63,7 +72,7 @@ def _problems(checks: Sequence[PointResult]) -> list[results.Problem]:
     return [
         results.Problem(
             id=name,
-            nodes=[one.node for one in failed if one.node],
+            nodes=[result.node for result in failed if result.node],
             expected=failed[0].expected or failed[0].message,
             found=findings.merged(failed),
             hint=failed[0].hint,

@@ -63,14 +63,16 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
 def _findings(mistakes: Iterable[Mistake]) -> list[results.Finding]:
     return [
         results.Finding(
-            file=one.where.file,
-            line=one.where.line,
-            key=".".join(map(str, one.path)),
-            code=one.code,
-            text=one.text,
-            message=one.message,
+            file=mistake.where.file,
+            line=mistake.where.line,
+            key=".".join(map(str, mistake.path)),
+            code=mistake.code,
+            text=mistake.text,
+            message=mistake.message,
         )
-        for one in sorted(dict.fromkeys(mistakes), key=lambda one: (one.where.file, one.where.line))
+        for mistake in sorted(
+            dict.fromkeys(mistakes), key=lambda problem: (problem.where.file, problem.where.line)
+        )
     ]
 
 
@@ -116,10 +118,10 @@ def class_report(
     started = [
         name
         for record in records.values()
-        for name, one in record.exercises.items()
-        if state_of(one) != "todo"
+        for name, entry in record.exercises.items()
+        if state_of(entry) != "todo"
     ]
-    exercises = list(dict.fromkeys([*(each.id for each in course.exercises), *started]))
+    exercises = list(dict.fromkeys([*(exercise.id for exercise in course.exercises), *started]))
     return results.ClassReport(
         students=[results.Export.model_validate(export) for export in merged.exports.values()],
         damaged=list(merged.damaged),
@@ -139,7 +141,7 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
         days.setdefault(name.partition("/")[0], []).append(name)
     days.pop(LESSONS, None)  # they count in the total; another column would not fit a terminal
     unfinished = {
-        name: one.started for name, one in record.exercises.items() if one.started and not one.passed
+        name: entry.started for name, entry in record.exercises.items() if entry.started and not entry.passed
     }
     latest = max(unfinished, key=unfinished.__getitem__, default=None)
     failing = record.of(latest).failing if latest else {}
@@ -147,8 +149,10 @@ def _summary(student: str, record: CourseProgress, exercises: Sequence[str]) -> 
         student=student,
         overall=score(exercises),
         days={day: score(names) for day, names in days.items()},
-        hints=sum(one.hints for one in record.exercises.values()),
+        hints=sum(entry.hints for entry in record.exercises.values()),
         current=latest,
-        solved=[name for name, one in record.exercises.items() if one.solves or one.solved or one.helped],
+        solved=[
+            name for name, entry in record.exercises.items() if entry.solves or entry.solved or entry.helped
+        ],
         failing=dict(failing),
     )

@@ -58,17 +58,24 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
         return Choice(home, working if exercise.id == record.active else home, student, directories, exercise)
 
     day = course.of_day(name)
-    active = next((each for each in day if each.id == record.active and not record.of(each.id).passed), None)
+    active = next(
+        (
+            candidate
+            for candidate in day
+            if candidate.id == record.active and not record.of(candidate.id).passed
+        ),
+        None,
+    )
     if active and not reset and working is not home:
         return Choice(home, working, student, directories, active, name, day)
     description = home.description()
     basis = CourseProgress(lab=home.name) if reset else selection.load_record(home, student)
     ahead = next_exercise.path_ahead(course, basis) if name == catalog.PATH else day
     found = next_exercise.of_day(ahead, basis, description)
-    unfit = tuple(each for each in day if needs.unmet(each, description))
+    unfit = tuple(candidate for candidate in day if needs.unmet(candidate, description))
     if found.skipped and unfit == day:
         return Choice(home, home, student, directories, found.skipped[0], name, day)
-    skipped = tuple(each for each in unfit if not basis.of(each.id).passed)
+    skipped = tuple(candidate for candidate in unfit if not basis.of(candidate.id).passed)
     return Choice(home, home, student, directories, found.exercise, name, day, skipped)
 
 
@@ -142,7 +149,7 @@ def start(choice: Choice, *, reset: bool, other_lab: str | None, lock_timeout: f
         )
         refresh_advice(env)
     other_labs.release(home, keep=lab.name)
-    cleared = {each.id for each in choice.day} if reset else set()
+    cleared = {exercise.id for exercise in choice.day} if reset else set()
     if cleared:  # only after the start: a locked lab must keep its progress
         progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
     changes = {"backup": backup or None, "cleared": choice.track if cleared else None}

@@ -24,7 +24,7 @@ def record(_context: Context, name: str) -> results.Export:
 
 def current_exercise(export: results.Export) -> str | None:
     """The exercise that was started last, unless it was finished."""
-    started = {name: one for name, one in export.exercises.items() if one.started}
+    started = {name: entry for name, entry in export.exercises.items() if entry.started}
     name = max(started, key=lambda name: started[name].started, default=None)
     return None if name is None or started[name].finished else name
 
@@ -44,7 +44,9 @@ def merge(_context: Context, name: str, dumped: bytes, *, is_source: bool) -> No
     Raises BadFile.
     """
     other = student.received(dumped)
-    student.change(student.valid_name(name), lambda own: own.synchronized(other, other_wins=is_source))
+    student.change(
+        student.valid_name(name), lambda current: current.synchronized(other, other_wins=is_source)
+    )
     for paths in () if is_source else map(lab_paths, labs()):
         if paths.course.exists():
             progress.catch_up(paths, name)

@@ -115,13 +115,16 @@ def handout(
     groups = {day.id: (*day.core, *day.optional) for day in timetable.days(course)}
     names = names or list(groups)
     groups |= {name: course.of_day(name) for name in (catalog.PATH, catalog.LESSONS)}
-    chosen = [each for name in names for each in (groups[name] if name in groups else [course.find(name)])]
+    chosen = [
+        exercise for name in names for exercise in (groups[name] if name in groups else [course.find(name)])
+    ]
     family = load_family(family.lower()).name
     scenarios = {_scenario(exercise) for exercise in chosen}
     variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
     unique = {exercise.word: exercise for exercise in chosen}.values()
     return Handout(
-        family=family, sheets=[_sheet(each, variables[_scenario(each)], answers=answers) for each in unique]
+        family=family,
+        sheets=[_sheet(exercise, variables[_scenario(exercise)], answers=answers) for exercise in unique],
     )
 
 

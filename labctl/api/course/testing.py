@@ -81,14 +81,14 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
     for name in names:
         chosen += course.of_day(name) if course.is_day(name) else [course.find(name)]
     if not names:
-        chosen = [each for each in course.exercises if not directories or each.id in course.added]
+        chosen = [exercise for exercise in course.exercises if not directories or exercise.id in course.added]
     if not chosen:
         raise UsageError(
             Text("There are no exercise files in {paths}.", paths=", ".join(map(str, directories))),
             fix=Text("Correct --course or LABCTL_COURSE."),
             code="course.empty",
         )
-    return list({variant.word: variant for each in chosen for variant in each.variants()}.values())
+    return list({variant.word: variant for exercise in chosen for variant in exercise.variants()}.values())
 
 
 def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
@@ -96,7 +96,8 @@ def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:
     labs = {exercise.word: choice.options_for(exercise) for exercise in exercises}
     order = list(labs.values())
     return sorted(
-        exercises, key=lambda each: (labs[each.word].get("mode") == "vm", order.index(labs[each.word]))
+        exercises,
+        key=lambda exercise: (labs[exercise.word].get("mode") == "vm", order.index(labs[exercise.word])),
     )
 
 

@@ -73,13 +73,13 @@ class ExerciseTestReport(Result):
         catalogue = load(language)
         cases = [
             CheckResult(
-                each.id,
+                tested.id,
                 None,
-                CheckStatus(each.status),
-                translate(each.message, catalogue),
-                translate(each.explanation(), catalogue),
+                CheckStatus(tested.status),
+                translate(tested.message, catalogue),
+                translate(tested.explanation(), catalogue),
             )
-            for each in self.exercises
+            for tested in self.exercises
         ]
-        seconds = {each.id: each.seconds for each in self.exercises}
+        seconds = {tested.id: tested.seconds for tested in self.exercises}
         write_junit(cases, path, "labctl exercise test", class_name="exercise", seconds=seconds)

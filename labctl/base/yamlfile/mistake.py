@@ -43,13 +43,13 @@ class Mistake:
 
 def bad_file(mistakes: Iterable[Mistake], fix: str) -> BadFile:
     """All errors as one error, in the order of the files' lines."""
-    listed = sorted(set(mistakes), key=lambda one: (one.where.file, one.where.line, str(one)))
-    files = ", ".join(dict.fromkeys(one.where.file for one in listed))
+    listed = sorted(set(mistakes), key=lambda mistake: (mistake.where.file, mistake.where.line, str(mistake)))
+    files = ", ".join(dict.fromkeys(mistake.where.file for mistake in listed))
     return BadFile(
         Text("Found an error in {files}.", files=files)
         if len(listed) == 1
         else Text("Found {count} errors in {files}.", count=len(listed), files=files),
-        details=Joined("\n", (one.message for one in listed)),
+        details=Joined("\n", (mistake.message for mistake in listed)),
         fix=fix,
         code="file.invalid",
     )

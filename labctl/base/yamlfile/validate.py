@@ -128,7 +128,8 @@ def _mistake(
         return mistake("type", _TYPES[kind])
     if kind == "string_pattern_mismatch":
         like = next(
-            (one for schema in _walk(model, detail["loc"])[1] for one in schema.get("examples", ())), ""
+            (example for schema in _walk(model, detail["loc"])[1] for example in schema.get("examples", ())),
+            "",
         )
         return mistake(
             "value", Text("has an invalid format; example: {example}", example=like) if like else _UNFIT

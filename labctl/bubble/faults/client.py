@@ -64,7 +64,7 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         raise
     _require_no_conflict(connection, kind, fault)
     paths, timeout_factor = connection.paths, connection.engine.timeout_factor
-    earlier = {one.id for one in active(paths)}
+    earlier = {current.id for current in active(paths)}
     try:
         return _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, timeout_factor)[0]
     except KeyboardInterrupt:
@@ -77,7 +77,7 @@ def _roll_back(paths: LabPaths, earlier: set[str], timeout_factor: float) -> Non
     with suppress(LabError):
         ids = wait_until(
             Text("the lab daemon to record the fault"),
-            lambda: [one.id for one in active(paths) if one.id not in earlier],
+            lambda: [current.id for current in active(paths) if current.id not in earlier],
             timeout=Deadline.fixed(RECORD_SECONDS),
         )
         heal(paths, ids, timeout_factor=timeout_factor)
@@ -91,7 +91,7 @@ def heal(paths: LabPaths, ids: Iterable[str] = (), *, timeout_factor: float = 1.
     keeps retrying.
     """
     current, wanted = active(paths), tuple(ids)
-    known = [one.id for one in current]
+    known = [entry.id for entry in current]
     for name in wanted:
         if name not in known:
             raise unknown(
@@ -116,7 +116,7 @@ def ensure_healed(
     wanted = set(ids)
 
     def remaining() -> list[ActiveFault]:
-        return [one for one in active(paths) if one.id in wanted]
+        return [entry for entry in active(paths) if entry.id in wanted]
 
     def is_healed() -> bool:
         on_poll()
@@ -134,7 +134,7 @@ def ensure_healed(
             is_healed,
             timeout=Deadline(HEAL_SECONDS, timeout_factor),
             every=0.5,
-            last_seen=lambda: "; ".join(f"{one.id}: {one.trouble}" for one in remaining()),
+            last_seen=lambda: "; ".join(f"{entry.id}: {entry.trouble}" for entry in remaining()),
             fix=f"labctl fault list{lab_flag(paths.lab)}",
             code=HEAL_PENDING,
         )
@@ -229,4 +229,4 @@ def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float)
             fix=f"labctl fault list{lab_flag(paths.lab)}",
             code="fault.inject_failed" if request["do"] == "inject" else HEAL_PENDING,
         )
-    return tuple(ActiveFault.of(each) for each in reply["faults"])
+    return tuple(ActiveFault.of(entry) for entry in reply["faults"])

@@ -51,8 +51,8 @@ class KillDaemon(FaultType):
                     fix=f"labctl exec {name} --lab {connection.paths.lab} -- ps -e",
                     code="fault.daemon_not_running",
                 )
-            own = [unit for unit in found.stdout.split() if unit != "-"]
-            units[name] = [*_dependents(node, own), *own]
+            active = [unit for unit in found.stdout.split() if unit != "-"]
+            units[name] = [*_dependents(node, active), *active]
         return {"units": units}
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:

@@ -155,8 +155,8 @@ def flows(connection: LabConnection, fault: Fault) -> list[Flow]:
         left, right = (_mac_addresses(connection, fault, side) for side in sides(connection, fault))
         current = Flow(left, right)
         return [current] if fault.one_way else [current, Flow(right, left)]
-    own = _mac_addresses(connection, fault, fault.nodes)
-    return [Flow(own, ())] if fault.one_way else [Flow(own, ()), Flow((), own)]
+    addresses = _mac_addresses(connection, fault, fault.nodes)
+    return [Flow(addresses, ())] if fault.one_way else [Flow(addresses, ()), Flow((), addresses)]
 
 
 def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
@@ -185,9 +185,11 @@ def _mac_addresses(connection: LabConnection, fault: Fault, nodes: Sequence[str]
 
 def _interfaces(connection: LabConnection, fault: Fault, node: str) -> list[Interface]:
     """Return the node's interfaces in the fault's networks. Raises UsageError if one is missing."""
-    own = connection.lab.node(node)
+    spec = connection.lab.node(node)
     for name in fault.networks:
-        own.address(connection.lab.network(name).name)
+        spec.address(connection.lab.network(name).name)
     return [
-        interface for interface in own.interfaces if not fault.networks or interface.network in fault.networks
+        interface
+        for interface in spec.interfaces
+        if not fault.networks or interface.network in fault.networks
     ]

@@ -89,19 +89,19 @@ def links(name: str, flows: Sequence[Flow], action: str = DROP, devices: Sequenc
     dropped: list[str] = []  # applied on ingress, after the port has been learned
     hooks: dict[str, list[str]] = {"prerouting": learn, "forward": [], "postrouting": []}
     for number, flow in enumerate(flows):
-        own, ports = f"flow{number}", f"ports{number}"
-        parts.append(f"chain {own} {{\n{action}\n}}\n")
+        chain, ports = f"flow{number}", f"ports{number}"
+        parts.append(f"chain {chain} {{\n{action}\n}}\n")
         sent = f"ether saddr {_set(flow.senders)} " if flow.senders else ""
         if not flow.receivers:
-            dropped.append(f"{sent}jump {own}")
+            dropped.append(f"{sent}jump {chain}")
             continue
         parts.append(f"set {ports} {{\ntype iface_index\nsize 4096\nflags dynamic\n}}\n")
         learn.append(f"ether saddr {_set(flow.receivers)} add @{ports} {{ iif }}")
         # Frames sent by the bridge itself only pass postrouting.
         hook = hooks["forward" if flow.senders else "postrouting"]
         hook += [
-            f"{sent}ether daddr {_set(flow.receivers)} jump {own}",
-            f"{sent}{MULTICAST} oif @{ports} jump {own}",
+            f"{sent}ether daddr {_set(flow.receivers)} jump {chain}",
+            f"{sent}{MULTICAST} oif @{ports} jump {chain}",
         ]
     learn += dropped
     parts += [_hook(hook, rules, devices) for hook, rules in hooks.items() if rules]

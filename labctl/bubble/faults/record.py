@@ -98,22 +98,22 @@ def fault_of(raw: Mapping[str, Any]) -> Fault:
 
 def active(paths: LabPaths) -> tuple[ActiveFault, ...]:
     """Return the lab's active faults, oldest first; empty if the lab does not exist."""
-    found = [each for path in paths.faults.glob("*.json") if (each := _read(path))]
-    return tuple(sorted(found, key=lambda each: (each.since, each.id)))
+    found = [record for path in paths.faults.glob("*.json") if (record := _read(path))]
+    return tuple(sorted(found, key=lambda entry: (entry.since, entry.id)))
 
 
 def names_of(faults: Sequence[ActiveFault]) -> str:
     """List the faults with their ids, for a message."""
-    return ", ".join(f"{one.id} ({one.fault.words})" for one in faults)
+    return ", ".join(f"{record.id} ({record.fault.words})" for record in faults)
 
 
-def save(paths: LabPaths, one: ActiveFault) -> None:
+def save(paths: LabPaths, record: ActiveFault) -> None:
     paths.faults.mkdir(mode=0o700, exist_ok=True)
-    files.write(_path(paths, one.id), json.dumps({"format": FORMAT, **asdict(one)}), mode=0o600)
+    files.write(_path(paths, record.id), json.dumps({"format": FORMAT, **asdict(record)}), mode=0o600)
 
 
-def remove_record(paths: LabPaths, one: ActiveFault) -> None:
-    _path(paths, one.id).unlink(missing_ok=True)
+def remove_record(paths: LabPaths, record: ActiveFault) -> None:
+    _path(paths, record.id).unlink(missing_ok=True)
 
 
 def _path(paths: LabPaths, name: str) -> Path:

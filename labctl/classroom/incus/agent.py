@@ -126,7 +126,7 @@ class InstanceAgent:
             sent.append(message)
 
         await self._page(_scope("http", request), receive, send)
-        body = b"".join(one["body"] for one in sent[1:]).decode()
+        body = b"".join(message["body"] for message in sent[1:]).decode()
         await stream.send(
             FrameKind.TEXT, Response(status=sent[0]["status"], body=body).model_dump_json().encode()
         )

@@ -66,7 +66,7 @@ class Incus:
                 code="incus.client_missing",
             )
         reasons = []
-        for remote in sorted(self.settings.remote, key=lambda one: one != self._remote):
+        for remote in sorted(self.settings.remote, key=lambda candidate: candidate != self._remote):
             try:
                 answer = run.run([PROGRAM, "query", f"{remote}:/1.0"], timeout=ANSWER_SECONDS, check=False)
             except TimedOut:
@@ -117,7 +117,9 @@ class Incus:
 
         def plausible() -> dict[str, str] | None:
             """The leader records the heartbeats, so after its death every member seems to be offline."""
-            found = {one["server_name"]: one["status"] for one in self.get("cluster/members", recursion=1)}
+            found = {
+                member["server_name"]: member["status"] for member in self.get("cluster/members", recursion=1)
+            }
             return found if found[server["server_name"]] != "Offline" else None
 
         what = Text("the Incus cluster to elect a leader")
@@ -136,7 +138,9 @@ class Incus:
             with contextlib.suppress(ActionFailed):  # only the list includes those on a silent member
                 return {name: _found(self.get(f"instances/{name}", QUICK_SECONDS)) for name in names}
         listed = self.get("instances", recursion=1)
-        return {one["name"]: _found(one) for one in listed if one["name"].startswith(prefix)}
+        return {
+            instance["name"]: _found(instance) for instance in listed if instance["name"].startswith(prefix)
+        }
 
     def snapshots(self, instance: str) -> list[str]:
         return [_last_part(url) for url in self.get(f"instances/{instance}/snapshots")]
@@ -147,9 +151,9 @@ class Incus:
         def is_idle() -> bool:
             return not any(
                 _last_part(url).startswith(prefix)
-                for one in self.get("operations", recursion=1).get("running", ())
-                if one["class"] == "task"
-                for url in (one["resources"] or {}).get("instances", ())
+                for operation in self.get("operations", recursion=1).get("running", ())
+                if operation["class"] == "task"
+                for url in (operation["resources"] or {}).get("instances", ())
             )
 
         what = Text("Incus to finish its work on {instances}", instances=f"{prefix}*")

@@ -28,12 +28,12 @@ def usable(instance: StudentInstance, found: Mapping[int, Found]) -> Copy | None
 def refresh(
     instances: Instances,
     student: Student,
-    own: StudentInstance,
+    instance: StudentInstance,
     found: Mapping[int, Found],
     members: Mapping[str, str],
 ) -> Copy:
     """Raises HostLacks if no other member is online."""
-    incus, source, previous = instances.incus, found[own.number], usable(own, found)
+    incus, source, previous = instances.incus, found[instance.number], usable(instance, found)
     others = sorted(name for name, status in members.items() if status == "Online" and name != source.member)
     if previous and found[previous.number].member in others:
         number, member, options = previous.number, found[previous.number].member, ["--refresh"]
@@ -45,7 +45,7 @@ def refresh(
             fix="sudo incus cluster list",
             code="class.no_other_host",
         )
-    _keep_only(instances, source.name, own.latest_copy.snapshot if own.latest_copy else None)
+    _keep_only(instances, source.name, instance.latest_copy.snapshot if instance.latest_copy else None)
     now = time.time()
     snapshot = f"{SNAPSHOT}{now * 1000:.0f}"
     incus("snapshot", "create", "--no-expiry", source.name, snapshot)

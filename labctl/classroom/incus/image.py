@@ -40,9 +40,9 @@ class Image:
 
 def find(instances: Instances) -> list[Image]:
     return [
-        Image(one["fingerprint"], properties[FAMILY_KEY], properties[SOURCE_KEY])
-        for one in instances.incus.get("images", recursion=1)
-        if (properties := one["properties"] or {}).get(OWNER_KEY) == instances.owner
+        Image(image["fingerprint"], properties[FAMILY_KEY], properties[SOURCE_KEY])
+        for image in instances.incus.get("images", recursion=1)
+        if (properties := image["properties"] or {}).get(OWNER_KEY) == instances.owner
     ]
 
 

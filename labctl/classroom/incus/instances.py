@@ -46,17 +46,23 @@ class Instances:
     def find(self, prefix: str = "") -> dict[str, Found]:
         """The class's instances, and those on an offline member that have such a name."""
         found = self.incus.instances(prefix or self.prefix)
-        return {name: one for name, one in found.items() if one.owner == self.owner or one.state == "silent"}
+        return {
+            name: instance
+            for name, instance in found.items()
+            if instance.owner == self.owner or instance.state == "silent"
+        }
 
     def of(self, student: Student, found: Mapping[str, Found]) -> dict[int, Found]:
         pattern = re.compile(rf"{re.escape(self.prefix_of(student))}([1-9][0-9]*)")
-        return {int(match[1]): one for name, one in found.items() if (match := pattern.fullmatch(name))}
+        return {
+            int(match[1]): instance for name, instance in found.items() if (match := pattern.fullmatch(name))
+        }
 
     def next_number(self, student: Student) -> int:
         """Never that of an existing instance, whoever owns it, or of a recorded one."""
         used = [*self.of(student, self.incus.instances(self.prefix_of(student)))]
-        if own := student.instance:
-            used += [own.number, own.latest_copy.number if own.latest_copy else 0]
+        if instance := student.instance:
+            used += [instance.number, instance.latest_copy.number if instance.latest_copy else 0]
         return max(used, default=0) + 1
 
     def memory_gib(self, record: ClassRecord) -> int:
@@ -102,7 +108,7 @@ class Instances:
         }
         devices = {"loop-control": LOOP_CONTROL} if self.settings.trusted else {}
         machine = [] if self.settings.trusted else ["--vm", *self._root_disk()]
-        profiles = [word for one in self.settings.profiles for word in ("--profile", one)]
+        profiles = [word for profile in self.settings.profiles for word in ("--profile", profile)]
         self.incus(
             "create",
             image,

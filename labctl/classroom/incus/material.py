@@ -62,5 +62,5 @@ def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
         Path(scratch, "link").replace(link)
     settings = spec.settings.model_copy(update={"file": spec.settings.file and link / spec.settings.file})
     return spec.model_copy(
-        update={"courses": tuple(link / one for one in spec.courses), "settings": settings}
+        update={"courses": tuple(link / course for course in spec.courses), "settings": settings}
     )

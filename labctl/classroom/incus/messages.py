@@ -53,7 +53,9 @@ class Translated(Payload):
     @property
     def text(self) -> str:
         """Without control characters, because it is shown in the teacher's terminal."""
-        en, ko = ("\n".join(map(printable, one[:MAX_TEXT].splitlines())) for one in (self.en, self.ko))
+        en, ko = (
+            "\n".join(map(printable, wording[:MAX_TEXT].splitlines())) for wording in (self.en, self.ko)
+        )
         return InlineTranslation(en, ko=ko) if en else ""
 
 

@@ -44,12 +44,15 @@ class OnIncus(ClassBackend):
 
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         members, found = self._incus.members(), self._instances.find()
-        return {one.id: _observation(one, self._instances.of(one, found), members) for one in record.enrolled}
+        return {
+            student.id: _observation(student, self._instances.of(student, found), members)
+            for student in record.enrolled
+        }
 
     def pending(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """Replacing a lab loses work, so it must stay lost for a whole round of heartbeats."""
         last = super().pending(record)
-        if not any(one.state in ("lost", "unknown") for one in last.values()):
+        if not any(lab.state in ("lost", "unknown") for lab in last.values()):
             return last
         seconds = self._incus.offline_seconds()
         heartbeats = Deadline.fixed(seconds)
@@ -58,7 +61,7 @@ class OnIncus(ClassBackend):
         def is_settled() -> bool:
             nonlocal last, heartbeats
             observed = ClassBackend.pending(self, record)
-            if observed != last or any(one.state == "unknown" for one in observed.values()):
+            if observed != last or any(lab.state == "unknown" for lab in observed.values()):
                 last, heartbeats = observed, Deadline.fixed(seconds)
             return heartbeats.expired
 
@@ -71,12 +74,12 @@ class OnIncus(ClassBackend):
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         resources.require_machines(self._instances)
         material.pack(ClassLabSpec.of(record))
-        if any(one.source != source.digest() for one in image.find(self._instances)):
+        if any(stored.source != source.digest() for stored in image.find(self._instances)):
             current().warn(
                 Text("The instances run another version of labctl. To replace them, run `class down` first.")
             )
         if pending and not overcommit:
-            starting = sum(one.state != "starting" for one in pending.values())
+            starting = sum(lab.state != "starting" for lab in pending.values())
             new = sum(map(_needs_image, pending.values()))
             resources.require_capacity(self._instances, record, self._online(), starting=starting, new=new)
 
@@ -86,12 +89,14 @@ class OnIncus(ClassBackend):
         if any(map(_needs_image, pending.values())):
             family = self._image.family
             record = self.store.change(lambda now: now.model_copy(update={"family": family}))
-        students = [one for one in record.enrolled if one.id in pending]
+        students = [student for student in record.enrolled if student.id in pending]
         current().stage(Text("preparing the instances"))
-        prepared = self.for_each(record, students, "start", lambda one: self._provide(one, pending[one.id]))
-        failed = [one for one in prepared if one.error]
+        prepared = self.for_each(
+            record, students, "start", lambda student: self._provide(student, pending[student.id])
+        )
+        failed = [outcome for outcome in prepared if outcome.error]
         current().stage(Text("starting the labs"))
-        provided = [one for one, result in zip(students, prepared, strict=True) if not result.error]
+        provided = [student for student, result in zip(students, prepared, strict=True) if not result.error]
         done = self.for_each(record, provided, "start", self._start)
         self._tidy(copy=False)
         return [*failed, *done]
@@ -108,7 +113,7 @@ class OnIncus(ClassBackend):
         done = self.for_each(
             record, students, "stop" if keep else "remove", self._stop if keep else self._remove
         )
-        if not record.enrolled and not any(one.error for one in done):
+        if not record.enrolled and not any(outcome.error for outcome in done):
             image.remove(self._instances)
             self.store.change(lambda now: now.model_copy(update={"family": None}))
         return done
@@ -195,24 +200,24 @@ class OnIncus(ClassBackend):
 
     def _stop(self, student: Student) -> None:
         with self._locked(student) as (now, found):
-            own = found.get(now.instance.number) if now.instance else None
-            if own and own.state == "running":
+            instance = found.get(now.instance.number) if now.instance else None
+            if instance and instance.state == "running":
                 try:
                     run_task(self._target(self.store.load(), now), Remove(keep=True))
                 except ActionFailed as error:
-                    log.warning("the lab in %s loses power without a shutdown: %s", own.name, error)
-                self._instances.stop(own.name)
+                    log.warning("the lab in %s loses power without a shutdown: %s", instance.name, error)
+                self._instances.stop(instance.name)
 
     def _remove(self, student: Student) -> None:
         with self._locked(student) as (now, found):
             self._remove_leftovers(self._record(now, instance=None), found)
-            for one in found.values():
-                if one.state == "silent":
-                    self._instances.remove(one)
+            for instance in found.values():
+                if instance.state == "silent":
+                    self._instances.remove(instance)
 
     def _remove_leftovers(self, student: Student, found: Mapping[int, Found]) -> None:
-        for one in _leftovers(student, found):
-            self._instances.remove(one)
+        for leftover in _leftovers(student, found):
+            self._instances.remove(leftover)
 
     def _tidy(self, *, copy: bool) -> None:
         """Remove what a returning host or an interruption has left, and refresh the copies that are due."""
@@ -220,11 +225,11 @@ class OnIncus(ClassBackend):
         period = self._incus.settings.copy_minutes * 60
 
         def one(student: Student) -> None:
-            own = self._instances.of(student, found)
-            seen = _observation(student, own, {})
+            instance = self._instances.of(student, found)
+            seen = _observation(student, instance, {})
             last = max(seen.copied or 0, self._failed_copies.get(student.id, 0))
             try:
-                if _leftovers(student, own):
+                if _leftovers(student, instance):
                     with self._locked(student) as (now, current_ones):
                         self._remove_leftovers(now, current_ones)
                 if copy and len(online) > 1 and seen.state == "running" and time.time() > last + period:
@@ -264,23 +269,25 @@ def _answers(found: Mapping[int, Found], number: int) -> bool:
 
 
 def _leftovers(student: Student, found: Mapping[int, Found]) -> list[Found]:
-    own = student.instance
-    used = (own.number, own.latest_copy and own.latest_copy.number) if own else ()
-    return [one for number, one in found.items() if number not in used and one.state != "silent"]
+    instance = student.instance
+    used = (instance.number, instance.latest_copy and instance.latest_copy.number) if instance else ()
+    return [
+        candidate for number, candidate in found.items() if number not in used and candidate.state != "silent"
+    ]
 
 
 def _observation(student: Student, found: Mapping[int, Found], members: Mapping[str, str]) -> PlacedLab:
     if student.instance is None:
         return PlacedLab("absent")
-    own, copy = found.get(student.instance.number), copies.usable(student.instance, found)
+    instance, copy = found.get(student.instance.number), copies.usable(student.instance, found)
     state: LabState
-    if own is None:
+    if instance is None:
         state = "lost"
-    elif own.state == "silent":
-        state = "lost" if members.get(own.member) == "Offline" else "unknown"
+    elif instance.state == "silent":
+        state = "lost" if members.get(instance.member) == "Offline" else "unknown"
     else:
-        state = "starting" if own.state == "running" and not student.ready else own.state
-    host = own.member if own and own.member != STANDALONE else None
+        state = "starting" if instance.state == "running" and not student.ready else instance.state
+    host = instance.member if instance and instance.member != STANDALONE else None
     return PlacedLab(state, host, copy.time if copy else None)
 
 

@@ -34,25 +34,27 @@ def require_capacity(
     """members: those that are online. Raises HostLacks."""
     incus, pool, nodes = instances.incus, instances.pool(), capacity.nodes(record)
     try:
-        memory = [incus.get("resources", target=one)["memory"] for one in members]
-        disk = [incus.get(f"storage-pools/{pool}/resources", target=one)["space"] for one in members]
+        memory = [incus.get("resources", target=member)["memory"] for member in members]
+        disk = [incus.get(f"storage-pools/{pool}/resources", target=member)["space"] for member in members]
         shares = incus.get(f"storage-pools/{pool}")["driver"] in SHARING_DRIVERS
     except ActionFailed as error:  # a restricted certificate may not ask
         current().warn(Text("The capacity was not checked. {reason}", reason=error.message))
         return
     # A virtual machine's page cache fills all of its memory.
     limit = instances.memory_gib(record) * capacity.GIB
-    each = min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY) if instances.settings.trusted else limit
-    capacity.require_memory(starting, each, [one["total"] - one["used"] for one in memory])
+    per_student = (
+        min(limit, nodes * capacity.NODE_MEMORY + INSTANCE_MEMORY) if instances.settings.trusted else limit
+    )
+    capacity.require_memory(starting, per_student, [usage["total"] - usage["used"] for usage in memory])
     work, has_copy = nodes * capacity.NODE_DISK, len(members) > 1 and instances.settings.copy_minutes > 0
     image = IMAGE_DISK if instances.settings.trusted else VM_IMAGE_DISK
-    each = work + (0 if shares else image) + (work + image if has_copy else 0)
-    capacity.require_disk(new, each, [one["total"] - one["used"] for one in disk])
+    per_student = work + (0 if shares else image) + (work + image if has_copy else 0)
+    capacity.require_disk(new, per_student, [usage["total"] - usage["used"] for usage in disk])
 
 
 def cpus(instances: Instances, members: Sequence[str]) -> int:
     """Of these members together."""
     try:
-        return sum(instances.incus.get("resources", target=one)["cpu"]["total"] for one in members)
+        return sum(instances.incus.get("resources", target=member)["cpu"]["total"] for member in members)
     except ActionFailed:
         return len(members) * instances.settings.cpus

@@ -70,7 +70,9 @@ def installation() -> list[str]:
 
 
 def settings() -> str:
-    return json.dumps(sorted(each for each in os.environ.items() if each[0].startswith(READ_ONCE)))
+    return json.dumps(
+        sorted(variable for variable in os.environ.items() if variable[0].startswith(READ_ONCE))
+    )
 
 
 def connect(root: str, name: str) -> socket.socket:
@@ -109,7 +111,7 @@ def _request(connection: socket.socket, arguments: list[str]) -> tuple[int, str]
         "environment": dict(os.environ),
         "umask": umask,
         "ignores_sigint": signal.getsignal(signal.SIGINT) is signal.SIG_IGN,
-        "streams": [(each.encoding, each.errors) for each in (sys.stdin, sys.stdout, sys.stderr)],
+        "streams": [(stream.encoding, stream.errors) for stream in (sys.stdin, sys.stdout, sys.stderr)],
         "unbuffered": getattr(sys.stdout, "write_through", False),
     }
     connection.sendall(json.dumps(request).encode() + b"\n")

@@ -64,7 +64,7 @@ def _bind(listener: socket.socket, root: str) -> None:
 def _serve(
     listener: socket.socket, files: preload.LoadedFiles, settings: str, lock: int, podman: int
 ) -> None:
-    own = _confinement(os.getpid())
+    confinement = _confinement(os.getpid())
     end = time.monotonic() + IDLE_SECONDS
     while (remaining := end - time.monotonic()) > 0:
         listener.settimeout(remaining)
@@ -74,7 +74,7 @@ def _serve(
             return
         with connection, contextlib.suppress(OSError, ValueError):  # the client runs the command itself
             caller = client.peer(connection)
-            if _confinement(caller) != own:
+            if _confinement(caller) != confinement:
                 continue
             request = _read(connection)
             if request.get("installation") != client.installation() or files.have_changed():

@@ -130,9 +130,9 @@ class ScenarioJudge:
         running = [ending.nodes(part) for part in parts]
         if self._baseline.cluster.is_bundle(service.id):
             running = [[node for nodes in running for node in nodes]]
-        nodes = list(dict.fromkeys(node for own in running for node in own))
+        nodes = list(dict.fromkeys(node for hosts in running for node in hosts))
         if service.is_cloned:
-            nodes = [node for node in nodes if all(node in own for own in running)]
+            nodes = [node for node in nodes if all(node in hosts for hosts in running)]
         if promoted:
             nodes = [node for node in nodes if any(node in ending.nodes(p, promoted=True) for p in parts)]
         if not (nodes and all(running)):
@@ -163,7 +163,11 @@ class ScenarioJudge:
         parts = [part for part in service.parts if not (part in cluster.nodes and cluster.nodes[part].remote)]
         if service.is_cloned and not promoted:
             is_unique = cluster.is_unique(service.id)
-            parts = [own.id for own in cluster.view.resources if is_unique and service.id in own.parents]
+            parts = [
+                instance.id
+                for instance in cluster.view.resources
+                if is_unique and service.id in instance.parents
+            ]
         for part in parts if sides else ():
             before = self._baseline.side.nodes(part, promoted=promoted)
             active = [

@@ -51,7 +51,10 @@ def last_of(*spans: Span) -> Span:
 
 def _plan(graph: ET.Element) -> set[tuple[str, str]]:
     actions = graph.iterfind("synapse/action_set/*")
-    return {(own.get("operation_key", own.get("operation", "")), own.get("on_node", "")) for own in actions}
+    return {
+        (action.get("operation_key", action.get("operation", "")), action.get("on_node", ""))
+        for action in actions
+    }
 
 
 def reason(code: str, text: str, *nodes: str) -> Suspect:
@@ -102,7 +105,7 @@ class ClusterSide:
     @property
     def retried(self) -> set[str]:
         """The primitives whose failing start the cluster repeats forever."""
-        return {name for own in self.blockers if own.code == "retries" for name in own.resources}
+        return {name for blocker in self.blockers if blocker.code == "retries" for name in blocker.resources}
 
     def set_quorum(self, is_quorate: bool) -> None:
         """no-quorum-panic: the controller has had quorum before, which no-quorum-policy=suicide requires."""
@@ -153,7 +156,11 @@ class ClusterSide:
     def _check_self_fencing(self) -> None:
         """The DC fences itself last, so with the wrong devices it is the DC that survives."""
         is_wanted = self.cluster.properties.get("no-quorum-policy") in ("suicide", "fence")
-        if is_wanted and not self.is_quorate and any(own.code == "unfenceable" for own in self.blockers):
+        if (
+            is_wanted
+            and not self.is_quorate
+            and any(blocker.code == "unfenceable" for blocker in self.blockers)
+        ):
             text = Text("the nodes without quorum must fence themselves, but the last one cannot")
             self.doubts.append(reason("race", text))
 

@@ -15,9 +15,9 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
     """qnetd.answers: the corosync-qnetd of this machine answers every member that is running."""
     check, address = "qnetd.answers", str(host.address(lab.cluster.links[0]))
     answers = {
-        node.name: own.qnetd[address]
+        node.name: answer.qnetd[address]
         for node in lab.members
-        if isinstance(own := facts.get(node.name), NodeFacts) and address in own.qnetd
+        if isinstance(answer := facts.get(node.name), NodeFacts) and address in answer.qnetd
     }
     if not answers:
         return skipped(
@@ -41,8 +41,8 @@ def qnetd(lab: LabSpec, facts: Facts, host: NodeSpec) -> CheckResult:
         )
         for reason, nodes in reasons.items()
     ]
-    own = facts.get(host.name)
-    daemon = own.unit("corosync-qnetd") if isinstance(own, NodeFacts) else None
+    answer = facts.get(host.name)
+    daemon = answer.unit("corosync-qnetd") if isinstance(answer, NodeFacts) else None
     hint: str | Fix = "labctl up"
     if daemon and daemon.active == "active":
         hint = in_node(host.name, "nft", "list", "ruleset")

@@ -21,14 +21,20 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     if not lab.fencing.enabled:
         return skipped(CHECK, node.name, WITHOUT)
     askers = {
-        name: own for name, own in facts.items() if isinstance(own, NodeFacts) and node.name in own.power
+        name: answer
+        for name, answer in facts.items()
+        if isinstance(answer, NodeFacts) and node.name in answer.power
     }
     if not askers:
         return skipped(
             CHECK, node.name, Text("No other node is running, so this node's BMC cannot be tested.")
         )
-    own = facts.get(node.name)
-    runs = own.state in ("on", "frozen") if isinstance(own, ProbeFailure) else own is not None
+    node_facts = facts.get(node.name)
+    runs = (
+        node_facts.state in ("on", "frozen")
+        if isinstance(node_facts, ProbeFailure)
+        else node_facts is not None
+    )
     values = {"node": node.name, "address": f"{lab.bmc_address}:{node.bmc_port}"}
     broken = of_machine(node.name, "bmc")
     for asker, asking in askers.items():

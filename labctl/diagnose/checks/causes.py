@@ -93,7 +93,9 @@ def linked(results: Sequence[CheckResult]) -> list[CheckResult]:
     roots: dict[Part, CheckResult] = {}
     for place in sorted((place for place, result in enumerate(results) if result.failed), key=rank):
         root = result = results[place]
-        reasons = [[one for part, one in roots.items() if part in each.after] for each in result.problems]
+        reasons = [
+            [root for part, root in roots.items() if part in problem.after] for problem in result.problems
+        ]
         if reasons and all(reasons):
             root = reasons[0][0]
             found[place] = replace(result, cause=root)

@@ -55,7 +55,7 @@ def trouble(node: ClusterNode) -> str:
 
 def any_pacemaker(roster: Roster) -> frozenset[Part]:
     """The parts of which one is broken if a member's Pacemaker does not take part."""
-    return any_ring(roster) | of_machines((one.machine for one in roster.members), "pacemaker")
+    return any_ring(roster) | of_machines((member.machine for member in roster.members), "pacemaker")
 
 
 def coordinator(roster: Roster, facts: Facts) -> CheckResult:
@@ -116,22 +116,24 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
     known = {node.name: node for node in view.nodes}
-    expected = [one for one in roster.entries if one.kind != "guest"]  # a guest is judged as a resource
+    expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     expected += [
         ClusterMember(node.member_name, node.name, "remote")
         for node in (roster.lab.remotes if set_up else ())
         if node.name not in roster.machines
     ]
     found = [
-        wrong for one in expected if (wrong := _not_online(roster, asked, view, one, known.get(one.name)))
+        wrong
+        for entry in expected
+        if (wrong := _not_online(roster, asked, view, entry, known.get(entry.name)))
     ]
-    listed = {one.name for one in roster.members}
+    listed = {member.name for member in roster.members}
     found += [
         _stale(asked, node.name)
         for node in view.nodes
         if not (node.remote or node.online or node.name in listed)
     ]
-    found.sort(key=lambda each: bool(each[0].after))  # the hint is for a problem that nothing else explains
+    found.sort(key=lambda pair: bool(pair[0].after))  # the hint is for a problem that nothing else explains
     if view.maintenance:
         resting = CheckProblem(
             Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
@@ -151,24 +153,26 @@ def _not_online(
     roster: Roster, asked: str, view: ClusterView, entry: ClusterMember, node: ClusterNode | None
 ) -> tuple[CheckProblem, str | Fix] | None:
     """A node's problem and its fix; None if it is online."""
-    own = of_name("node", entry.name)
-    down = own | of_machine(entry.machine, "ring", "pacemaker")
+    as_node = of_name("node", entry.name)
+    down = as_node | of_machine(entry.machine, "ring", "pacemaker")
     if node is None:
         text = Text("{host} is not in the cluster's node list", host=entry.name)
-        return CheckProblem(text, own, down), "labctl up"
+        return CheckProblem(text, as_node, down), "labctl up"
     if not (states := trouble(node)):
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=states)
     if node.online and not (node.unclean or node.pending):
         undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
-        return CheckProblem(text, own), in_node(asked, *undo)
+        return CheckProblem(text, as_node), in_node(asked, *undo)
     if entry.kind == "member":
-        return CheckProblem(text, own, down), "labctl up"
-    if any(one.id == entry.name and one.disabled for one in view.resources):
-        return CheckProblem(text, own), in_node(asked, "pcs", "resource", "enable", entry.name)
+        return CheckProblem(text, as_node, down), "labctl up"
+    if any(resource.id == entry.name and resource.disabled for resource in view.resources):
+        return CheckProblem(text, as_node), in_node(asked, "pcs", "resource", "enable", entry.name)
     if view.has_failed(entry.name):
-        return CheckProblem(text, own, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
-    return CheckProblem(text, own, down | any_pacemaker(roster)), in_node(asked, "pcs", "status", "--full")
+        return CheckProblem(text, as_node, down), Fix(asked, ("pcs", "resource", "cleanup", entry.name))
+    return CheckProblem(text, as_node, down | any_pacemaker(roster)), in_node(
+        asked, "pcs", "status", "--full"
+    )
 
 
 def _stale(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:

@@ -16,33 +16,33 @@ from labctl.pacemaker.corosync_status import Corosync
 PORT = 5405  # corosync's for its first link (corosync.conf(5), mcastport)
 
 
-def links(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts, *, labs_own: bool) -> CheckResult:
+def links(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts, *, labs_own: bool) -> CheckResult:
     """corosync.links: every link of every other member is connected.
 
     labs_own: the cluster is the one that the lab file describes, so it must have the file's links.
     """
-    if own.corosync is None or not own.corosync.links:
+    if answer.corosync is None or not answer.corosync.links:
         return _not_responding("corosync.links", node)
     hint = in_node(node.name, "corosync-cfgtool", "-s")
-    by_id = {one.id: one for one in roster.members}
+    by_id = {member.id: member for member in roster.members}
     problems: list[str | CheckProblem] = []
-    for link in own.corosync.links:
+    for link in answer.corosync.links:
         for number, state in link.peers.items():
             if state in {"connected", "localhost"}:
                 continue
             peer = by_id.get(number, ClusterMember(f"node {number}", ""))
             values = {"number": link.number, "peer": peer.name, "state": state, "port": PORT + link.number}
             text = Text("corosync link {number} to {peer} is {state}", **values)
-            addresses = [_address(one, own) for one in peer.addresses[link.number : link.number + 1]]
-            if _is_filtered(facts.get(peer.machine), own, addresses):
-                hint = in_node(node.name if own.filters else peer.machine, "nft", "list", "ruleset")
+            addresses = [_address(name, answer) for name in peer.addresses[link.number : link.number + 1]]
+            if _is_filtered(facts.get(peer.machine), answer, addresses):
+                hint = in_node(node.name if answer.filters else peer.machine, "nft", "list", "ruleset")
                 text = Text(
                     "corosync link {number} to {peer} is {state}, although the peer responds to ping and"
                     " runs corosync: a packet filter blocks UDP port {port}",
                     **values,
                 )
             problems.append(_apart(text, node, peer))
-    have, want = len(own.corosync.links), len(roster.lab.cluster.links)
+    have, want = len(answer.corosync.links), len(roster.lab.cluster.links)
     if labs_own and have < want:
         text = Text(
             "the lab file defines {wanted} corosync links, but corosync has {found}", wanted=want, found=have
@@ -52,41 +52,41 @@ def links(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts, *, labs_
     return judged("corosync.links", node.name, problems, good=good, hint=hint)
 
 
-def members(roster: Roster, facts: Facts, node: NodeSpec, own: NodeFacts) -> CheckResult:
+def members(roster: Roster, facts: Facts, node: NodeSpec, answer: NodeFacts) -> CheckResult:
     """corosync.members: every node of the cluster's nodelist is present, and no other."""
-    if own.corosync is None:
+    if answer.corosync is None:
         return _not_responding("corosync.members", node)
-    present = own.corosync.members
-    absent = [one for one in roster.members if one.id not in present]
-    problems: list[str | CheckProblem] = [_apart(_absence(one), node, one) for one in absent]
+    present = answer.corosync.members
+    absent = [member for member in roster.members if member.id not in present]
+    problems: list[str | CheckProblem] = [_apart(_absence(member), node, member) for member in absent]
     problems += [
         Text("{host} is a corosync member, but is not in the cluster's nodelist", host=name)
         for number, name in present.items()
-        if number not in {one.id for one in roster.members}
+        if number not in {member.id for member in roster.members}
     ]
     hint = look = in_node(node.name, "corosync-quorumtool", "-s")
-    others = [facts.get(one.machine) for one in absent]
-    if gone := [one.name for one in absent if not one.machine]:
+    others = [facts.get(member.machine) for member in absent]
+    if gone := [member.name for member in absent if not member.machine]:
         hint = in_node(node.name, "pcs", "cluster", "node", "remove", *gone, "--skip-offline", "--force")
     elif not all(isinstance(other, NodeFacts) and other.corosync for other in others):
         hint = "labctl up"
     elif absent:  # corosync runs there, so the links tell more
-        hint = links(roster, facts, node, own, labs_own=False).hint or hint
+        hint = links(roster, facts, node, answer, labs_own=False).hint or hint
     good = Text("All {count} nodes are corosync members.", count=len(roster.members))
     return judged("corosync.members", node.name, problems, good=good, hint=hint, look=look)
 
 
-def internal_only(roster: Roster, node: NodeSpec, own: NodeFacts, *, labs_own: bool) -> CheckResult:
+def internal_only(roster: Roster, node: NodeSpec, answer: NodeFacts, *, labs_own: bool) -> CheckResult:
     """corosync.internal-only: the links that the lab file defines are on their networks.
 
     A user's own cluster, and a link that a user has added, may use any address of the node.
     """
     check = "corosync.internal-only"
-    if own.corosync is None or not own.corosync.links:
+    if answer.corosync is None or not answer.corosync.links:
         return _not_responding(check, node)
     wanted = dict(enumerate(roster.lab.cluster.links if labs_own else ()))
     networks = {str(nic.address): nic.network for nic in node.interfaces}
-    used = {link.number: _address(link.address, own) for link in own.corosync.links}
+    used = {link.number: _address(link.address, answer) for link in answer.corosync.links}
     problems = [
         Text(
             "corosync link {number} uses address {found} instead of {right}",
@@ -107,9 +107,9 @@ def internal_only(roster: Roster, node: NodeSpec, own: NodeFacts, *, labs_own: b
 def quorum(roster: Roster, facts: Facts) -> CheckResult:
     """quorum: every node that runs corosync has quorum, with correct votes and a safe no-quorum-policy."""
     answers = {
-        node.name: own.corosync
+        node.name: answer.corosync
         for node in roster.lab.nodes
-        if isinstance(own := facts.get(node.name), NodeFacts) and own.corosync is not None
+        if isinstance(answer := facts.get(node.name), NodeFacts) and answer.corosync is not None
     }
     lost = of_cluster(roster.name, "quorum")
     votes = any_ring(roster) | QUORUM_DEVICE
@@ -157,14 +157,14 @@ def quorum(roster: Roster, facts: Facts) -> CheckResult:
 
 def any_ring(roster: Roster) -> frozenset[Part]:
     """The parts of which one is broken if a member is out of touch."""
-    parts = of_machines((one.machine for one in roster.members), "ring")
-    return parts.union(*(of_name("node", one.name) for one in roster.members))
+    parts = of_machines((member.machine for member in roster.members), "ring")
+    return parts.union(*(of_name("node", member.name) for member in roster.members))
 
 
 def _ignores_quorum(roster: Roster, facts: Facts) -> bool:
     """Whether no-quorum-policy is ignore although neither the lab file nor its CIB asks for it."""
-    own = facts.get(roster.reference or "")
-    have = own.configuration.properties if isinstance(own, NodeFacts) and own.configuration else {}
+    answer = facts.get(roster.reference or "")
+    have = answer.configuration.properties if isinstance(answer, NodeFacts) and answer.configuration else {}
     if have.get("no-quorum-policy") != "ignore":
         return False
     cib = read_configuration(roster.lab.cib_text)
@@ -177,7 +177,7 @@ def _waiting(roster: Roster, found: Corosync, nodes: str) -> str:
         "{node} has enough votes, but wait_for_all withholds quorum until every node has joined"
         " once; missing: {absent}",
         node=nodes,
-        absent=", ".join(sorted(one.name for one in roster.members if one.id not in found.members)),
+        absent=", ".join(sorted(member.name for member in roster.members if member.id not in found.members)),
     )
 
 
@@ -203,12 +203,12 @@ def _not_responding(check: str, node: NodeSpec) -> CheckResult:
     )
 
 
-def _address(name: str, own: NodeFacts) -> str:
-    return own.hosts.get(name.lower(), name)
+def _address(name: str, answer: NodeFacts) -> str:
+    return answer.hosts.get(name.lower(), name)
 
 
-def _is_filtered(other: NodeFacts | ProbeFailure | None, own: NodeFacts, addresses: Sequence[str]) -> bool:
+def _is_filtered(other: NodeFacts | ProbeFailure | None, answer: NodeFacts, addresses: Sequence[str]) -> bool:
     """Whether a peer with a failed link responds to ping, and either side has a packet filter."""
-    if not isinstance(other, NodeFacts) or other.corosync is None or not (own.filters or other.filters):
+    if not isinstance(other, NodeFacts) or other.corosync is None or not (answer.filters or other.filters):
         return False
-    return any(own.reach.get(address, False) for address in addresses)
+    return any(answer.reach.get(address, False) for address in addresses)

@@ -28,25 +28,25 @@ OF_CLUSTER = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 
 
 def daemons(
-    node: NodeSpec, facts: Facts, own: NodeFacts, roster: Roster | None, *, set_up: bool
+    node: NodeSpec, facts: Facts, answer: NodeFacts, roster: Roster | None, *, set_up: bool
 ) -> CheckResult:
     """daemons: all are active or starting, and enabled at boot.
 
     roster: the machine's cluster.  set_up: the lab was brought up beyond bare nodes.
     """
-    if reason := own.silent.get("units"):
+    if reason := answer.silent.get("units"):
         found = Text("systemd is not responding: {reason}", reason=reason)
         return failed(CHECK, node.name, found, f"labctl logs {node.name}")
-    if roster and _is_member(node, roster) and not own.corosync_conf and own.corosync is None:
+    if roster and _is_member(node, roster) and not answer.corosync_conf and answer.corosync is None:
         return failed(CHECK, node.name, _without_conf(node, roster), "labctl up")
-    wanted = [*OF_EVERY_NODE, *((name,) for name in _of_role(node, own, roster, set_up=set_up))]
+    wanted = [*OF_EVERY_NODE, *((name,) for name in _of_role(node, answer, roster, set_up=set_up))]
     labs_own = set_up and (roster is None or roster.is_as_described)
     all_stopped = roster is not None and _is_member(node, roster) and _is_stopped(roster, facts)
     problems, starting = [], []
     commands: dict[tuple[str, ...], list[str]] = {("unmask",): [], ("enable", "--now"): [], ("start",): []}
     for names in wanted:
-        unit, at_boot = own.unit(*names), labs_own or names[0] not in OF_CLUSTER
-        if unit and own.is_starting(unit.name):
+        unit, at_boot = answer.unit(*names), labs_own or names[0] not in OF_CLUSTER
+        if unit and answer.is_starting(unit.name):
             starting.append(unit.name)
         elif text := _trouble(names[0], unit, at_boot=at_boot):
             name = unit.name if unit else names[0]
@@ -72,19 +72,23 @@ def daemons(
     if isinstance(hint, Fix) and not set_up and OF_CLUSTER & {*commands["start",]}:
         hint = in_node(node.name, *hint.argv)  # `up --until nodes` leaves the cluster to its user
     if roster and problems and all(problem.after for problem in problems):
-        with_pcs = {one.name for one in roster.members} <= {*(own.pcs_hosts or ())}
+        with_pcs = {member.name for member in roster.members} <= {*(answer.pcs_hosts or ())}
         hint = in_node(node.name, "pcs", "cluster", "start", "--all") if with_pcs else "labctl up"
     return judged(CHECK, node.name, problems, good=good, hint=hint)
 
 
 def _is_member(node: NodeSpec, roster: Roster) -> bool:
-    return any(one.machine == node.name for one in roster.members)
+    return any(member.machine == node.name for member in roster.members)
 
 
-def _of_role(node: NodeSpec, own: NodeFacts, roster: Roster | None, *, set_up: bool) -> list[str]:
+def _of_role(node: NodeSpec, answer: NodeFacts, roster: Roster | None, *, set_up: bool) -> list[str]:
     wanted = ["corosync-qnetd"] if set_up and node.role == "qnetd" else []
     if roster and _is_member(node, roster):
-        wanted += ["corosync", "pacemaker", *([QDEVICE] if own.corosync and own.corosync.device else [])]
+        wanted += [
+            "corosync",
+            "pacemaker",
+            *([QDEVICE] if answer.corosync and answer.corosync.device else []),
+        ]
     elif roster or (set_up and node.is_remote):
         wanted.append(REMOTE)
     return [*wanted, *(["pcsd"] if set_up else [])]
@@ -101,8 +105,10 @@ def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:
 
 def _is_stopped(roster: Roster, facts: Facts) -> bool:
     """Whether the whole cluster was stopped, as by `pcs cluster stop --all`."""
-    answers = [own for one in roster.members if isinstance(own := facts.get(one.machine), NodeFacts)]
-    units = [own.unit("corosync") for own in answers]
+    answers = [
+        answer for member in roster.members if isinstance(answer := facts.get(member.machine), NodeFacts)
+    ]
+    units = [peer.unit("corosync") for peer in answers]
     return len(units) > 1 and all(
         unit and unit.active == "inactive" and not unit.enabled.startswith("masked") for unit in units
     )

@@ -77,25 +77,25 @@ def access(lab: LabSpec, storage: StorageFacts) -> CheckResult:
 
 
 def _of_node(node: NodeSpec, texts: Sequence[str]) -> list[CheckProblem]:
-    own = of_machine(node.name, "disks")
-    return [CheckProblem(text, own, own | TARGET) for text in texts]
+    of_disks = of_machine(node.name, "disks")
+    return [CheckProblem(text, of_disks, of_disks | TARGET) for text in texts]
 
 
 def session(lab: LabSpec, storage: StorageFacts, node: NodeSpec) -> CheckResult:
     """storage.session: the target sees the node under its own name, from its own address."""
-    own = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
+    addresses = {str(nic.address) for nic in node.interfaces if nic.network == lab.storage.network}
     found = {address for name, address in storage.target.sessions if name == node.initiator}
     problems = []
     if not found:
         problems.append(
             Text("initiator {initiator} is not logged in to the iSCSI target", initiator=node.initiator)
         )
-    elif storage.driver == "userspace" and not found <= own:
+    elif storage.driver == "userspace" and not found <= addresses:
         problems.append(
             Text(
                 "initiator {initiator} is logged in from unexpected addresses: {addresses}",
                 initiator=node.initiator,
-                addresses=", ".join(sorted(found - own)),
+                addresses=", ".join(sorted(found - addresses)),
             )
         )
     hint = f"labctl exec {node.name} -- iscsiadm -m session"
@@ -154,7 +154,9 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
             ),
         )
     nodes = {node for found in seen.values() for node, _ in found}
-    disks_of = [{disk.wwn for found in seen.values() for own, disk in found if own == node} for node in nodes]
+    disks_of = [
+        {disk.wwn for found in seen.values() for owner, disk in found if owner == node} for node in nodes
+    ]
     same_disks = all(wwns == disks_of[0] for wwns in disks_of)
     containers = {node.name for node in lab.members if node.mode == "container"}
     problems: list[str] = []
@@ -230,19 +232,21 @@ def every(lab: LabSpec, facts: Facts, storage: StorageFacts) -> list[CheckResult
     results = [target(lab, storage)]
     results.append(skipped("storage.access", None, silent) if is_silent else access(lab, storage))
     for node in lab.members:
-        own = facts.get(node.name)
-        if not isinstance(own, NodeFacts):
+        answer = facts.get(node.name)
+        if not isinstance(answer, NodeFacts):
             results += [without_facts(check, node) for check in OF_NODE]
             continue
         results.append(
             skipped("storage.session", node.name, silent) if is_silent else session(lab, storage, node)
         )
-        results.append(disks(lab, node, own))
+        results.append(disks(lab, node, answer))
     return [*results, same(lab, facts), stranger(storage), data(storage)]
 
 
 def _seen(lab: LabSpec, facts: Facts, disk: str) -> list[tuple[str, DiskFacts]]:
     found = [(node.name, facts.get(node.name)) for node in lab.members]
     return [
-        (name, own.disks[disk]) for name, own in found if isinstance(own, NodeFacts) and disk in own.disks
+        (name, answer.disks[disk])
+        for name, answer in found
+        if isinstance(answer, NodeFacts) and disk in answer.disks
     ]

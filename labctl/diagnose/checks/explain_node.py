@@ -35,18 +35,20 @@ def of_node(
     lab: LabSpec, facts: Facts, node: NodeSpec, results: Sequence[CheckResult], events: Sequence[LogEvent]
 ) -> NodeAnswer:
     """Explain a machine's state in its cluster, the root causes of its problems, and its last fencing."""
-    roster, own = roster_of(rosters(lab, facts), node.name), facts.get(node.name)
+    roster, answer = roster_of(rosters(lab, facts), node.name), facts.get(node.name)
     entry, view = (roster.entry(node.name), roster.view) if roster else (None, None)
     name = entry.name if entry else node.member_name
-    known = next((one for one in view.nodes if one.name == name), None) if view else None
+    known = next((member for member in view.nodes if member.name == name), None) if view else None
     roots = list(
-        dict.fromkeys(one.cause or one for one in results if one.failed and _is_about(one, node, name))
+        dict.fromkeys(
+            result.cause or result for result in results if result.failed and _is_about(result, node, name)
+        )
     )
     lines: list[tuple[str, str]] = []
-    if isinstance(own, ProbeFailure):
-        off = next((one for one in roots if (one.id, one.node) == ("node.running", node.name)), None)
-        roots = [one for one in roots if one is not off]
-        text = Text("{node} is not running: {reason}.", node=node.name, reason=own.reason)
+    if isinstance(answer, ProbeFailure):
+        off = next((root for root in roots if (root.id, root.node) == ("node.running", node.name)), None)
+        roots = [root for root in roots if root is not off]
+        text = Text("{node} is not running: {reason}.", node=node.name, reason=answer.reason)
         lines.append((text, off.hint if off else ""))
     elif entry is None and node.is_member:
         lines.append((Text("{node} is in no cluster: no nodelist of corosync has it.", node=node.name), ""))
@@ -61,11 +63,13 @@ def of_node(
         lines.append((Text("It is the Pacemaker Remote node {name}.", name=name), ""))
     elif entry and short(name) != node.name:
         lines.append((Text("Its name in the cluster is {name}.", name=name), ""))
-    lines += [(_with_node(one, node), one.hint) for one in roots]
+    lines += [(_with_node(root, node), root.hint) for root in roots]
     if last := last_fencing(events, name):
         lines.append((Text("The node was fenced by {by}: {why}.", by=short(last[0].node), why=last[1]), ""))
     there = view.resources if view and name not in view.lost else ()
-    running = tuple(dict.fromkeys(one.id for one in there if is_up(one) and name in one.nodes))
+    running = tuple(
+        dict.fromkeys(resource.id for resource in there if is_up(resource) and name in resource.nodes)
+    )
     if starting := [resource.id for resource in there if is_starting(resource) and name in resource.nodes]:
         lines.append((Text("Still starting: {names}.", names=listed(starting)), f"labctl why {starting[0]}"))
     if known and known.online and not running:

@@ -63,10 +63,10 @@ class _Episode:
     @property
     def unfenced(self) -> set[str]:
         """Nodes that wait for fencing. A partition without quorum only calls the others unclean."""
-        decided = {one.about for one in self.of({"to-fence"}) if one.task == "will be fenced"}
+        decided = {event.about for event in self.of({"to-fence"}) if event.task == "will be fenced"}
         if any(fencing.node in decided - {fencing.about} for fencing in self.of({"fenced"})):
             return set()  # a target has won a fencing race, so the other side's decisions are void
-        return decided - {one.about for one in self.of({"fenced", "joined"})}
+        return decided - {event.about for event in self.of({"fenced", "joined"})}
 
     @property
     def is_undetected(self) -> bool:
@@ -87,9 +87,9 @@ class _Episode:
     def is_ended_by(self, event: LogEvent) -> bool:
         if event.kind in ("healed", "thawed"):
             return self.is_undetected
-        minority = {one.about for one in self.of({"quorum-lost"})}
+        minority = {event.about for event in self.of({"quorum-lost"})}
         # The majority elects a DC before it acts, so the minority may be idle first.
-        too_early = event.node in minority & {one.about for one in self.of({"left"})}
+        too_early = event.node in minority & {event.about for event in self.of({"left"})}
         return event.kind == "idle" and not (self.is_undetected or self.unfenced or too_early)
 
 
@@ -97,14 +97,14 @@ def failovers(
     events: Sequence[LogEvent], now: float, *, ignored: Container[str] = (), timeout_factor: float = 1.0
 ) -> list[Failover]:
     """The failovers and resource moves in these events, oldest first. ignored: e.g. the fence devices."""
-    relevant = [one for one in events if not (one.kind in RESULTS and one.about in ignored)]
+    relevant = [event for event in events if not (event.kind in RESULTS and event.about in ignored)]
     found = (_failover(episode) for episode in _episodes(relevant, now, timeout_factor))
-    return [one for one in found if one]
+    return [failover for failover in found if failover]
 
 
 def describe(event: LogEvent) -> str:
     """Like timeline.sentence(), for the host's events too."""
-    own = {
+    sentences = {
         "fault": Text("fault injected: {fault}", fault=event.task),
         "healed": Text("fault healed: {fault}", fault=event.task),
         "power-off": Text("{node} lost power", node=event.about),
@@ -112,7 +112,7 @@ def describe(event: LogEvent) -> str:
         "frozen": Text("{node} froze", node=event.about),
         "thawed": Text("{node} resumed", node=event.about),
     }
-    return own.get(event.kind) or sentence(event)
+    return sentences.get(event.kind) or sentence(event)
 
 
 def _episodes(events: Sequence[LogEvent], now: float, timeout_factor: float) -> Iterator[_Episode]:
@@ -143,7 +143,7 @@ def _failover(episode: _Episode) -> Failover | None:
     else:
         return None
     ends: dict[PhaseKind, LogEvent] = {
-        RESULTS[one.kind]: one for one in episode.of(RESULTS) if one.at >= start
+        RESULTS[event.kind]: event for event in episode.of(RESULTS) if event.at >= start
     }
     if first and first.kind in CAUSES and (detections := episode.of(DETECTIONS)):
         ends["detect"] = detections[0]
@@ -162,9 +162,11 @@ def _failover(episode: _Episode) -> Failover | None:
 
 def _moved(episode: _Episode) -> LogEvent | None:
     """The last start or promotion of a resource that has left another node."""
-    left = {one.about: one.node for one in episode.of({"stopped", "demoted"})}
+    left = {event.about: event.node for event in episode.of({"stopped", "demoted"})}
     arrivals = reversed(episode.of({"started", "promoted"}))
-    return next((one for one in arrivals if left.get(one.about, one.node) != one.node), None)
+    return next(
+        (arrival for arrival in arrivals if left.get(arrival.about, arrival.node) != arrival.node), None
+    )
 
 
 def _running_phase(episode: _Episode) -> tuple[PhaseKind, str] | None:

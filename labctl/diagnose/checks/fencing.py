@@ -35,8 +35,8 @@ NO_CIB = Text("The cluster configuration (CIB) cannot be read on any node.")
 def setup(roster: Roster, facts: Facts) -> tuple[str, FenceSetup] | None:
     """The node name and fencing configuration of the reference node, or of the first node that has one."""
     for name in (roster.reference or "", *(node.name for node in roster.lab.nodes)):
-        if isinstance(own := facts.get(name), NodeFacts) and own.fencing is not None:
-            return name, own.fencing
+        if isinstance(answer := facts.get(name), NodeFacts) and answer.fencing is not None:
+            return name, answer.fencing
     return None
 
 
@@ -60,7 +60,9 @@ def is_labs(device: FenceDevice, machine: str) -> bool:
 
 def to_write(roster: Roster, cib: FenceSetup) -> dict[str, str]:
     """The machines whose fence device is the lab's or is missing, with their names in the cluster."""
-    return {one.machine: one.name for one in roster.entries if one.machine and _is_labs_task(one, cib)}
+    return {
+        entry.machine: entry.name for entry in roster.entries if entry.machine and _is_labs_task(entry, cib)
+    }
 
 
 def has_own_order(node: ClusterMember, cib: FenceSetup) -> bool:
@@ -76,14 +78,18 @@ def _is_labs_task(node: ClusterMember, cib: FenceSetup) -> bool:
     if any(is_labs(device, node.machine) for device in cib.devices):
         return True
     if levels := cib.topology.get(cib.target_of(node.name) or ""):  # Pacemaker then uses no other device
-        return levels[0] == (f"fence-{node.machine}",) and all(one.id != levels[0][0] for one in cib.devices)
+        return levels[0] == (f"fence-{node.machine}",) and all(
+            device.id != levels[0][0] for device in cib.devices
+        )
     return not cib.watchdog and not any(device.covers(node.name) for device in cib.devices)
 
 
 def targets(roster: Roster, cib: FenceSetup | None, device: str) -> list[ClusterMember]:
     """The nodes that a device fences."""
-    devices = [one for one in (cib.devices if cib else ()) if one.id == device.partition(":")[0]]
-    return [node for node in roster.entries if any(one.covers(node.name) for one in devices)]
+    devices = [
+        candidate for candidate in (cib.devices if cib else ()) if candidate.id == device.partition(":")[0]
+    ]
+    return [node for node in roster.entries if any(device.covers(node.name) for device in devices)]
 
 
 def enabled(roster: Roster, facts: Facts) -> CheckResult:
@@ -173,7 +179,10 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, NO_CLUSTER)
     asked, cib = have
     # Of a clone, a started instance counts.
-    state = {one.id.partition(":")[0]: one for one in sorted(view.resources, key=lambda one: one.is_started)}
+    state = {
+        resource.id.partition(":")[0]: resource
+        for resource in sorted(view.resources, key=lambda instance: instance.is_started)
+    }
     awake = {node.name for node in view.nodes if node.online and not (node.standby or node.remote)}
     problems: list[CheckProblem] = []
     repairs: list[Sequence[str]] = []
@@ -210,7 +219,11 @@ def running(roster: Roster, facts: Facts) -> CheckResult:
             CheckProblem(Text("no fence device is configured"), after=of_cluster(roster.name, "devices"))
         )
     for target in view.being_fenced:
-        actions = {own.action for own in view.fencings if (own.target, own.status) == (target, "pending")}
+        actions = {
+            fencing.action
+            for fencing in view.fencings
+            if (fencing.target, fencing.status) == (target, "pending")
+        }
         text = (
             Text("{host} is being unfenced", host=target)
             if actions == {"on"}
@@ -260,7 +273,7 @@ def _repair(view: ClusterView, device: Resource) -> Sequence[str]:
 
 def _explaining(roster: Roster, cib: FenceSetup, view: ClusterView, device: Resource) -> frozenset[Part]:
     """The parts whose failure stops a device."""
-    bmcs = of_machines((one.machine for one in targets(roster, cib, device.id)), "bmc")
+    bmcs = of_machines((target.machine for target in targets(roster, cib, device.id)), "bmc")
     lost = (of_name("node", name) for name in view.lost)  # nothing starts until they are fenced
     of_all = of_cluster(roster.name, "quorum") | of_cluster(roster.name, "maintenance")
     return of_name("resource", device.id).union(bmcs, of_all, of_cluster(roster.name, "unfencing"), *lost)
@@ -270,20 +283,22 @@ def _banned_everywhere(
     asked: str, facts: Facts, found: Resource, device: FenceDevice
 ) -> tuple[str, str] | None:
     """The reason why a device may run on no node, and the command that fixes it."""
-    own = facts.get(asked)
-    if found.runs or not (isinstance(own, NodeFacts) and own.cluster and own.configuration):
+    answer = facts.get(asked)
+    if found.runs or not (isinstance(answer, NodeFacts) and answer.cluster and answer.configuration):
         return None
-    if own.configuration.is_opt_in and not own.configuration.allows([device.id, *found.parents]):
+    if answer.configuration.is_opt_in and not answer.configuration.allows([device.id, *found.parents]):
         again = in_node(asked, "pcs", "property", "set", "symmetric-cluster=true")
         return Text(
             "symmetric-cluster is false, and no location constraint allows fence device {device} to run",
             device=device.id,
         ), again
-    known = [node.name for node in own.cluster.nodes if not node.remote]  # a remote node runs no device
+    known = [node.name for node in answer.cluster.nodes if not node.remote]  # a remote node runs no device
     if not known or not {*known} <= {*device.banned}:
         return None
     hosts = [host for host in known if host not in device.hosts]
-    reasons = [one for host in hosts for one in on_node(own.cluster, own.configuration, found, host)]
-    remedy = first(one for one in reasons if one.code in ("ban", "constraint"))
+    reasons = [
+        reason for host in hosts for reason in on_node(answer.cluster, answer.configuration, found, host)
+    ]
+    remedy = first(reason for reason in reasons if reason.code in ("ban", "constraint"))
     text = Text("location constraints ban fence device {device} from every node", device=device.id)
     return text, in_node(asked, *remedy.argv) if remedy else ""

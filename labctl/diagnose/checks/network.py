@@ -73,7 +73,7 @@ def _carried(lab: LabSpec, network: str, *machines: str) -> frozenset[Part]:
     return parts
 
 
-def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, own: NodeFacts) -> CheckResult:
+def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, answer: NodeFacts) -> CheckResult:
     """network.reachable: every running peer answers in every shared network.
 
     A node that is not running fails node.running; it is not counted here again.
@@ -84,7 +84,7 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, own: NodeFacts) -> Che
     targets = [(other, nic) for other in running for nic in other.interfaces if nic.network in shared]
     if not targets:
         return skipped("network.reachable", node.name, Text("No other node is running."))
-    if not own.reach:
+    if not answer.reach:
         return skipped(
             "network.reachable",
             node.name,
@@ -102,9 +102,9 @@ def reachable(facts: Facts, lab: LabSpec, node: NodeSpec, own: NodeFacts) -> Che
             of_link(nic.network, node.name, other.name),
         )
         for other, nic in targets
-        if not own.reach.get(str(nic.address), False)
+        if not answer.reach.get(str(nic.address), False)
     ]
-    first = next((nic.address for _, nic in targets if not own.reach.get(str(nic.address), False)), "")
+    first = next((nic.address for _, nic in targets if not answer.reach.get(str(nic.address), False)), "")
     good = Text(
         "All running peers respond to ping (peers: {count}, networks: {networks}).",
         count=len(running),

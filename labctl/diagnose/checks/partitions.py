@@ -25,7 +25,7 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
     Two nodes are together if each has the other in its corosync membership. Their memberships need not be
     equal: after a change, one node reports a moment before the other.
     """
-    ids = {one.machine: one.id for one in roster.members}
+    ids = {member.machine: member.id for member in roster.members}
     views = {name: view for name in ids if name in known and (view := known[name].view)}
 
     def sees(machine: str, other: str) -> bool:
@@ -35,11 +35,15 @@ def partitions(roster: Roster, known: Mapping[str, Membership]) -> tuple[Partiti
         return roster.name_of(other) in views[machine].online
 
     found, left = [], dict(views)
-    while name := authoritative_node({roster.name_of(one) or one: view for one, view in left.items()}):
+    while name := authoritative_node(
+        {roster.name_of(machine) or machine: view for machine, view in left.items()}
+    ):
         reference = roster.machine_of(name) or name
         together = [
-            one for one in left if one == reference or (sees(one, reference) and sees(reference, one))
+            machine
+            for machine in left
+            if machine == reference or (sees(machine, reference) and sees(reference, machine))
         ]
         found.append(Partition(tuple(together), reference, views[reference]))
-        left = {one: view for one, view in left.items() if one not in together}
+        left = {machine: view for machine, view in left.items() if machine not in together}
     return tuple(found)

@@ -15,15 +15,19 @@ def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict
 
     labs_own: labctl has set the lab up, and with it the tokens for every machine.
     """
-    members = {one.name: lab.node(one.machine) for one in (roster.members if roster else ()) if one.machine}
+    members = {
+        member.name: lab.node(member.machine)
+        for member in (roster.members if roster else ())
+        if member.machine
+    }
     return {**({node.hostname: node for node in lab.nodes} if labs_own else {}), **members}
 
 
-def hosts(lab: LabSpec, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
+def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
     """pcs.hosts: the node's pcs has a token for every wanted host."""
-    missing = ", ".join(name for name in wanted if name not in (own.pcs_hosts or ()))
+    missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
     # pcs passes new tokens on to the other members, so one command repairs all that lack the same.
-    shared = of_name("token", missing) if own.corosync_conf else frozenset()
+    shared = of_name("token", missing) if answer.corosync_conf else frozenset()
     text = Text("pcs is not authenticated to {hosts}", hosts=missing)
     good = Text("pcs is authenticated to all {count} hosts.", count=len(wanted))
     problems = [CheckProblem(text, shared, shared)] if missing else []
@@ -31,17 +35,17 @@ def hosts(lab: LabSpec, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSp
 
 
 def reach(
-    lab: LabSpec, facts: Facts, node: NodeSpec, own: NodeFacts, wanted: dict[str, NodeSpec]
+    lab: LabSpec, facts: Facts, node: NodeSpec, node_facts: NodeFacts, wanted: dict[str, NodeSpec]
 ) -> CheckResult:
     """pcs.reach: each pcsd that the node has a token for answers, and accepts the token."""
     check = "pcs.reach"
     specs = {name: other for other in lab.nodes for name in lab.host_names(other)} | wanted
-    tested = {host: specs[host] for host in own.pcsd if host in specs}
+    tested = {host: specs[host] for host in node_facts.pcsd if host in specs}
     hint = _authorise(lab, node, wanted | tested)
     problems: list[CheckProblem] = []
     waiting: list[str] = []
     for host, spec in tested.items():
-        answer, other = own.pcsd[host], facts.get(spec.name)
+        answer, other = node_facts.pcsd[host], facts.get(spec.name)
         if not answer or not isinstance(other, NodeFacts):
             continue
         if other.is_starting("pcsd"):
@@ -58,9 +62,9 @@ def reach(
             daemon = other.unit("pcsd")
             if daemon is None or daemon.active != "active":
                 hint = in_node(spec.name, "systemctl", "start", "pcsd")
-            elif own.names.get(host) == ():  # see names.resolve
+            elif node_facts.names.get(host) == ():  # see names.resolve
                 hint = "labctl up"
-            elif other.filters or own.filters:
+            elif other.filters or node_facts.filters:
                 hint = in_node(spec.name if other.filters else node.name, "nft", "list", "ruleset")
     if waiting and not problems:
         return skipped(check, node.name, Text("pcsd is still starting on {nodes}.", nodes=", ".join(waiting)))

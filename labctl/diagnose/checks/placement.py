@@ -62,7 +62,7 @@ def anywhere(view: ClusterView, config: ClusterPolicy, resource: Resource) -> It
         if failure.resource == name and failure.status.lower() in FATAL:
             yield PlacementReason("failed", _failed(view, name, failure.node), cleanup)
             break
-    wanted = [ticket for own in names_of(resource) for ticket in config.tickets.get(own, ())]
+    wanted = [ticket for name in names_of(resource) for ticket in config.tickets.get(name, ())]
     for ticket in dict.fromkeys(wanted):
         if ticket not in view.tickets:
             yield PlacementReason(
@@ -150,12 +150,12 @@ def _outermost(resource: Resource) -> str:
 
 def _before(view: ClusterView, config: ClusterPolicy, resource: Resource) -> Iterator[tuple[str, bool]]:
     """The resources that must start first, by group order or constraint; True if they must be promoted."""
-    for one in view.resources:
-        if one.id == resource.id:
+    for other in view.resources:
+        if other.id == resource.id:
             break
         # A clone that is no group has one member.
-        if resource.parents and one.parents == resource.parents:
-            yield one.id, False
+        if resource.parents and other.parents == resource.parents:
+            yield other.id, False
     yield from ((tie.other, tie.promoted) for tie in config.orders if tie.resource in names_of(resource))
 
 
@@ -197,10 +197,12 @@ def by_utilization(
     view: ClusterView, config: ClusterPolicy, resource: Resource, host: str
 ) -> Iterator[PlacementReason]:
     """Reasons from utilization attributes: the node's remaining capacity is too small."""
-    there = [one.id for one in view.resources if one.runs and host in one.nodes and one.id != resource.id]
+    there = [
+        other.id for other in view.resources if other.runs and host in other.nodes and other.id != resource.id
+    ]
     for name, needed in config.needs.get(resource.id, {}).items():
         free = config.room.get(host, {}).get(name, 0) - sum(
-            config.needs.get(one, {}).get(name, 0) for one in there
+            config.needs.get(other, {}).get(name, 0) for other in there
         )
         if needed > free:
             values = {"name": name, "needed": needed, "free": max(0, free)}
@@ -217,7 +219,7 @@ def by_utilization(
 
 def _by_state(view: ClusterView, host: str) -> Iterator[PlacementReason]:
     """Reasons from the node's state: offline, unclean, standby or maintenance."""
-    node = next((one for one in view.nodes if one.name == host), None)
+    node = next((member for member in view.nodes if member.name == host), None)
     if node is None or not node.online or node.pending:
         yield PlacementReason("offline", Text("the node is offline or has not joined the cluster"), node=host)
     elif node.unclean:
@@ -313,7 +315,9 @@ def missing_instances(
     view: ClusterView, config: ClusterPolicy
 ) -> Iterator[tuple[Resource, list[PlacementReason]]]:
     """Running clones that are missing on some node because of a failure or a ban."""
-    for resource in {one.id: one for one in view.resources if one.parents and not one.runs}.values():
+    for resource in {
+        instance.id: instance for instance in view.resources if instance.parents and not instance.runs
+    }.values():
         there = where(view, resource.id)
         able = [node.name for node in view.nodes if node.name in view.healthy and node.name not in there]
         found = [reason for host in able for reason in on_node(view, config, resource, host)]
@@ -340,7 +344,9 @@ def summarise(reasons: Sequence[PlacementReason]) -> str:
 
 
 def _failed(view: ClusterView, name: str, host: str) -> str:
-    failure = next((one for one in view.failures if (one.resource, one.node) == (name, host)), None)
+    failure = next(
+        (failure for failure in view.failures if (failure.resource, failure.node) == (name, host)), None
+    )
     if failure is None:
         return Text("the resource has reached its failure limit on this node")
     reason = failure.reason or failure.status
@@ -365,7 +371,7 @@ def _lost(view: ClusterView, host: str) -> str:
 
 
 def _blocked(view: ClusterView, name: str) -> str:
-    failure = next((one for one in view.failures if one.resource == name), None)
+    failure = next((failure for failure in view.failures if failure.resource == name), None)
     if failure is None:
         return Text("the resource is blocked: the cluster cannot start or stop it")
     return Text(

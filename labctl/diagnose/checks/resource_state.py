@@ -14,7 +14,7 @@ def names_of(resource: Resource) -> tuple[str, ...]:
 
 def find(view: ClusterView, name: str) -> list[Resource]:
     """The primitives that go by a name: one resource, a clone's instances, a group's members."""
-    return [one for one in view.resources if name in names_of(one) or name == one.id]
+    return [resource for resource in view.resources if name in names_of(resource) or name == resource.id]
 
 
 def is_starting(resource: Resource) -> bool:
@@ -31,8 +31,14 @@ def where(view: ClusterView, name: str, *, promoted: bool = False) -> tuple[str,
 
     promoted: count only promoted instances.
     """
-    active = [one for one in find(view, name) if one.runs and (one.role in PROMOTED or not promoted)]
-    return tuple(dict.fromkeys(node for one in active for node in one.nodes if node not in view.lost))
+    active = [
+        instance
+        for instance in find(view, name)
+        if instance.runs and (instance.role in PROMOTED or not promoted)
+    ]
+    return tuple(
+        dict.fromkeys(node for instance in active for node in instance.nodes if node not in view.lost)
+    )
 
 
 def is_held(view: ClusterView, resource: Resource) -> bool:
@@ -42,25 +48,35 @@ def is_held(view: ClusterView, resource: Resource) -> bool:
 
 def stopped(view: ClusterView) -> list[Resource]:
     """The resources that run on no node, excluding fence devices, which have their own check."""
-    found = {one.id: one for one in view.resources if not one.fences}
-    running = {one.id for one in view.resources if one.runs and not is_held(view, one)}
-    return [one for name, one in found.items() if name not in running]
+    found = {resource.id: resource for resource in view.resources if not resource.fences}
+    running = {resource.id for resource in view.resources if resource.runs and not is_held(view, resource)}
+    return [resource for name, resource in found.items() if name not in running]
 
 
 def unmanaged(view: ClusterView) -> list[Resource]:
     """Running resources that are explicitly unmanaged, rather than blocked or in maintenance mode."""
     resting = {node.name for node in view.nodes if node.maintenance or view.maintenance}
-    found = {one.id: one for one in view.resources if one.runs and resting.isdisjoint(one.nodes)}
-    return [one for one in found.values() if not (one.managed or one.blocked)]
+    found = {
+        resource.id: resource
+        for resource in view.resources
+        if resource.runs and resting.isdisjoint(resource.nodes)
+    }
+    return [resource for resource in found.values() if not (resource.managed or resource.blocked)]
 
 
 def unpromoted(view: ClusterView, config: ClusterPolicy) -> list[Resource]:
     """Running promotable clones without a promoted instance, unless the configuration asks for that."""
-    found = {one.id: one for one in view.resources if one.role in UNPROMOTED and one.target not in UNPROMOTED}
+    found = {
+        resource.id: resource
+        for resource in view.resources
+        if resource.role in UNPROMOTED and resource.target not in UNPROMOTED
+    }
     # On a lost node, too: nothing is promoted in its stead before that is fenced.
-    promoted = {one.id for one in view.resources if one.role in (*PROMOTED, "Promoting", "Demoting")}
+    promoted = {
+        resource.id for resource in view.resources if resource.role in (*PROMOTED, "Promoting", "Demoting")
+    }
     return [
-        one
-        for name, one in found.items()
-        if name not in promoted and config.to_promote.isdisjoint(names_of(one))
+        resource
+        for name, resource in found.items()
+        if name not in promoted and config.to_promote.isdisjoint(names_of(resource))
     ]

@@ -56,32 +56,32 @@ UNITS_OF = {
 def every(roster: Roster, facts: Facts) -> list[CheckResult]:
     """All resource checks, based on the reference node's facts."""
     node = roster.reference
-    if node is None or not isinstance(own := facts.get(node), NodeFacts):
+    if node is None or not isinstance(answer := facts.get(node), NodeFacts):
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [
-        kernel.check(roster, own),
-        failed(roster, node, own),
-        running(roster, node, own),
-        moved(node, own),
-        boot(roster, facts, own),
+        kernel.check(roster, answer),
+        failed(roster, node, answer),
+        running(roster, node, answer),
+        moved(node, answer),
+        boot(roster, facts, answer),
     ]
 
 
-def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
+def failed(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
     """resources.failed: no action has failed, and no resource is failed or blocked.
 
     `up` cleans up after fence devices and connections to remote nodes: a BMC or a machine that was gone for a
     while leaves such a failure.
     """
-    view = own.cluster or NOTHING
-    remotes = {one.name for one in roster.entries if one.kind == "remote"}
+    view = answer.cluster or NOTHING
+    remotes = {entry.name for entry in roster.entries if entry.kind == "remote"}
 
     def problem(text: str, resource: str, nodes: Sequence[str]) -> CheckProblem:
-        after = of_machines((one.machine for one in targets(roster, own.fencing, resource)), "bmc")
+        after = of_machines((target.machine for target in targets(roster, answer.fencing, resource)), "bmc")
         after |= of_name("kernel", resource)
         gone = {resource, *nodes} & (remotes - view.healthy) | view.lost.intersection(nodes)
         return CheckProblem(
-            text, of_name("resource", resource), after.union(*(of_name("node", one) for one in gone))
+            text, of_name("resource", resource), after.union(*(of_name("node", name) for name in gone))
         )
 
     problems = [
@@ -108,7 +108,7 @@ def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
             continue
         problems.append(problem(text, resource.id, resource.nodes))
         wrong.append(resource.id)
-    devices = {one.id for one in view.resources if one.fences}
+    devices = {resource.id for resource in view.resources if resource.fences}
     kind = "stonith" if wrong and wrong[0] in devices else "resource"
     only = wrong[:1] if len(set(wrong)) == 1 else []
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
@@ -122,8 +122,8 @@ def failed(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
 def _explaining(roster: Roster, resource: Resource, reasons: Sequence[PlacementReason]) -> frozenset[Part]:
     """The parts whose repair would remove one of these reasons, and so let the resource start."""
     view = roster.view or NOTHING
-    barred = {one.node for one in reasons if one.code not in OF_NODE_STATE}
-    parts = [of_name("node", one.node) for one in reasons if one.node not in barred]
+    barred = {reason.node for reason in reasons if reason.code not in OF_NODE_STATE}
+    parts = [of_name("node", reason.node) for reason in reasons if reason.node not in barred]
     by_code = {
         "quorum": [of_cluster(roster.name, "quorum")],
         "maintenance": [of_cluster(roster.name, "maintenance")],
@@ -132,19 +132,23 @@ def _explaining(roster: Roster, resource: Resource, reasons: Sequence[PlacementR
         "ban": [of_name("constraint", name) for name in names_of(resource)],
         **dict.fromkeys(("failed", "blocked"), (of_name("resource", resource.id),)),
     }
-    parts += [part for one in reasons for part in by_code.get(one.code, ())]
+    parts += [part for reason in reasons for part in by_code.get(reason.code, ())]
     parts += [of_cluster(roster.name, "unfencing"), of_name("kernel", resource.id)]
     return of_name("node", resource.id).union(*parts)  # a connection has the name of its remote node
 
 
-def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
+def running(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
     """resources.running: every enabled resource is running; otherwise the message gives the reason."""
-    view, config = own.cluster or NOTHING, own.configuration or ClusterPolicy()
+    view, config = answer.cluster or NOTHING, answer.configuration or ClusterPolicy()
     problems: list[str | CheckProblem] = []
     remedies: list[PlacementReason] = []
     names: list[str] = []
-    idle = [(one, placement.why_stopped(view, config, one)) for one in stopped(view) if not one.disabled]
-    direct = frozenset[Part]().union(*(_explaining(roster, *each) for each in idle))
+    idle = [
+        (resource, placement.why_stopped(view, config, resource))
+        for resource in stopped(view)
+        if not resource.disabled
+    ]
+    direct = frozenset[Part]().union(*(_explaining(roster, *pair) for pair in idle))
     for resource, reasons in idle:
         if any(reason.code == "ticket" for reason in reasons):
             continue  # another site has it
@@ -190,7 +194,7 @@ def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
         hint = in_node(node, *remedy.argv)
     elif names and (remedy is None or remedy.code not in ("offline", "lost", "quorum")):
         hint = f"labctl why {names[0]}"
-    count = len({one.id for one in view.resources if is_up(one) and not one.fences})
+    count = len({resource.id for resource in view.resources if is_up(resource) and not resource.fences})
     good: str = Text("Running resources, not counting fence devices: {count}.", count=count)
     if starting := sorted({resource.id for resource in view.resources if is_starting(resource)}):
         good = Joined(" ", [good, Text("Still starting: {names}.", names=listed(starting))])
@@ -198,10 +202,10 @@ def running(roster: Roster, node: str, own: NodeFacts) -> CheckResult:
     return judged("resources.running", None, problems, good=good, hint=hint, look=look)
 
 
-def moved(node: str, own: NodeFacts) -> CheckResult:
+def moved(node: str, answer: NodeFacts) -> CheckResult:
     """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
     left: dict[tuple[str, str], list[str]] = {}
-    for rule in (own.configuration or ClusterPolicy()).locations:
+    for rule in (answer.configuration or ClusterPolicy()).locations:
         if rule.by_command:
             kind = "stay" if rule.score > 0 else "demotion" if rule.promoted else "ban"
             left.setdefault((rule.resource, kind), []).append(short(rule.node))
@@ -230,9 +234,9 @@ def moved(node: str, own: NodeFacts) -> CheckResult:
     return judged("resources.moved", None, problems, good=good, hint=hint)
 
 
-def boot(roster: Roster, facts: Facts, own: NodeFacts) -> CheckResult:
+def boot(roster: Roster, facts: Facts, answer: NodeFacts) -> CheckResult:
     """resources.boot: no service that the cluster manages is also enabled in systemd."""
-    agents = {one.id: one.agent for one in own.cluster.resources} if own.cluster else {}
+    agents = {resource.id: resource.agent for resource in answer.cluster.resources} if answer.cluster else {}
     twice = [
         (machine, unit, resource)
         for resource, agent in agents.items()
@@ -262,7 +266,9 @@ def boot(roster: Roster, facts: Facts, own: NodeFacts) -> CheckResult:
 def started_by(roster: Roster) -> frozenset[str]:
     """The units that a cluster starts itself."""
     view = roster.view
-    return frozenset(unit for one in (view.resources if view else ()) for unit in units_of(one.agent))
+    return frozenset(
+        unit for resource in (view.resources if view else ()) for unit in units_of(resource.agent)
+    )
 
 
 def units_of(agent: str) -> Sequence[str]:

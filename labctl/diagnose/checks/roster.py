@@ -54,23 +54,23 @@ class Roster:
     @property
     def members(self) -> tuple[ClusterMember, ...]:
         """The nodes in corosync's nodelist."""
-        return tuple(one for one in self.entries if one.kind == "member")
+        return tuple(entry for entry in self.entries if entry.kind == "member")
 
     @property
     def machines(self) -> tuple[str, ...]:
         """The machines of all nodes, remote ones included."""
-        return tuple(one.machine for one in self.entries if one.machine)
+        return tuple(entry.machine for entry in self.entries if entry.machine)
 
     @property
     def is_as_described(self) -> bool:
         """Whether the cluster and its members have the names that `up` gives them."""
         described = {node.name: node.member_name for node in self.lab.nodes}
         return self.name == self.lab.cluster.name and all(
-            one.name == described[one.machine] for one in self.members if one.machine
+            member.name == described[member.machine] for member in self.members if member.machine
         )
 
     def entry(self, machine: str) -> ClusterMember | None:
-        return next((one for one in self.entries if machine and one.machine == machine), None)
+        return next((entry for entry in self.entries if machine and entry.machine == machine), None)
 
     def name_of(self, machine: str) -> str | None:
         """Pacemaker's name for a machine; None if it is not in this cluster."""
@@ -79,13 +79,15 @@ class Roster:
 
     def machine_of(self, name: str) -> str | None:
         """The machine of a node, whose name Pacemaker compares without case; None if it has none."""
-        return next((one.machine for one in self.entries if one.name.lower() == name.lower()), "") or None
+        return (
+            next((entry.machine for entry in self.entries if entry.name.lower() == name.lower()), "") or None
+        )
 
 
 def rosters(lab: LabSpec, facts: Facts) -> tuple[Roster, ...]:
     """The lab's clusters according to the probe; at least one."""
     return rosters_from(
-        lab, {name: own.membership for name, own in facts.items() if isinstance(own, NodeFacts)}
+        lab, {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
     )
 
 
@@ -101,7 +103,7 @@ def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster,
         for node in lab.nodes
         if node.name in known and (members := machines.members(node.name, known[node.name]))
     }
-    sets = {name: {one.machine for one in members if one.machine} for name, members in lists.items()}
+    sets = {name: {member.machine for member in members if member.machine} for name, members in lists.items()}
 
     def rank(name: str) -> tuple[bool, bool, int]:
         view = known[name].view
@@ -136,13 +138,13 @@ def find_machine(lab: LabSpec, clusters: Iterable[Roster], name: str) -> NodeSpe
     for node in lab.nodes:
         if name in (node.name, node.hostname, *node.aliases):
             return node
-    return next((lab.node(machine) for one in clusters if (machine := one.machine_of(name))), None)
+    return next((lab.node(machine) for roster in clusters if (machine := roster.machine_of(name))), None)
 
 
 def _found(
     lab: LabSpec, name: str, members: tuple[ClusterMember, ...], known: Mapping[str, Membership]
 ) -> Roster:
-    names = {one.machine for one in members}
+    names = {member.machine for member in members}
     nodes = [node for node in lab.nodes if node.name in names]
     view = lab.cluster_of(nodes[0]) if nodes[0].is_member else lab.clusters[0]
     if tuple(nodes) != view.nodes:
@@ -167,7 +169,9 @@ def _described_remotes(cluster: LabSpec, taken: Iterable[str]) -> Iterator[Clust
 
 def _with_reference(roster: Roster, known: Mapping[str, Membership]) -> Roster:
     views = {
-        one.name: view for one in roster.members if one.machine in known and (view := known[one.machine].view)
+        member.name: view
+        for member in roster.members
+        if member.machine in known and (view := known[member.machine].view)
     }
     name = authoritative_node(views)
     return roster if name is None else replace(roster, reference=roster.machine_of(name), view=views[name])
@@ -178,7 +182,9 @@ class _Machines:
 
     def __init__(self, lab: LabSpec, known: Mapping[str, Membership]) -> None:
         self._lab, self._known = lab, known
-        self._by_address = {address: name for name, own in known.items() for address in own.addresses}
+        self._by_address = {
+            address: name for name, membership in known.items() for address in membership.addresses
+        }
         self._by_address |= {str(nic.address): node.name for node in lab.nodes for nic in node.interfaces}
         self._by_name = {
             name.lower(): node.name
@@ -186,26 +192,28 @@ class _Machines:
             for name in (node.hostname, node.name, *node.aliases)
         }
 
-    def at(self, address: str, own: Membership) -> str:
+    def at(self, address: str, membership: Membership) -> str:
         """The machine at an address or host name, as one machine resolves it; "" if there is none."""
         name = address.lower()
-        return self._by_address.get(own.hosts.get(name, name)) or self._by_name.get(name, "")
+        return self._by_address.get(membership.hosts.get(name, name)) or self._by_name.get(name, "")
 
-    def members(self, machine: str, own: Membership) -> tuple[ClusterMember, ...]:
+    def members(self, machine: str, membership: Membership) -> tuple[ClusterMember, ...]:
         """The nodelist that one machine has."""
-        by_pacemaker = {node.id: node.name for node in (own.view.nodes if own.view else ()) if node.name}
+        by_pacemaker = {
+            node.id: node.name for node in (membership.view.nodes if membership.view else ()) if node.name
+        }
         found = []
-        for listed in own.nodelist:
-            at = (self.at(address, own) for address in listed.addresses or (listed.name,))
+        for listed in membership.nodelist:
+            at = (self.at(address, membership) for address in listed.addresses or (listed.name,))
             there = self._running(listed) or next(filter(None, at), "")
             name = by_pacemaker.get(str(listed.id)) or self._name(listed, there)
             found.append(ClusterMember(name, there, "member", listed.id, listed.addresses))
-        return tuple(found) if any(one.machine == machine for one in found) else ()
+        return tuple(found) if any(member.machine == machine for member in found) else ()
 
     def _running(self, listed: NodelistEntry) -> str:
         """The machine whose corosync runs as this node. Other clusters use the same ids."""
-        for name, own in self._known.items():
-            running = own.corosync
+        for name, membership in self._known.items():
+            running = membership.corosync
             if running and running.nodelist.get(running.id) == (listed.name, listed.addresses):
                 return name
         return ""
@@ -221,9 +229,9 @@ class _Machines:
         """The remote and guest nodes; without a CIB to read, those of the lab file."""
         if roster.reference is None:
             return list(_described_remotes(roster.lab, taken))
-        own, remotes = self._known[roster.reference], []
-        for connection in own.connections:
-            machine = self.at(connection.address, own)
+        membership, remotes = self._known[roster.reference], []
+        for connection in membership.connections:
+            machine = self.at(connection.address, membership)
             kind: Kind = "guest" if connection.guest else "remote"
             unclaimed = "" if machine in taken else machine
             remotes.append(ClusterMember(connection.name, unclaimed, kind, 0, (connection.address,)))

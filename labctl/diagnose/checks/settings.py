@@ -20,8 +20,8 @@ def corosync_conf(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
 
     corosync reads the file at its next start, so a difference may cause trouble much later.
     """
-    known = {one.name: _settings(fact.conf) for one in lab.nodes
-             if isinstance(fact := facts.get(one.name), NodeFacts) and fact.conf}  # fmt: skip
+    known = {spec.name: _settings(fact.conf) for spec in lab.nodes
+             if isinstance(fact := facts.get(spec.name), NodeFacts) and fact.conf}  # fmt: skip
     mine, problems, like = known.get(node.name, ()), [], [node.name]
     if mine and mine != (usual := Counter(known.values()).most_common(1)[0][0]):
         like = [name for name, settings in known.items() if settings == usual]
@@ -47,9 +47,9 @@ def properties(roster: Roster, facts: Facts) -> CheckResult:
     An unreadable value of the lab file is named by `up`, and is no fault of the cluster.
     """
     check, asked = "cluster.properties", roster.reference or ""
-    if not isinstance(own := facts.get(asked), NodeFacts) or own.configuration is None:
+    if not isinstance(answer := facts.get(asked), NodeFacts) or answer.configuration is None:
         return skipped(check, None, NO_CLUSTER)
-    have, file = own.configuration.properties, roster.lab.cluster.properties
+    have, file = answer.configuration.properties, roster.lab.cluster.properties
     wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(have)]
     wrong += replaced_values({name: value for name, value in have.items() if file.get(name) != value})
     problems = [Text("{name}: {problem}", name=name, problem=problem) for name, problem in wrong]

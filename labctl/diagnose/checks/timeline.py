@@ -71,7 +71,9 @@ def last_fencing(events: Sequence[LogEvent], host: str) -> tuple[LogEvent, str] 
     if not fenced:
         return None
     last = fenced[-1]
-    decided = [one for one in events if (one.kind, one.about) == ("to-fence", host) and one.at <= last.at]
+    decided = [
+        event for event in events if (event.kind, event.about) == ("to-fence", host) and event.at <= last.at
+    ]
     # A node passes the request to fence itself on to the fencer of another one, which is then the client.
     is_passed_on = last.reason == "pacemaker-fenced" and decided and last.at - decided[-1].at < 300
     if last.reason and not is_passed_on:

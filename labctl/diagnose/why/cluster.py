@@ -76,7 +76,7 @@ class ExplainedCluster:
 
     def element_of(self, name: str) -> ET.Element:
         """A resource's element. One that Pacemaker derives has its bundle's, or else a blank element."""
-        configured = (self.elements[own] for own in self.names(name) if own in self.elements)
+        configured = (self.elements[part] for part in self.names(name) if part in self.elements)
         return next(configured, ET.Element("primitive"))
 
     def meta(self, name: str, *options: str) -> str:
@@ -133,9 +133,9 @@ class ExplainedCluster:
     def attributes(self, node: str) -> dict[str, str]:
         """The attributes that rules see."""
         if node not in self._attributes:
-            own = self.nodes[node]
-            kind = "container" if node in self.guests else "remote" if own.remote else "cluster"
-            self._attributes[node] = rule_attributes(self.configuration, self.cib, node, own.id, kind)
+            member = self.nodes[node]
+            kind = "container" if node in self.guests else "remote" if member.remote else "cluster"
+            self._attributes[node] = rule_attributes(self.configuration, self.cib, node, member.id, kind)
         return self._attributes[node]
 
     @cached_property

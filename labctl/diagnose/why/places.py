@@ -61,7 +61,9 @@ class Places:
             return Text("the scheduler starts the resource on this node"), []
         # The causes of stopped members say nothing about the running ones.
         goal_nodes = (node,) if self._after else ("", node)
-        relevant = [each for each in findings if not each.goal.promoted and each.goal.node in goal_nodes]
+        relevant = [
+            finding for finding in findings if not finding.goal.promoted and finding.goal.node in goal_nodes
+        ]
         causes = [(finding.goal, cause.suspect) for finding in relevant for cause in finding.causes]
         confirmed = [(cause.code, cause.text) for goal, cause in causes if goal.node or node in cause.nodes]
         obstacles = list(dict.fromkeys([*confirmed, *self.obstacles(node)]))
@@ -191,12 +193,12 @@ class Places:
 
         reach = Reach(cluster, [self._primitive])
         reach.extend(companions)
-        own = cluster.names(self._primitive)
+        aliases = cluster.names(self._primitive)
         names = {name for primitive in reach.steps for name in cluster.names(primitive)}
         fulfilled = [
             score
             for location in self._suspects.locations
-            if location.is_certain and not location.role and set(own).intersection(location.resources)
+            if location.is_certain and not location.role and set(aliases).intersection(location.resources)
             for node, score in location.scores.items()
             if node in self._after
         ]
@@ -205,7 +207,7 @@ class Places:
             concerned = [name for name in location.resources if name in names]
             if location.role or not (location.is_certain and wanted and concerned):
                 continue
-            is_own = any(name in own for name in concerned)
+            is_own = any(name in aliases for name in concerned)
             if here := [node for node in wanted if node in self._after]:
                 text: str = describe(cluster, location, here)
                 if not is_own:

@@ -196,10 +196,12 @@ class Story:
         def stays(name: str) -> bool:
             return not set(cluster.now.nodes(name)).isdisjoint(cluster.after.nodes(name))
 
-        own = {primitive_of(part) for part in self._parts}
-        recoveries = (step for step in self._inquiry.changes if step.subject in own)
+        primitives = {primitive_of(part) for part in self._parts}
+        recoveries = (step for step in self._inquiry.changes if step.subject in primitives)
         restarts = (step for step in self._inquiry.changes if step.action in ("restart", "recover"))
-        if restart := next((step for step in restarts if step.subject in own and stays(step.subject)), None):
+        if restart := next(
+            (step for step in restarts if step.subject in primitives and stays(step.subject)), None
+        ):
             why = self._failures(restart) or restart.reason or Text("it has failed, or its node has")
             yield AnswerLine(
                 Text("The scheduler decides to restart {name}: {reason}.", name=restart.subject, reason=why)
@@ -212,7 +214,10 @@ class Story:
         failed = (item for item in find(self._cluster.view, change.subject) if item.failed)
         nodes = {node for item in failed for node in item.nodes} if change.action == "recover" else set()
         suspects = self._inquiry.suspects.of([change.subject])
-        return Joined("; ", [own.text for own in suspects if own.code == "failed" and nodes & set(own.nodes)])
+        return Joined(
+            "; ",
+            [suspect.text for suspect in suspects if suspect.code == "failed" and nodes & set(suspect.nodes)],
+        )
 
     def _introduction(self, finding: GoalFinding) -> Iterator[AnswerLine]:
         goal = finding.goal

@@ -72,11 +72,11 @@ class Search:
         else:
             return []
         named = {
-            one: remedy
-            for one, remedy in found.items()
-            if not one.follows or all(other.follows or other not in found for other in remedy)
+            suspect: remedy
+            for suspect, remedy in found.items()
+            if not suspect.follows or all(other.follows or other not in found for other in remedy)
         }
-        return [self._cause(one, named[one]) for one in candidates if one in named]
+        return [self._cause(suspect, named[suspect]) for suspect in candidates if suspect in named]
 
     def _circles(self) -> Iterator[list[Suspect]]:
         """Ever larger sets of candidates. Small ones come first: removing too much can create obstacles."""
@@ -86,18 +86,24 @@ class Search:
             reach.promoted.update(reach.steps)
 
         def needs(name: str) -> Iterator[DependencyStep]:
-            steps = (one for one in links.primaries(name) if one.link.is_needed)
-            return (one for one in steps if name in reach.promoted or not one.link.to_promote)
+            steps = (step for step in links.primaries(name) if step.link.is_needed)
+            return (step for step in steps if name in reach.promoted or not step.link.to_promote)
 
         def unmet(steps: Iterable[DependencyStep]) -> Iterator[DependencyStep]:
-            return (one for one in steps if not cluster.runs(one.primary, promoted=one.link.promoted))
+            return (step for step in steps if not cluster.runs(step.primary, promoted=step.link.promoted))
 
         def candidates(rank: Rank) -> list[Suspect]:
             promoted = set(suspects.of(reach.promoted))
-            own = [one for one in suspects.of(reach.steps) if not one.promotion or one in promoted]
-            found = dict.fromkeys([*own, *suspects.general])
+            specific = [
+                suspect
+                for suspect in suspects.of(reach.steps)
+                if not suspect.promotion or suspect in promoted
+            ]
+            found = dict.fromkeys([*specific, *suspects.general])
             # The last ones are dropped first, and the farthest link is the nearest to the cause.
-            ranked = [[one for one in found if one.rank == each] for each in Rank if each <= rank]
+            ranked = [
+                [suspect for suspect in found if suspect.rank == level] for level in Rank if level <= rank
+            ]
             return [*chain(*ranked[: Rank.LINK]), *reversed([*chain(*ranked[Rank.LINK :])])]
 
         reach.extend(lambda name: unmet(needs(name)))
@@ -111,21 +117,25 @@ class Search:
             )
         )
         yield from map(candidates, Rank)
-        yield [one for one in suspects.all if one.rank is Rank.OBSTACLE]
-        yield sorted(suspects.all, key=lambda one: one.rank)
+        yield [suspect for suspect in suspects.all if suspect.rank is Rank.OBSTACLE]
+        yield sorted(suspects.all, key=lambda suspect: suspect.rank)
 
     def _among(self, candidates: list[Suspect]) -> dict[Suspect, Trial]:
         """Causes that apply everywhere; else those of each node; else those of several nodes together."""
         if self._runs >= MOST_RUNS:
             return {}
-        everywhere = [one for one in candidates if not one.nodes]
+        everywhere = [candidate for candidate in candidates if not candidate.nodes]
         if self._works(everywhere):
             return self._confirmed(everywhere)
         nodes, wanted = self._suspects.cluster.nodes, self._goal.node
         # A remote node also needs a cluster node for its connection.
         others = [wanted] if wanted and not nodes[wanted].remote else nodes
         trials = [
-            [one for one in candidates if not one.nodes or node in one.nodes or wanted in one.nodes]
+            [
+                candidate
+                for candidate in candidates
+                if not candidate.nodes or node in candidate.nodes or wanted in candidate.nodes
+            ]
             for node in others
         ]
         self._ask(trials)
@@ -134,7 +144,7 @@ class Search:
             return self._confirmed(candidates) if self._works(candidates) else {}
         found = self._confirmed(trials[0])
         # What the first node did not need is rarely needed for the others.
-        trials = [[one for one in trial if one.nodes or one in found] for trial in trials[1:]]
+        trials = [[suspect for suspect in trial if suspect.nodes or suspect in found] for trial in trials[1:]]
         trials = [trial for trial in trials if not found.keys() >= set(trial)]
         self._ask(trials)
         for trial in filter(self._works, trials):
@@ -162,8 +172,8 @@ class Search:
                 count = min(2 * count, MOST_PARTS)
         tested = remedy[:MOST_PARTS]
         self.is_complete &= tested == remedy
-        self._ask([_less(remedy, [one]) for one in tested])
-        return {one: remedy for one in tested if self._verdict(_less(remedy, [one])) is False}
+        self._ask([_less(remedy, [suspect]) for suspect in tested])
+        return {suspect: remedy for suspect in tested if self._verdict(_less(remedy, [suspect])) is False}
 
     def _works(self, trial: Trial) -> bool:
         return bool(self._verdict(trial))
@@ -184,7 +194,10 @@ class Search:
     def _cause(self, suspect: Suspect, remedy: Trial) -> ConfirmedCause:
         cluster = self._suspects.cluster
         reached = (
-            name for one in self._reach.steps for name in cluster.names(one) if name in suspect.resources
+            name
+            for primitive in self._reach.steps
+            for name in cluster.names(primitive)
+            if name in suspect.resources
         )
         resource = next(chain(reached, suspect.resources), "")
         return ConfirmedCause(suspect, remedy, resource, self._reach.path(resource))
@@ -192,4 +205,4 @@ class Search:
 
 def _less(remedy: Trial, part: Iterable[Suspect]) -> list[Suspect]:
     left_out = set(part)
-    return [one for one in remedy if one not in left_out]
+    return [suspect for suspect in remedy if suspect not in left_out]

@@ -22,14 +22,14 @@ class Suspects:
             *of_cluster(cluster),
             *of_resources(cluster),
             *(
-                one
+                suspect
                 for location in self.locations
-                for one in suspects_constraints.of_location(cluster, location)
+                for suspect in suspects_constraints.of_location(cluster, location)
             ),
-            *(one for node in cluster.nodes for one in of_history(cluster, node)),
-            *(one for node in cluster.nodes.values() for one in of_node(cluster, node)),
+            *(suspect for node in cluster.nodes for suspect in of_history(cluster, node)),
+            *(suspect for node in cluster.nodes.values() for suspect in of_node(cluster, node)),
             *suspects_constraints.of_opt_in(cluster, self.locations),
-            *(one for link in self.links.all for one in suspects_constraints.of_link(cluster, link)),
+            *(suspect for link in self.links.all for suspect in suspects_constraints.of_link(cluster, link)),
         ]
         self._by_resource: dict[str, list[Suspect]] = {}
         for suspect in self.all:
@@ -44,10 +44,14 @@ class Suspects:
             for name, node in self.cluster.nodes.items()
             if node.failed_there or (node.unclean and node.online)
         }
-        failures = [one for one in self.all if one.code == "failed" and one.bars and one.nodes[0] in out]
+        failures = [
+            suspect
+            for suspect in self.all
+            if suspect.code == "failed" and suspect.bars and suspect.nodes[0] in out
+        ]
         return [*failures, *self._by_resource.get("", ())]
 
     def of(self, primitives: Iterable[str]) -> list[Suspect]:
         """Those of the primitives and of the resources around them, in this order."""
-        names = dict.fromkeys(name for one in primitives for name in self.cluster.names(one))
-        return list(dict.fromkeys(one for name in names for one in self._by_resource.get(name, ())))
+        names = dict.fromkeys(name for primitive in primitives for name in self.cluster.names(primitive))
+        return list(dict.fromkeys(suspect for name in names for suspect in self._by_resource.get(name, ())))

@@ -118,7 +118,7 @@ def condition(cluster: ExplainedCluster, location: LocationScores, nodes: list[s
         if list(values) == [None]:
             parts.append(Text("the node attribute {name} is not set", name=name))
         else:
-            shown = Joined(", ", [Text("not set") if each is None else each for each in values])
+            shown = Joined(", ", [Text("not set") if value is None else value for value in values])
             parts.append(Text("the node attribute {name} is {value}", name=name, value=shown))
     return Joined("", [" (", Joined("; ", parts), ")"])
 
@@ -159,7 +159,9 @@ def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
         return
     edits, argv = (Edit(link.element),), ("pcs", "constraint", "delete", link.id)
     nodes = tuple(
-        dict.fromkeys(node for one in link.primaries for node in cluster.where(one, promoted=link.promoted))
+        dict.fromkeys(
+            node for primary in link.primaries for node in cluster.where(primary, promoted=link.promoted)
+        )
     )
     if link.score < 0 and nodes:
         text = Text(

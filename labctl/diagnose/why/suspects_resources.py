@@ -15,14 +15,14 @@ from labctl.pacemaker.cib.elements import INFINITY, UNPROMOTED, is_true, score
 
 
 def of_resources(cluster: ExplainedCluster) -> Iterator[Suspect]:
-    devices = {primitive_of(one.id) for one in cluster.view.resources if one.fences}
+    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
     for pair in cluster.configuration.defaults():
         yield from _by_option(pair, "", "resource")
     for name, element in cluster.elements.items():
-        own = set(element.iter())
+        contained = set(element.iter())
         for pair in cluster.configuration.pairs(element, META):
             kind = "stonith" if name in devices else "resource"
-            yield from _by_option(pair, name, kind, is_shared=pair.element not in own)
+            yield from _by_option(pair, name, kind, is_shared=pair.element not in contained)
         yield from _utilization(cluster, name, element)
         if cluster.is_clone(name):
             yield from _clone_limits(cluster, name, element)
@@ -120,8 +120,8 @@ def _stickiness(cluster: ExplainedCluster, name: str, element: ET.Element) -> It
         text = Text(
             "resource-stickiness={value} is too low to keep {name} on its node", name=name, value=value
         )
-        owners = [one for one in element.iter() if one.tag == "primitive" or one is element]
-        edits = [option(one, META, {"resource-stickiness": "INFINITY"}) for one in owners]
+        owners = [part for part in element.iter() if part.tag == "primitive" or part is element]
+        edits = [option(owner, META, {"resource-stickiness": "INFINITY"}) for owner in owners]
         # A cleanup also removes the record of where it runs, so its nodes get a preference instead.
         section = cluster.configuration.section("constraints")
         for node in cluster.now.any_nodes(members):
@@ -145,7 +145,7 @@ def promotion_score(cluster: ExplainedCluster, name: str, node: str) -> int | No
 def _uses_host(cluster: ExplainedCluster, name: str) -> bool:
     """Whether an instance on a guest node keeps its attributes on the node that runs the guest."""
     members = cluster.members(cluster.top(name))
-    return any(cluster.meta(one, "container-attribute-target") == "host" for one in members)
+    return any(cluster.meta(member, "container-attribute-target") == "host" for member in members)
 
 
 def _host(cluster: ExplainedCluster, guest: str) -> str:
@@ -157,10 +157,12 @@ def _host(cluster: ExplainedCluster, guest: str) -> str:
 
 def _promotion_scores(cluster: ExplainedCluster, name: str, element: ET.Element) -> Iterator[Suspect]:
     primitives = cluster.configuration.members(element)
-    instances = {one.id for one in cluster.view.resources if primitive_of(one.id) in primitives}
-    keys = [f"master-{each}" for each in dict.fromkeys([*primitives, *sorted(instances)])]
-    own = [node for node, provider in cluster.guests.items() if provider == name]
-    for node in (own if element.tag == "bundle" else cluster.nodes) if keys else ():
+    instances = {
+        resource.id for resource in cluster.view.resources if primitive_of(resource.id) in primitives
+    }
+    keys = [f"master-{resource_id}" for resource_id in dict.fromkeys([*primitives, *sorted(instances)])]
+    guests = [node for node, provider in cluster.guests.items() if provider == name]
+    for node in (guests if element.tag == "bundle" else cluster.nodes) if keys else ():
         value, attribute = promotion_score(cluster, name, node), keys[0]
         values = {"name": name, "nodes": cluster.short(node), "attribute": attribute, "score": value}
         text = (
@@ -176,7 +178,10 @@ def _promotion_scores(cluster: ExplainedCluster, name: str, element: ET.Element)
         if node in cluster.guests and _uses_host(cluster, name) and not (holder := _host(cluster, node)):
             # The guest has no host yet, so the score can only be tried on the guest itself.
             target = {"container-attribute-target": "guest"}
-            holder, edits = node, [option(cluster.elements[one], META, target) for one in primitives]
+            holder, edits = (
+                node,
+                [option(cluster.elements[primitive], META, target) for primitive in primitives],
+            )
         edits += [Edit(pair.element) for pair in cluster.attribute_pairs(holder) if pair.name in keys]
         edits.append(_attributes(cluster, holder, dict.fromkeys(keys, "INFINITY")))
         yield Suspect(
@@ -196,7 +201,9 @@ def _attributes(cluster: ExplainedCluster, node: str, values: dict[str, str]) ->
 
 
 def _multiple_active(cluster: ExplainedCluster) -> Iterator[Suspect]:
-    several = dict.fromkeys(primitive_of(one.id) for one in cluster.view.resources if one.nodes[1:])
+    several = dict.fromkeys(
+        primitive_of(resource.id) for resource in cluster.view.resources if resource.nodes[1:]
+    )
     for name in filter(cluster.elements.__contains__, several):
         if (policy := cluster.meta(name, "multiple-active")) in ("block", "stop_only"):
             text = Text(

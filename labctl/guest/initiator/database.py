@@ -50,8 +50,8 @@ def initiator_name(iface: Record) -> str:
 
     In lower case, because names are compared that way (RFC 7143, 4.2.7.2): LIO converts them, tgtd does not.
     """
-    own = read(CONFIG / "initiatorname.iscsi").get("InitiatorName", "")
-    return (iface["iface.initiatorname"] or own).lower()
+    default = read(CONFIG / "initiatorname.iscsi").get("InitiatorName", "")
+    return (iface["iface.initiatorname"] or default).lower()
 
 
 # -- nodes --------------------------------------------------------------------------------------
@@ -60,14 +60,14 @@ def initiator_name(iface: Record) -> str:
 def new_node(target: str, address: str, port: int, tpgt: int, iface: Record, **more: str) -> Record:
     """A record with iscsid.conf's settings. more: discovery_address, discovery_port, discovery_type."""
     conf = settings()
-    own = {
+    values = {
         "node.name": target,
         "node.tpgt": str(tpgt),
         "node.conn[0].address": address,
         "node.conn[0].port": str(port),
         **{f"node.{name}": value for name, value in more.items()},
     }
-    return records.complete(records.NODE, conf, iface, own)
+    return records.complete(records.NODE, conf, iface, values)
 
 
 def node_file(record: Record) -> Path:
@@ -124,9 +124,9 @@ def _link(record: Record) -> Path | None:
 
 
 def _private(folder: Path) -> None:
-    missing = [one for one in (folder, *folder.parents) if not one.exists()]
-    for one in reversed(missing):
-        one.mkdir(mode=0o700, exist_ok=True)
+    missing = [directory for directory in (folder, *folder.parents) if not directory.exists()]
+    for parent in reversed(missing):
+        parent.mkdir(mode=0o700, exist_ok=True)
 
 
 # -- interfaces ---------------------------------------------------------------------------------
@@ -166,8 +166,8 @@ def discovery(address: str, port: int) -> Record | None:
 
 
 def new_discovery(address: str, port: int) -> Record:
-    own = {"discovery.sendtargets.address": address, "discovery.sendtargets.port": str(port)}
-    return records.complete(records.DISCOVERY, settings(), own)
+    values = {"discovery.sendtargets.address": address, "discovery.sendtargets.port": str(port)}
+    return records.complete(records.DISCOVERY, settings(), values)
 
 
 def write_discovery(record: Record) -> None:

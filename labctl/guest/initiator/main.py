@@ -82,7 +82,7 @@ def logout_all() -> int:
         done = run(["umount", place], timeout=30)
         if done.rc:
             complain(f"{place} stays mounted: {done.err.strip()}")
-    trying = [one["sid"] for one in state.listed("outcome") if one["state"] == "TRYING"]
+    trying = [outcome["sid"] for outcome in state.listed("outcome") if outcome["state"] == "TRYING"]
     sids = sorted({*(session["sid"] for session in sessions), *trying})
     return 1 if sids and login.end(sids) else 0
 

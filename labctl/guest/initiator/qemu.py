@@ -124,7 +124,7 @@ class StorageDaemon:
     def _await_gone(self, export: str) -> None:
         """Wait until block-export-del has finished. Its event could be missed, so this polls."""
         for _ in range(500):
-            if not any(one["id"] == export for one in self.ask("query-block-exports")):
+            if not any(entry["id"] == export for entry in self.ask("query-block-exports")):
                 return
             time.sleep(0.01)
 

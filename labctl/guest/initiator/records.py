@@ -174,7 +174,7 @@ def record_text(
     portal: ADDR[:PORT]. startup: automatic, manual or onboot. chap: user name and password.
     """
     address, port, _ = split_portal(portal)
-    own = {
+    values = {
         "node.name": target,
         "node.tpgt": str(tpgt),
         "node.startup": startup,
@@ -182,9 +182,9 @@ def record_text(
         "node.conn[0].port": str(port),
     }
     if chap:
-        own["node.session.auth.authmethod"] = "CHAP"
-        own["node.session.auth.username"], own["node.session.auth.password"] = chap
-    return render(complete(NODE, own))
+        values["node.session.auth.authmethod"] = "CHAP"
+        values["node.session.auth.username"], values["node.session.auth.password"] = chap
+    return render(complete(NODE, values))
 
 
 def record_path(

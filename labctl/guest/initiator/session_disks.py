@@ -119,7 +119,7 @@ class SessionDisks:
     def counters(self) -> dict[str, int]:
         """Requests and bytes since the disks were attached."""
         sums = [disk.loop.counters() for disk in self._disks.values()]
-        reads, read, writes, written = (sum(one[at] for one in sums) for at in (0, 2, 4, 6))
+        reads, read, writes, written = (sum(counters[at] for counters in sums) for at in (0, 2, 4, 6))
         return {"reads": reads, "read": read * 512, "writes": writes, "written": written * 512}
 
     # -- detaching ----------------------------------------------------------------------------

@@ -43,8 +43,8 @@ def family(pid: int) -> list[int]:
     """The process and all below it, nothing when it has ended."""
     known = parents()
     found = [pid] if pid in known else []
-    for each in found:
-        found += [child for child, parent in known.items() if parent == each]
+    for ancestor in found:
+        found += [child for child, parent in known.items() if parent == ancestor]
     return found
 
 
@@ -53,9 +53,9 @@ def main(mark: str) -> None:
     if pid is None:
         return
     for number, seconds in STEPS:
-        for each in family(pid):
+        for member in family(pid):
             with contextlib.suppress(ProcessLookupError):
-                os.kill(each, number)
+                os.kill(member, number)
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             if not family(pid):

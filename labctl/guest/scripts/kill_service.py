@@ -47,13 +47,13 @@ def processes(pattern: str) -> Iterator[Process]:
 
 def service(pattern: str) -> list[Process]:
     """The marked processes and their descendants, which may have overwritten their environment."""
-    known = {each.pid: each for each in processes(pattern)}
+    known = {process.pid: process for process in processes(pattern)}
     found = []
     for process in known.values():
         line = [process]
         while line[-1].parent in known and len(line) <= len(known):
             line.append(known[line[-1].parent])
-        if any(each.marked for each in line) and not any(each.name in EXECUTORS for each in line):
+        if any(process.marked for process in line) and not any(process.name in EXECUTORS for process in line):
             found.append(process)
     return found
 
@@ -61,7 +61,7 @@ def service(pattern: str) -> list[Process]:
 def main(pattern: str, seconds: float, rule: str) -> None:
     deadline = time.monotonic() + seconds
     while (found := service(pattern)) and time.monotonic() < deadline:
-        if rule == "age" and any(each.age >= seconds for each in found):
+        if rule == "age" and any(process.age >= seconds for process in found):
             break
         time.sleep(0.2)
     for process in found:

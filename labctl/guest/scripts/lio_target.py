@@ -47,11 +47,11 @@ class TargetRefused(Exception):
 def main(words: list[str]) -> int:
     """The exit code: 0, 1 for a failure (stderr has the reason), 2 for wrong usage."""
     verb, rest = (words[0], words[1:]) if words else ("", [])
-    own = OWN_DISKS in rest
+    is_for_lab_disks = OWN_DISKS in rest
     rest = [word for word in rest if word != OWN_DISKS]
     config = rest[-1] if rest else CONFIG
     try:
-        if own and verb in ("serve", "apply"):
+        if is_for_lab_disks and verb in ("serve", "apply"):
             make_disks(load(config))
         if verb == "serve":
             return serve(config)
@@ -304,10 +304,12 @@ def shown(document: dict[str, Any]) -> dict[str, Any]:
 
 def session_lines(served: dict[str, Any], *, as_json: bool) -> list[str]:
     """The sessions in shown()'s result, as the user-space target prints its own."""
-    found = [{"target": target["iqn"], **one} for target in served["targets"] for one in target["sessions"]]
+    found = [
+        {"target": target["iqn"], **session} for target in served["targets"] for session in target["sessions"]
+    ]
     if as_json:
         return [json.dumps({"sessions": found})]
-    return [f"{one['target']} {one['initiator']} {one['address']}" for one in found]
+    return [f"{session['target']} {session['initiator']} {session['address']}" for session in found]
 
 
 def _shown(target: Any, tpg: Any) -> dict[str, Any]:
@@ -334,7 +336,7 @@ def _shown(target: Any, tpg: Any) -> dict[str, Any]:
                 "size": lun.storage_object.size,
                 "online": lun.storage_object.status == "activated",
             }
-            for lun in sorted(tpg.luns, key=lambda one: int(one.lun))
+            for lun in sorted(tpg.luns, key=lambda mapping: int(mapping.lun))
         ],
         "acls": sorted(acl.node_wwn for acl in tpg.node_acls),
         "chap": tpg.get_attribute("authentication") == "1",

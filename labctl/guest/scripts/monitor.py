@@ -101,7 +101,10 @@ class NodeMonitor:
     def answer(self, request: Mapping[str, Any]) -> object:
         versions, lab, pace = self._changes.versions(), request.get("lab"), request["pace"]
         if request.get("access"):
-            return (own := versions["access"]) and [own, self._votes.version(versions["corosync"], pace)]
+            return (access := versions["access"]) and [
+                access,
+                self._votes.version(versions["corosync"], pace),
+            ]
         if "units" in probe.commands(request):
             versions["systemd"] = systemd_version(pace)
         votes = lab and versions["corosync"] and (lab, versions["corosync"])
@@ -132,9 +135,9 @@ def listen(path: str) -> socket.socket | None:
     with contextlib.suppress(OSError):
         if is_free:
             listener = socket.socket(socket.AF_UNIX)
-            listener.bind(own := f"{path}.{os.getpid()}")
+            listener.bind(temporary := f"{path}.{os.getpid()}")
             listener.listen()
-            os.replace(own, path)
+            os.replace(temporary, path)
             return listener
     return None
 

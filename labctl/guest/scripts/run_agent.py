@@ -83,9 +83,9 @@ def main(plan: dict[str, Any], action: str) -> int:
     if action != "meta-data":
         base.update(plan["parameters"])
     result = 0
-    for each in plan["actions"][action]:
-        code = call(plan["file"], each["action"], {**base, **each["environment"]}, each["timeout"])
-        if each["action"] != "notify":
+    for step in plan["actions"][action]:
+        code = call(plan["file"], step["action"], {**base, **step["environment"]}, step["timeout"])
+        if step["action"] != "notify":
             result = code
     return NOT_DEGRADED.get(result, result) if plan.get("hide_degraded") else result
 

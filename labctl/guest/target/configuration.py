@@ -149,8 +149,8 @@ def _target(
     problems: list[str],
 ) -> WantedTarget:
     iqn = str(target["wwn"])
-    one = "tgtd has one portal group per target"
-    problems += [f"{iqn} tpg{extra['tag']} is left out: {one}" for extra in target["tpgs"][1:]]
+    reason = "tgtd has one portal group per target"
+    problems += [f"{iqn} tpg{extra['tag']} is left out: {reason}" for extra in target["tpgs"][1:]]
     tpg: Mapping[str, Any] = target["tpgs"][0] if target["tpgs"] else {}
     attributes, parameters = tpg.get("attributes", {}), tpg.get("parameters", {})
     open_to_all = int(attributes.get("generate_node_acls", 0)) == 1
@@ -170,8 +170,8 @@ def _target(
     accounts = dict.fromkeys(filter(None, (_account(holder, "chap_") for holder in holders)))
     backs = list(dict.fromkeys(filter(None, (_account(holder, "chap_mutual_") for holder in holders))))
     if len(backs) > 1:
-        one = "tgtd has one per target"
-        problems.append(f"{iqn}: of several mutual CHAP users only {backs[0].user} counts: {one}")
+        reason = "tgtd has one per target"
+        problems.append(f"{iqn}: of several mutual CHAP users only {backs[0].user} counts: {reason}")
     return WantedTarget(
         iqn=iqn,
         disks=tuple(disk for disk in disks if disk.lun),

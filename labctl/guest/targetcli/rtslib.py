@@ -40,12 +40,12 @@ class Root(ObjectView):
                         "state": "LOGGED_IN",
                         "connections": [
                             {
-                                "cid": one.cid,
-                                "address": one.address,
+                                "cid": connection.cid,
+                                "address": connection.address,
                                 "transport": "TCP",
                                 "cstate": "LOGGED_IN",
                             }
-                            for one in session.connections
+                            for connection in session.connections
                         ],
                     }
 
@@ -71,10 +71,13 @@ class Root(ObjectView):
         if str(clear_existing).lower() == "true":
             self.clear_existing(confirm=True)
         for entry in saved["storage_objects"]:
-            if any((one.plugin, one.name) == (entry["plugin"], entry["name"]) for one in backstores.every()):
+            if any(
+                (backstore.plugin, backstore.name) == (entry["plugin"], entry["name"])
+                for backstore in backstores.every()
+            ):
                 raise RTSLibError(f"storageobject '{entry['plugin']}:{entry['name']}' exist not restoring")
         for entry in saved["targets"]:
-            if any(one["wwn"] == entry["wwn"] for one in CONFIG["targets"]):
+            if any(target["wwn"] == entry["wwn"] for target in CONFIG["targets"]):
                 raise RTSLibError(f"target with wwn {entry['wwn']} exist, not restoring")
         for part in ("storage_objects", "targets"):
             CONFIG[part] += saved[part]

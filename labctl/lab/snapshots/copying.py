@@ -111,16 +111,16 @@ def on_disk_full(message: str, details: str, fix: str) -> Iterator[None]:
 
 def can_clone(folder: Path) -> bool:
     """Whether the directory's file system supports reflinks (Btrfs, XFS, bcachefs)."""
-    one, two = folder / ".clone-1", folder / ".clone-2"
+    original, clone = folder / ".clone-1", folder / ".clone-2"
     try:
-        one.write_bytes(b"x" * 4096)
-        with one.open("rb") as source, two.open("wb") as target:
+        original.write_bytes(b"x" * 4096)
+        with original.open("rb") as source, clone.open("wb") as target:
             fcntl.ioctl(target, FICLONE, source.fileno())
         return True
     except OSError:
         return False
     finally:
-        for path in (one, two):
+        for path in (original, clone):
             with contextlib.suppress(OSError):
                 path.unlink()
 

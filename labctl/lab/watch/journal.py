@@ -38,9 +38,9 @@ class ReportedJournals:
         if self._events is None or names != self._names:
             self._names, self._events = names, []
             for roster, by_id in zip(rosters, names, strict=True):
-                own = {name: sorted(self._lines.get(name, {}).values()) for name in roster.machines}
-                self._events += (_renamed(event, roster) for event in history(own, by_id))
-                for name, lines in own.items():
+                by_node = {name: sorted(self._lines.get(name, {}).values()) for name in roster.machines}
+                self._events += (_renamed(event, roster) for event in history(by_node, by_id))
+                for name, lines in by_node.items():
                     self._events += read_transitions(name, lines)
         return self._events
 

@@ -176,7 +176,7 @@ class _Run:
 
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
         known = {name: report.membership for name, report in reports.items()}
-        found = tuple((one, partitions(one, known)) for one in rosters_from(self._known.lab, known))
+        found = tuple((roster, partitions(roster, known)) for roster in rosters_from(self._known.lab, known))
         leaders = {partition.reference for _, sides in found for partition in sides}
         for name, feed in self._feeds.items():
             feed.lead(name in leaders)
@@ -191,7 +191,7 @@ class _Run:
             return True
         now = time.monotonic()
         healthy = [
-            one for one in self._feeds.values() if not (one.ended or self._is_silent(one, LATE_SECONDS))
+            feed for feed in self._feeds.values() if not (feed.ended or self._is_silent(feed, LATE_SECONDS))
         ]
         pause = LIST_SECONDS
         if not (seen.holder or self._known.machines):  # libvirt answers cheaply, and ssh misses a power-off
@@ -236,12 +236,12 @@ class _Run:
     def _note_faults(
         self, before: tuple[record.ActiveFault, ...], active: tuple[record.ActiveFault, ...]
     ) -> None:
-        old, new = ({one.id: one for one in faults} for faults in (before, active))
-        for one in (new[name] for name in new.keys() - old.keys()):
-            self._events.append(LogEvent(one.since, "fault", one.id, task=one.fault.words))
-        for one in (old[name] for name in old.keys() - new.keys()):
-            if one.fault.kind not in KINDS or KINDS[one.fault.kind].lasts:
-                self._events.append(LogEvent(time.time(), "healed", one.id, task=one.fault.words))
+        old, new = ({fault.id: fault for fault in faults} for faults in (before, active))
+        for injected in (new[name] for name in new.keys() - old.keys()):
+            self._events.append(LogEvent(injected.since, "fault", injected.id, task=injected.fault.words))
+        for injected in (old[name] for name in old.keys() - new.keys()):
+            if injected.fault.kind not in KINDS or KINDS[injected.fault.kind].lasts:
+                self._events.append(LogEvent(time.time(), "healed", injected.id, task=injected.fault.words))
 
 
 def _same_boot(old: ObservedMachine | None, new: ObservedMachine | None) -> bool:

@@ -153,6 +153,8 @@ class _Addresses:
         if given != OPEN_ADDRESS or subnet is None:
             return given
         usual = [subnet[last]] if last < subnet.num_addresses - 1 else []
-        found = next((one for one in chain(usual, subnet.hosts()) if one not in self._taken), OPEN_ADDRESS)
+        found = next(
+            (address for address in chain(usual, subnet.hosts()) if address not in self._taken), OPEN_ADDRESS
+        )
         self._taken.add(found)
         return found

@@ -85,7 +85,7 @@ class Project:
                         **values,
                     )
                 )
-            if any(path.is_relative_to(own) for own in OF_LAB):
+            if any(path.is_relative_to(directory) for directory in OF_LAB):
                 raise BadFile(
                     Text(
                         "services.{node}.volumes: the host path {path} cannot be mounted into a node.",

@@ -141,7 +141,7 @@ def _ipv4(value: object) -> object:
     """The subnets without those of IPv6, which a network of Compose may have as well."""
     if not isinstance(value, list):
         return value
-    return [one for one in value if not (isinstance(one, dict) and ":" in str(one.get("subnet")))]
+    return [entry for entry in value if not (isinstance(entry, dict) and ":" in str(entry.get("subnet")))]
 
 
 class IpamForm(ComposeSection):

@@ -32,9 +32,9 @@ class VolumeForm(ComposeSection):
     @model_validator(mode="after")
     def _check(self) -> VolumeForm:
         if not self.target.startswith("/") or self.target.rstrip("/") in ("", *OWN):
-            own = ", ".join(OWN)
+            reserved = ", ".join(OWN)
             raise ValueError(
-                Text("the mount target must be an absolute path in the node, other than {own}", own=own)
+                Text("the mount target must be an absolute path in the node, other than {own}", own=reserved)
             )
         if self.type == "bind" and not self.source:
             raise ValueError(Text("a bind mount needs a source path on the host"))
@@ -56,9 +56,9 @@ def as_long(value: object) -> object:
 
 def _pairs(value: object) -> object:
     """`[A=1, B]` is short for `{A: 1, B: }`."""
-    if not isinstance(value, list) or not all(isinstance(each, str) for each in value):
+    if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
         return value
-    return {each.partition("=")[0]: each.partition("=")[2] if "=" in each else None for each in value}
+    return {item.partition("=")[0]: item.partition("=")[2] if "=" in item else None for item in value}
 
 
 def _word(value: object) -> object:
@@ -79,7 +79,7 @@ class EnvFileForm(ComposeSection):
 def _env_files(value: object) -> object:
     """`env_file: a.env` is short for a list of one, and a path for its long form."""
     listed = value if isinstance(value, list) else [value]
-    return [{"path": each} if isinstance(each, str) else each for each in listed]
+    return [{"path": entry} if isinstance(entry, str) else entry for entry in listed]
 
 
 def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:

@@ -48,13 +48,15 @@ def _fits(place: KeyPath, path: KeyPath) -> bool:
     return len(place) == len(path) and all(a in (EACH, b) for a, b in zip(place, path, strict=True))
 
 
-def notices(root: Item, form: ComposeForm, *, own: Sequence[Path]) -> Iterator[str]:
-    """One line per notice. own: labctl's built-in files, whose ignored keys are not reported."""
+def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Iterator[str]:
+    """One line per notice. built_in: labctl's files, whose ignored keys are not reported."""
     unused: dict[str, list[str]] = {}
     for place, kind in FORMS.items():
         for path, item in _found(root, place):
             for key, entry in item.value.items() if isinstance(item.value, Mapping) else ():
-                if key in kind.unused and not any(Path(entry.where.file).is_relative_to(one) for one in own):
+                if key in kind.unused and not any(
+                    Path(entry.where.file).is_relative_to(directory) for directory in built_in
+                ):
                     unused.setdefault(shown(key), []).append(".".join(shown(str(part)) for part in path[1:2]))
     if unused:
         keys = (

@@ -19,16 +19,16 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
     cluster = form.x_lab.cluster
     taken: dict[tuple[str, object], str] = {}
     for position, (name, service) in enumerate(form.members_first(), start=1):
-        own = service.x_lab
-        claims: dict[str, object] = {"node_name": (own.node_name or service.hostname).lower()}
-        if own.role == "member":
-            claims["node_id"] = own.node_id or position
+        settings = service.x_lab
+        claims: dict[str, object] = {"node_name": (settings.node_name or service.hostname).lower()}
+        if settings.role == "member":
+            claims["node_id"] = settings.node_id or position
         for key, value in claims.items():
-            other = taken.setdefault((own.cluster or cluster.name, value), name)
-            if other != name and (getattr(own, key) or getattr(form.services[other].x_lab, key)):
+            other = taken.setdefault((settings.cluster or cluster.name, value), name)
+            if other != name and (getattr(settings, key) or getattr(form.services[other].x_lab, key)):
                 found = Text("{address} is already used by {other}", address=value, other=f"services.{other}")
                 yield ("services", name, "x-lab", key), "duplicate-name", found
-        if cluster.cib and own.cluster not in ("", cluster.name):
+        if cluster.cib and settings.cluster not in ("", cluster.name):
             found = Text("a lab with x-lab.cluster.cib has only one cluster")
             yield ("services", name, "x-lab", "cluster"), "several-clusters", found
     if cluster.quorum_device and not (

@@ -40,8 +40,8 @@ class Variables(Mapping[str, str]):
     def _dotenv(self) -> dict[str, str]:
         """Read lazily: another program's .env must not break a lab that uses no variables."""
         values, mistakes = read_dotenv(self._folder / ".env", self._environment)
-        self.mistakes = [one for one in mistakes if not one.path]
-        self._failed = {one.path[0]: one for one in mistakes if one.path}
+        self.mistakes = [mistake for mistake in mistakes if not mistake.path]
+        self._failed = {mistake.path[0]: mistake for mistake in mistakes if mistake.path}
         return values
 
     def __getitem__(self, name: str) -> str:

@@ -52,9 +52,11 @@ def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencin
 
 
 def _service(machine: TwinNode, links: Sequence[str]) -> dict[str, Any]:
-    own: dict[str, object] = {"node_id": machine.id} if machine.role == "member" else {"role": machine.role}
+    settings: dict[str, object] = (
+        {"node_id": machine.id} if machine.role == "member" else {"role": machine.role}
+    )
     if machine.name != machine.hostname and machine.role != "qnetd":
-        own["node_name"] = machine.name
+        settings["node_name"] = machine.name
     if machine.votes != 1:
-        own["votes"] = machine.votes
-    return {"hostname": machine.hostname, "networks": list(links), "x-lab": own}
+        settings["votes"] = machine.votes
+    return {"hostname": machine.hostname, "networks": list(links), "x-lab": settings}

@@ -59,8 +59,12 @@ def machines(
     configuration: CibConfiguration, corosync: CorosyncSettings, report: TwinReport
 ) -> list[TwinNode]:
     """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
-    remotes = [one for one in configuration.primitives() if configuration.agent(one) == REMOTE_AGENT]
-    remote_names = [one.get("id", "") for one in remotes]
+    remotes = [
+        primitive
+        for primitive in configuration.primitives()
+        if configuration.agent(primitive) == REMOTE_AGENT
+    ]
+    remote_names = [remote.get("id", "") for remote in remotes]
     others = len(remotes) + (corosync.quorum_device is not None)
     listed = [
         node
@@ -87,7 +91,7 @@ def machines(
     if corosync.quorum_device is not None:
         found.append(TwinNode("qnetd", *_names("qnetd", taken), "qnetd"))
         report.add("node", "quorum.device", "", f"services.{found[-1].service}")
-    _renumber(configuration, corosync, {one.old_id: str(one.id) for one in found if one.id}, report)
+    _renumber(configuration, corosync, {node.old_id: str(node.id) for node in found if node.id}, report)
     return found
 
 
@@ -152,10 +156,12 @@ def _require_fit(members: Sequence[str], remotes: Sequence[str], others: int) ->
 def _ids(old: Sequence[str]) -> list[int]:
     """Each id that corosync 3 accepts stays. Heartbeat's UUIDs and ids derived from addresses do not."""
     kept = [
-        int(one)
-        if re.fullmatch(r"[1-9][0-9]{0,4}", one) and int(one) <= MAX_NODE_ID and one not in old[:position]
+        int(old_id)
+        if re.fullmatch(r"[1-9][0-9]{0,4}", old_id)
+        and int(old_id) <= MAX_NODE_ID
+        and old_id not in old[:position]
         else 0
-        for position, one in enumerate(old)
+        for position, old_id in enumerate(old)
     ]
     free = (number for number in count(1) if number not in kept)
     # In the order of the old numbers, which decides a tie between partitions.
@@ -169,7 +175,7 @@ def _names(name: str, taken: set[str]) -> tuple[str, str]:
     is_address = re.fullmatch(r"[0-9.]+", name) is not None
     base = re.sub(r"[^A-Za-z0-9]+", "-", f"node-{name}" if is_address else name.partition(".")[0])
     base = base[:50].strip("-") or "node"
-    service = next(one for one in _numbered(base) if one.lower() not in taken)
+    service = next(candidate for candidate in _numbered(base) if candidate.lower() not in taken)
     fits = re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) and len(name) <= MAX_HOSTNAME and not is_address
     hostname = name if fits and name.lower() not in taken else service
     taken.update((service.lower(), hostname.lower()))

@@ -32,7 +32,7 @@ MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
 
 
 def remove(configuration: CibConfiguration, report: TwinReport) -> None:
-    compared = {one.get("attribute") for one in configuration.element.iter("expression")}
+    compared = {expression.get("attribute") for expression in configuration.element.iter("expression")}
     unwanted = set()
     for owner in configuration.element.iter():
         subject = owner.get("uname") or owner.get("id") or owner.tag
@@ -62,7 +62,7 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
     secrets = sorted((value for value in values if len(value) > 3), key=len, reverse=True)
     # As whole words only, because a weak password may be part of a name.
     known = re.compile(
-        "|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(own)}(?![\w-])" for own in secrets) or "$^"
+        "|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(secret)}(?![\w-])" for secret in secrets) or "$^"
     )
     return lambda text: text and without_passwords(known.sub(REMOVED, text))
 

@@ -69,8 +69,10 @@ def _settings(node: NodeSpec) -> list[File]:
     files = []
     if variables := node.extras.environment:
         escapes = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n", "%": "%%"})
-        own = " ".join(f'"{name}={value.translate(escapes)}"' for name, value in variables.items())
-        files.append(_text("/etc/systemd/system.conf.d/lab.conf", f"[Manager]\nDefaultEnvironment={own}\n"))
+        assignments = " ".join(f'"{name}={value.translate(escapes)}"' for name, value in variables.items())
+        files.append(
+            _text("/etc/systemd/system.conf.d/lab.conf", f"[Manager]\nDefaultEnvironment={assignments}\n")
+        )
         lines = [f"{name}={value}\n" for name, value in variables.items() if "\n" not in value]
         files.append(_text("/etc/environment", "".join(lines)))  # for those who log in: pam_env(8)
     if node.extras.sysctls:  # podman sets them too, but the distribution's defaults apply after that
@@ -81,13 +83,15 @@ def _settings(node: NodeSpec) -> list[File]:
 
 def hosts_with(lab: LabSpec, present: str) -> File:
     """/etc/hosts with the lab's names as they should be, and with the names that somebody has added."""
-    own = set(lab.hosts_table().lower().split())
+    lab_names = set(lab.hosts_table().lower().split())
     added = []
     for line in filter(str.strip, present.splitlines()):
         address, *names = line.partition("#")[0].split() or [""]
-        if own.isdisjoint(map(str.lower, names)):
+        if lab_names.isdisjoint(map(str.lower, names)):
             added.append(line)
-        elif theirs := [name for name in names if name.lower() not in own]:  # a cluster may depend on them
+        elif theirs := [
+            name for name in names if name.lower() not in lab_names
+        ]:  # a cluster may depend on them
             added.append(" ".join([address, *theirs]))
     return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
 
@@ -124,7 +128,7 @@ def pcs_token_files(
         }
     known = {"format_version": 1, "data_version": before.get("data_version", 1), "known_hosts": hosts}
     created = time.strftime("%Y-%m-%d %H:%M:%S +0000", time.gmtime())
-    users = [one for one in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(one)]
+    users = [user for user in _json(present.get(PCS_USERS), list) if secrets.pcs_token not in str(user)]
     users.append({"creation_date": created, "token": secrets.pcs_token, "username": "hacluster"})
     return [
         _text(KNOWN_HOSTS, json.dumps(known, indent=2), mode=0o600),
@@ -164,8 +168,8 @@ def other_files(lab: LabSpec, node: NodeSpec, secrets: Secrets) -> list[File]:
         files += [*pacemaker_key_files(secrets.of_cluster(node.cluster).pacemaker_key), at_boot(remote.UNIT)]
     if node.role == "qnetd":
         files += [at_boot(QNETD), _text(f"{UNITS}/{QNETD}.d/labctl.conf", QNETD_FIRST_START)]
-        own = "z /etc/corosync/qnetd 0770 coroqnetd coroqnetd\n"  # tmpfiles.d(5)
-        files.append(_text("/etc/tmpfiles.d/qnetd.conf", own))
+        rule = "z /etc/corosync/qnetd 0770 coroqnetd coroqnetd\n"  # tmpfiles.d(5)
+        files.append(_text("/etc/tmpfiles.d/qnetd.conf", rule))
     return files
 
 

@@ -87,6 +87,6 @@ def additions(
     ]
     resources.append(primitive(name, REMOTE_AGENT, options, operations))
     for resource in resources if settings and settings.is_opt_in else ():
-        own = resource.get("id", "")
-        constraints.append(rule_location(f"location-{own}-members", own, "#kind eq cluster"))
+        connection = resource.get("id", "")
+        constraints.append(rule_location(f"location-{connection}-members", connection, "#kind eq cluster"))
     return added

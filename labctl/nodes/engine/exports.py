@@ -175,7 +175,7 @@ async def _close(client: QMPClient, names: list[str]) -> None:
 
 async def _ids(client: QMPClient, query: str, field: str) -> set[str]:
     found = await client.execute(query)
-    return {str(each[field]) for each in found} if isinstance(found, list) else set()
+    return {str(entry[field]) for entry in found} if isinstance(found, list) else set()
 
 
 def _node(name: str) -> str:

@@ -96,12 +96,12 @@ class Driver(ABC):
         iqn = lab.storage.target
         try:
             answer = engine.node(TARGET).run(["labctl-target", "show", "--json"], timeout=15)
-            found = next(each for each in json.loads(answer.stdout)["targets"] if each["iqn"] == iqn)
+            found = next(target for target in json.loads(answer.stdout)["targets"] if target["iqn"] == iqn)
             return TargetFacts(
                 luns={str(lun["name"]): int(lun["size"]) for lun in found["luns"] if lun["online"]},
                 acls=tuple(found["acls"]),
                 chap=bool(found["chap"]),
-                sessions=tuple((each["initiator"], each["address"]) for each in found["sessions"]),
+                sessions=tuple((session["initiator"], session["address"]) for session in found["sessions"]),
             )
         except StopIteration:
             return TargetFacts(trouble=Text("the iSCSI target {target} is not configured", target=iqn))

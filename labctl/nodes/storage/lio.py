@@ -105,9 +105,10 @@ class Lio(Driver):
     def recent_log(self, engine: Engine, node: str) -> str:
         """The node's sessions as the host sees them; the node itself has no record of them."""
         del engine
-        ours = [one for one in lio_kernel.sessions() if one.iface.endswith(f".{node}")]
+        ours = [session for session in lio_kernel.sessions() if session.iface.endswith(f".{node}")]
         return (
-            "\n".join(f"{one.initiator}: {one.state}, {len(one.luns)} disks" for one in ours) or "no session"
+            "\n".join(f"{session.initiator}: {session.state}, {len(session.luns)} disks" for session in ours)
+            or "no session"
         )
 
     def question(self, lab: LabSpec) -> str:

@@ -106,7 +106,7 @@ class LioKeeper:
                     pass
                 except OSError as error:  # ENOBUFS: some were lost
                     log.info("uevents: %s", error)
-                    changed.update(f"session{one.sid}" for one in lio_kernel.sessions())
+                    changed.update(f"session{session.sid}" for session in lio_kernel.sessions())
                 if changed:
                     self._refresh(changed)
 

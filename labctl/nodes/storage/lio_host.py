@@ -190,9 +190,9 @@ def _program(name: str) -> bool:
     return True
 
 
-def _same(one: str, other: str) -> bool:
+def _same(path: str, other: str) -> bool:
     try:
-        return Path(one).stat().st_ino == Path(other).stat().st_ino
+        return Path(path).stat().st_ino == Path(other).stat().st_ino
     except OSError:
         return False
 

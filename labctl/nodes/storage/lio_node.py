@@ -93,7 +93,7 @@ def named(luns: Sequence[SessionLun], names: Sequence[str]) -> list[tuple[Sessio
     )
     return [
         (lun, names[lun.lun - 1] if 0 < lun.lun <= len(names) else next(free))
-        for lun in sorted(luns, key=lambda one: one.lun)
+        for lun in sorted(luns, key=lambda disk: disk.lun)
     ]
 
 

@@ -72,7 +72,7 @@ class Initiator:
 
     def session(self, iface: str) -> IscsiSession | None:
         """The session that was made through this iface."""
-        return next((one for one in lio_kernel.sessions(self.sys) if one.iface == iface), None)
+        return next((session for session in lio_kernel.sessions(self.sys) if session.iface == iface), None)
 
     def log_in(
         self, iface: str, initiator: str, target: str, port: int, chap: ChapCredentials | None
@@ -144,7 +144,7 @@ class Initiator:
                 sid=session.sid,
                 initiator=session.initiator,
             ),
-            lambda: all(one.sid != session.sid for one in lio_kernel.sessions(self.sys)),
+            lambda: all(other.sid != session.sid for other in lio_kernel.sessions(self.sys)),
             timeout=Deadline.fixed(GONE_SECONDS),
             every=0.05,
             last_seen=lambda: result.describe() if result else Text("iscsiadm did not exit"),
@@ -170,7 +170,7 @@ class Initiator:
     def ifaces(self, lab: str) -> list[str]:
         """The lab's ifaces, from records and sessions alike."""
         mine = f"{PREFIX}.{lab}."
-        names = {one.iface for one in lio_kernel.sessions(self.sys)}
+        names = {session.iface for session in lio_kernel.sessions(self.sys)}
         for root in self.roots:
             names.update(path.name for path in root.glob("ifaces/*"))
             names.update(path.name for path in root.glob("nodes/*/*/*"))

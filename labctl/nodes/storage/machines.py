@@ -81,8 +81,8 @@ def _config(paths: LabPaths) -> File:
 def _login_files(lab: LabSpec) -> list[File]:
     text, chap = driver.login_record(lab), lab.storage.chap
     if chap and chap.mutual_userid and chap.mutual_password:
-        own = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}
-        lines = "".join(f"node.session.auth.{key} = {value}\n" for key, value in own.items())
+        mutual = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}
+        lines = "".join(f"node.session.auth.{key} = {value}\n" for key, value in mutual.items())
         text = text.replace("# END RECORD", f"{lines}# END RECORD")
     return [
         File(driver.record_file(lab), text.encode(), mode=0o600),

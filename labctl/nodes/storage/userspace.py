@@ -98,13 +98,13 @@ def _units(lab: LabSpec) -> list[File]:
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
         key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
-        own = load_family(lab.family).units[key] if key else path.name
-        files.append(File(f"{UNITS}/{own}", path.read_bytes()))
+        unit = load_family(lab.family).units[key] if key else path.name
+        files.append(File(f"{UNITS}/{unit}", path.read_bytes()))
         # Where `systemctl disable` does not remove it.
         files += [
-            File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{own}")
+            File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{unit}")
             for name in UNIT_NAMES.get(key, ())
-            if name != own
+            if name != unit
         ]
     return files
 

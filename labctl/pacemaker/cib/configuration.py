@@ -208,9 +208,9 @@ class CibConfiguration:
             and is_true(op.get("enabled", "true"))
         )
         op = next(matching, ET.Element("op"))
-        own = [CibPair(key, value, op) for key, value in op.items()]
+        attributes = [CibPair(key, value, op) for key, value in op.items()]
         defaults = self.pairs(self.element.find("op_defaults"), META, context)
-        return CibOptions([*own, *self.pairs(op, META, context), *defaults])
+        return CibOptions([*attributes, *self.pairs(op, META, context), *defaults])
 
     def _operations(self, primitive: ET.Element) -> Iterator[ET.Element]:
         """An operation hides its template's of the same name and role (template_op_key() in complex.c)."""

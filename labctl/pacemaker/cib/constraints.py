@@ -75,8 +75,8 @@ class ResourceLink:
 
 def constrained(cib: CibConfiguration, item: ET.Element) -> tuple[str, ...]:
     """The resources that a location or ticket constraint names."""
-    own = cib.referred(item.attrib["rsc"]) if item.get("rsc") else []
-    return (*own, *(name for group in _sets(cib, item) for name in group.names))
+    direct = cib.referred(item.attrib["rsc"]) if item.get("rsc") else []
+    return (*direct, *(name for group in _sets(cib, item) for name in group.names))
 
 
 def named_nodes(item: ET.Element) -> list[str]:
@@ -100,7 +100,7 @@ def locations(
             scores = {node: score(item.get("score", "0"))}
             yield LocationScores(item, item, resources, scores, is_certain, _role(role))
         rules = cib.rules(item)
-        for own, rule in zip(item.iterfind("rule"), rules, strict=True):
+        for element, rule in zip(item.iterfind("rule"), rules, strict=True):
             verdicts = {node: rule.holds(context) for node, context in nodes.items()}
             weights = {
                 node: _weight(rule.element, nodes[node]) for node in nodes if verdicts[node] is not False
@@ -108,7 +108,7 @@ def locations(
             read = [*rule.attributes(), *filter(None, [rule.element.get("score-attribute")])]
             yield LocationScores(
                 item,
-                own if rules[1:] else item,
+                element if rules[1:] else item,
                 resources,
                 {node: weight or 0 for node, weight in weights.items()},
                 is_certain and None not in (*verdicts.values(), *weights.values()),
@@ -181,17 +181,19 @@ def _sets(cib: CibConfiguration, item: ET.Element) -> Iterator[_Set]:
 
 
 def _colocations(cib: CibConfiguration, item: ET.Element) -> Iterator[ResourceLink]:
-    def link(own: Sequence[str], other: Sequence[str], weight: int, *roles: str | None) -> ResourceLink:
+    def link(
+        dependents: Sequence[str], other: Sequence[str], weight: int, *roles: str | None
+    ) -> ResourceLink:
         to_promote, promoted = (role in PROMOTED for role in roles)
         name = item.get("id", "")
         return ResourceLink(
-            "with", name, tuple(own), tuple(other), weight, promoted, to_promote, element=item
+            "with", name, tuple(dependents), tuple(other), weight, promoted, to_promote, element=item
         )
 
     weight, sets = score(item.get("score", "0")), list(_sets(cib, item))
     if item.get("rsc"):
-        own, other = (cib.referred(item.get(key, "")) for key in ("rsc", "with-rsc"))
-        yield link(own, other, weight, item.get("rsc-role"), item.get("with-rsc-role"))
+        followers, other = (cib.referred(item.get(key, "")) for key in ("rsc", "with-rsc"))
+        yield link(followers, other, weight, item.get("rsc-role"), item.get("with-rsc-role"))
     for group in sets:
         inner, role = score(group.element.get("score", str(weight))), group.element.get("role")
         if group.sequential and inner < 0:
@@ -210,7 +212,7 @@ def _orderings(cib: CibConfiguration, item: ET.Element) -> Iterator[ResourceLink
         """The ordering, and its inverse if that is the one about starting."""
         inverse = {"stop": "start", "demote": "promote"}
         if is_true(item.get("symmetrical", "true")) and set(actions) <= set(inverse):
-            first, then, actions = then, first, tuple(inverse[each] for each in reversed(actions))
+            first, then, actions = then, first, tuple(inverse[action] for action in reversed(actions))
         promoted, to_promote = (action == "promote" for action in actions)
         starts = set(actions) <= {"start", "promote"}
         name = item.get("id", "")

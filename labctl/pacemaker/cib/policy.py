@@ -284,5 +284,5 @@ def fence_targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[s
     is_listed = parameters.get("pcmk_host_check") not in ("none", "dynamic-list", "status")
     if is_listed and (listed := fence_hosts(parameters)):
         return list(listed)
-    own = re.findall(r"[^\s,;]+", " ".join(parameters.get(key, "") for key in TARGET_PARAMETERS).lower())
-    return [node for node in nodes if node.lower() in own] or list(nodes)
+    named = re.findall(r"[^\s,;]+", " ".join(parameters.get(key, "") for key in TARGET_PARAMETERS).lower())
+    return [node for node in nodes if node.lower() in named] or list(nodes)

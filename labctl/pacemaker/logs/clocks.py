@@ -41,18 +41,22 @@ def settle_zones(
         host: sorted((record.at, record.zone) for record in records if record.zone is not None)[::20]
         for host, records in hosts.items()
     }
-    anywhere = sorted(sample for source in (samples, stated) for own in source.values() for sample in own)
+    anywhere = sorted(
+        sample for source in (samples, stated) for of_host in source.values() for sample in of_host
+    )
     if not (anywhere or zones):
         for record in local if hour else ():
             record.at += HOUR * (record.at >= hour + HOUR or (record.at >= hour and record in repeated))
         return False
     for host, records in hosts.items():
-        own, zone = samples[host], zones.get(host)
-        if zone and any(offset not in (_offset(zone, at), _offset(zone, at, 1)) for at, offset in own):
+        host_samples, zone = samples[host], zones.get(host)
+        if zone and any(
+            offset not in (_offset(zone, at), _offset(zone, at, 1)) for at, offset in host_samples
+        ):
             zone = None  # the daemons have run with another one
-        if not (own or zone or stated[host]):
+        if not (host_samples or zone or stated[host]):
             zone = next(iter(zones.values()), None)
-        known = own or stated[host] or anywhere
+        known = host_samples or stated[host] or anywhere
         offset = partial(_offset, zone) if zone else partial(nearest, known)
         for record in (record for record in records if record.local is not None):
             at = record.at
@@ -135,8 +139,8 @@ def correct_skews(hosts: Mapping[str, Sequence[LogRecord]]) -> tuple[str, dict[s
     }
 
     def differences(host: str, known: Mapping[LoggedEvent, float]) -> Samples:
-        own = anchors[host]
-        return _confirmed(sorted((at, at - known[key]) for key, at in own.items() if key in known))
+        of_host = anchors[host]
+        return _confirmed(sorted((at, at - known[key]) for key, at in of_host.items() if key in known))
 
     def agreement(host: str) -> tuple[int, int]:
         others = (differences(other, anchors[host]) for other in hosts)

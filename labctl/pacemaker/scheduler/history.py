@@ -146,7 +146,9 @@ class SimulatedCib:
         entry = self._add(node, history, suffix, operation, interval, code=code, expected=code)
         entry.set("op-digest", _digest(options))
         # Old versions have other ids, so the earlier result of this operation may still be there.
-        history[:] = [own for own in history if own is entry or not _has_result_of(own, operation, interval)]
+        history[:] = [
+            other for other in history if other is entry or not _has_result_of(other, operation, interval)
+        ]
 
     def record_failure(self, node: str, resource: str, operation: str, interval: int, count: str) -> None:
         """An action has failed; a monitor has found the resource stopped. count: its new fail count.
@@ -203,10 +205,16 @@ class SimulatedCib:
     def _existing(self, node: str, name: str) -> ET.Element | None:
         """Old versions of Pacemaker record an anonymous instance with its number."""
         histories = [
-            own for own in self._histories(node) if primitive_of(own.get("id", "")) == primitive_of(name)
+            history
+            for history in self._histories(node)
+            if primitive_of(history.get("id", "")) == primitive_of(name)
         ]
         same = [history for history in histories if history.get("id") == name]
-        active = [own for own in histories if name == primitive_of(name) and _may_run(ResourceRecord(own))]
+        active = [
+            history
+            for history in histories
+            if name == primitive_of(name) and _may_run(ResourceRecord(history))
+        ]
         return next(iter([*active, *same]), None)
 
     def _history(self, node: str, primitive: ET.Element) -> ET.Element:
@@ -239,7 +247,9 @@ def action_options(action: ET.Element) -> dict[str, str]:
     A name that begins with a digit has an element of its own (hash2smartfield() in lib/common/nvpair.c).
     """
     block = next(action.iter("attributes"), action)
-    return block.attrib | {own.get("name", ""): own.get("value", "") for own in block.iterfind("param")}
+    return block.attrib | {
+        parameter.get("name", ""): parameter.get("value", "") for parameter in block.iterfind("param")
+    }
 
 
 def count_failures_by_operation(cib: ET.Element) -> None:

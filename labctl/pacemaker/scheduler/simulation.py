@@ -92,7 +92,9 @@ def _action(element: ET.Element) -> str:
 
 def _active_nodes(element: ET.Element, where: dict[str, set[str]]) -> set[str]:
     """The nodes of a status element. Adds it and its children to `where`."""
-    inner = [_active_nodes(each, where) for each in element if each.tag in ("resource", "group", "clone")]
+    inner = [
+        _active_nodes(member, where) for member in element if member.tag in ("resource", "group", "clone")
+    ]
     if element.tag == "resource":
         active = element.get("role") in STARTED
         nodes = {node.get("name", "") for node in element.iterfind("node")} if active else set()

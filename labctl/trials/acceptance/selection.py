@@ -239,7 +239,9 @@ class Selection:
 
     def _mention_known_failures(self, untried: Sequence[Combination], chosen: Combination) -> None:
         families = dict.fromkeys(
-            one.family for one in untried if one.family != chosen.family and _failed(one)
+            rejection.family
+            for rejection in untried
+            if rejection.family != chosen.family and _failed(rejection)
         )
         self._progress.notes.extend(
             Text(
@@ -290,9 +292,9 @@ def _enabled() -> bool:
 
 def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
     """The error of the first candidate that had an image, else of the last, with a line for each other."""
-    main = next((one for one in rejections if one.check != IMAGE), rejections[-1])
+    main = next((rejection for rejection in rejections if rejection.check != IMAGE), rejections[-1])
     error = main.error
-    others = [one.line for one in rejections if one is not main]
+    others = [rejection.line for rejection in rejections if rejection is not main]
     error.details = Joined("\n", filter(None, [error.details, *others]))
     if main.check == IMAGE or not isinstance(error, ActionFailed):
         return error

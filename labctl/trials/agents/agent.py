@@ -101,13 +101,13 @@ class AgentUnderTest:
     ) -> dict[str, Any]:
         """The input of guest/scripts/run_agent.py for these actions."""
         name = instance or self.configuration.instance_ids[0]
-        one = ResourceInstance(self.name, self.metadata, self.configuration, self.site, host, name)
+        simulated = ResourceInstance(self.name, self.metadata, self.configuration, self.site, host, name)
         planned = {
             action: [
                 {
                     "action": "monitor" if call.action == PROBE else call.action,
-                    "environment": one.environment(call),
-                    "timeout": one.timeout(call),
+                    "environment": simulated.environment(call),
+                    "timeout": simulated.timeout(call),
                 }
                 for call in calls(action, self.configuration)
                 if notify or not call.notification
@@ -119,7 +119,7 @@ class AgentUnderTest:
 
     def run_plan(self, host: AgentTestNode, plan: dict[str, Any], *argv: str, repeats: int = 1) -> RunResult:
         """Run a command that uses the runner, and calls each action at most `repeats` times."""
-        seconds = sum(call["timeout"] for each in plan["actions"].values() for call in each)
+        seconds = sum(call["timeout"] for calls in plan["actions"].values() for call in calls)
         command = ["env", f"AGENT_PLAN={json.dumps(plan)}", *argv]
         self.unfinished.add(host)
         result = self.engine.node(host.name).run(command, timeout=repeats * seconds + GRACE, check=False)

@@ -73,7 +73,7 @@ class AgentTestCluster:
         def seen() -> str:
             if last is None:
                 return Text("The cluster has no quorum or does not respond.")
-            roles = (f"{node}: {each.role}" for each in last.active for node in each.nodes)
+            roles = (f"{node}: {instance.role}" for instance in last.active for node in instance.nodes)
             return ", ".join(roles) or Text("the resource is stopped")
 
         deadline = Deadline(timeout or self.transition_seconds + STEP_SECONDS, self.agent.engine)
@@ -85,9 +85,9 @@ class AgentTestCluster:
         return found
 
     def _raise_failures(self, now: AgentResourceState, tolerated: Collection[str]) -> None:
-        for one in now.failures:
-            if one.task not in tolerated:
-                raise ActionFailed(_describe(one), details=one.reason)
+        for failure in now.failures:
+            if failure.task not in tolerated:
+                raise ActionFailed(_describe(failure), details=failure.reason)
         # Fencing erases a node's history, including the failed stop that caused it.
         for host in self.hosts if "stop" not in tolerated else ():
             if host != self.powered_off and host.uname not in now.view.healthy:
@@ -197,7 +197,8 @@ class AgentTestCluster:
         self.set_meta("target-role", "Stopped", now.configured)
         self.set_meta("maintenance", "false", now.configured)
         return self._await_members(
-            Text("the cluster to stop the resource"), lambda now: all(each.blocked for each in now.active)
+            Text("the cluster to stop the resource"),
+            lambda now: all(instance.blocked for instance in now.active),
         )
 
     def delete(self, stopped: AgentResourceState) -> None:

@@ -41,17 +41,23 @@ def parse_log(node: str, log: str) -> list[Notification]:
 
 def judge(notifications: Sequence[Notification]) -> str:
     """Return the success message, or raise ActionFailed with one line for each kind that failed."""
-    problems = {each.kind: _problem(each) for each in reversed(notifications) if each.code != 0}
+    problems = {
+        notification.kind: _problem(notification)
+        for notification in reversed(notifications)
+        if notification.code != 0
+    }
     if problems:
         raise ActionFailed(Joined("\n", [problems[kind] for kind in sorted(problems)]))
     if not notifications:
         raise ActionFailed(Text("the agent received no notifications"))
-    kinds = ", ".join(sorted({each.kind for each in notifications}))
+    kinds = ", ".join(sorted({notification.kind for notification in notifications}))
     return Text("notify exited with 0 for every notification: {kinds}", kinds=kinds)
 
 
-def _problem(one: Notification) -> Text:
-    if one.code is None:
-        return Text("the {kind} notification on {node} timed out", kind=one.kind, node=one.node)
-    values = {"kind": one.kind, "node": one.node, "code": one.code}
+def _problem(notification: Notification) -> Text:
+    if notification.code is None:
+        return Text(
+            "the {kind} notification on {node} timed out", kind=notification.kind, node=notification.node
+        )
+    values = {"kind": notification.kind, "node": notification.node, "code": notification.code}
     return Text("the {kind} notification on {node} exited with {code}; expected 0", **values)

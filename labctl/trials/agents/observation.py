@@ -68,36 +68,36 @@ class AgentResourceState:
         """Pacemaker deletes a cancelled monitor from the history, but keeps one that a stop has ended."""
         for instance in self.active:
             history = self._operations(instance.nodes[0], instance.id)
-            current = [each for each in history if "_last_failure_" not in each.id]
-            if current and max(current, key=lambda each: each.call).interval:
+            current = [operation for operation in history if "_last_failure_" not in operation.id]
+            if current and max(current, key=lambda operation: operation.call).interval:
                 return True
         return False
 
     def was_probed(self, node: str) -> bool:
-        return any(each.call != PENDING for each in self._operations(node))
+        return any(operation.call != PENDING for operation in self._operations(node))
 
     @property
     def active(self) -> list[Resource]:
-        return [each for each in self.view.resources if is_ours(each.id) and each.nodes]
+        return [instance for instance in self.view.resources if is_ours(instance.id) and instance.nodes]
 
     @property
     def nodes(self) -> list[str]:
         """The node of each active instance."""
-        return [node for each in self.active for node in each.nodes]
+        return [node for instance in self.active for node in instance.nodes]
 
     @property
     def promoted(self) -> list[str]:
-        return [node for each in self.active if is_promoted(each) for node in each.nodes]
+        return [node for instance in self.active if is_promoted(instance) for node in instance.nodes]
 
     @property
     def failures(self) -> list[ActionFailure]:
         """crm_mon also lists degraded results, which are no failures."""
-        ours = (each for each in self.view.failures if is_ours(each.resource))
-        return [each for each in ours if "degraded" not in each.status.lower()]
+        ours = (failure for failure in self.view.failures if is_ours(failure.resource))
+        return [failure for failure in ours if "degraded" not in failure.status.lower()]
 
     @property
     def has_fail_count(self) -> bool:
-        return any(is_ours(each.resource) for each in self.view.counts)
+        return any(is_ours(count.resource) for count in self.view.counts)
 
     @property
     def attributes(self) -> dict[Attribute, str]:
@@ -154,9 +154,11 @@ class AgentResourceState:
         if instance.failed or len(instance.nodes) != 1:
             return False
         operations = self._operations(instance.nodes[0], instance.id)
-        if not operations or any(each.call == PENDING and not each.interval for each in operations):
+        if not operations or any(
+            operation.call == PENDING and not operation.interval for operation in operations
+        ):
             return False
-        last = max(operations, key=lambda each: each.call)
+        last = max(operations, key=lambda operation: operation.call)
         expected = RUNS_PROMOTED if is_promoted(instance) else RUNS_UNPROMOTED
         return last.interval > 0 and int(last.code) in expected
 

@@ -107,7 +107,7 @@ class AgentTestRequest:
                 details=Text("Use one of: {names}", names=", ".join(MODES)),
                 code="agent.invalid_mode",
             )
-        possible = [each for each in _modes_for(options) if mode in (None, each)]
+        possible = [candidate for candidate in _modes_for(options) if mode in (None, candidate)]
         if not possible:
             names = ", ".join(sorted(options.keys() & CLONE_OPTIONS))
             raise UsageError(
@@ -198,7 +198,10 @@ def resource_xml(
         monitors.append({"interval": f"{PROMOTED_MONITOR_SECONDS}s", "role": "Promoted"})
     once = ("start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from")
     operations = []
-    for name, values in [*(("monitor", each) for each in monitors), *((n, {"interval": "0s"}) for n in once)]:
+    for name, values in [
+        *(("monitor", monitor) for monitor in monitors),
+        *((n, {"interval": "0s"}) for n in once),
+    ]:
         timeout = f"{metadata.timeout(name) * 1000:.0f}ms"
         operations.append(
             {**values, "id": f"{ID}-{name}-{values['interval']}", "name": name, "timeout": timeout}

@@ -28,7 +28,9 @@ class Roles:
             {host.uname for host in cluster.hosts},
             Text("no instance is promoted, because the agent sets no promotion score"),
         )
-        host = self._repeat("promote", next(each for each in cluster.settle().active if is_promoted(each)))
+        host = self._repeat(
+            "promote", next(instance for instance in cluster.settle().active if is_promoted(instance))
+        )
         cluster.settle()
         return host.name, Text(
             "the resource is promoted here, monitor exits with 8, and promote can be repeated"
@@ -41,7 +43,7 @@ class Roles:
         host = cluster.host(before.promoted[0])
         cluster.await_successor(before)
         cluster.ban(host, promoted=True)
-        nodes = [each.uname for each in cluster.hosts]
+        nodes = [host.uname for host in cluster.hosts]
         after = cluster.wait(
             Text("the promoted role to leave {node}", node=host.name),
             lambda now: (
@@ -49,7 +51,7 @@ class Roles:
             ),
             final=True,
         )
-        for instance in [each for each in after.active if not is_promoted(each)][:1]:
+        for instance in [instance for instance in after.active if not is_promoted(instance)][:1]:
             self._repeat("demote", instance)
         cluster.lift_ban()
         cluster.settle()
@@ -58,7 +60,7 @@ class Roles:
         )
 
     def recover(self) -> Outcome:
-        return self.steps.fail(next(each for each in self._settle().active if is_promoted(each)))
+        return self.steps.fail(next(instance for instance in self._settle().active if is_promoted(instance)))
 
     def _settle(self) -> AgentResourceState:
         if self.steps.agent.configuration.mode != "promotable":

@@ -144,10 +144,10 @@ def try_actions(agent: AgentUnderTest, host: AgentTestNode) -> str:
             "as {mode}, monitor exits with 7 before start, 0 after start, and 7 after stop",
             mode=mode_name(configuration.mode),
         )
-        return Joined("\n", [passed, *(describe_refusal(*each) for each in refusals.items())])
-    if len({str(each) for each in refusals.values()}) == 1:
+        return Joined("\n", [passed, *(describe_refusal(*pair) for pair in refusals.items())])
+    if len({str(refusal) for refusal in refusals.values()}) == 1:
         raise next(iter(refusals.values()))
-    raise ActionFailed(Joined("\n", [describe_refusal(*each) for each in refusals.items()]))
+    raise ActionFailed(Joined("\n", [describe_refusal(*pair) for pair in refusals.items()]))
 
 
 def describe_refusal(mode: Mode, refusal: ConfigurationRefused) -> Text:

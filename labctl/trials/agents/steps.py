@@ -183,7 +183,7 @@ class AgentTestSteps:
         self.cluster.observe()  # finds a node that is still there
         # The old promoted instance may need a repair. Pacemaker would fence its node again and again.
         self.cluster.ban(host, probe=configuration.mode != "promotable")
-        others = [each.uname for each in self.cluster.hosts if each != host]
+        others = [other.uname for other in self.cluster.hosts if other != host]
         after = self.cluster.wait(
             Text("{node} to be fenced, and the resource to run on another node", node=host.name),
             lambda now: now.is_running(configuration, others) and now.is_promoted(configuration),

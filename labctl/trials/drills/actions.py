@@ -162,7 +162,7 @@ class ClusterActions:
     def standby(self, node: str) -> contextlib.AbstractContextManager[None]:
         """Keep a node in standby during the block. One that is already in standby stays so."""
         name, view = self.members.node_name(node), self.members.roster.view
-        if view and any(one.name == name and one.standby for one in view.nodes):
+        if view and any(member.name == name and member.standby for member in view.nodes):
             return contextlib.nullcontext()
         where = ("crm_standby", "--node", name)
         return self.setting((*where, "--update", "on"), (*where, "--delete"))
@@ -172,6 +172,10 @@ class ClusterActions:
         resource, host = resource_of(self.service), self.members.node_name(self.service_node)
         clone = self.watchlist.clone_of(resource)
         if clone and clone.unique and (view := self.members.view()):  # its instances have their own ids
-            own = [one for one in view.resources if primitive_of(one.id) == resource and host in one.nodes]
-            resource = max(own, key=lambda one: one.is_promoted).id if own else resource
+            instances = [
+                instance
+                for instance in view.resources
+                if primitive_of(instance.id) == resource and host in instance.nodes
+            ]
+            resource = max(instances, key=lambda instance: instance.is_promoted).id if instances else resource
         self.members.run("crm_resource", "--fail", "--resource", resource, "--node", host)

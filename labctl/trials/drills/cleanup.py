@@ -53,7 +53,7 @@ def load(paths: LabPaths) -> CleanupRecord | None:
     """Return the record, or None if there is nothing to clean up."""
     try:
         raw = json.loads(paths.drill.read_text())
-        undo = tuple(Undo(each["node"], tuple(each["argv"])) for each in raw["undo"])
+        undo = tuple(Undo(entry["node"], tuple(entry["argv"])) for entry in raw["undo"])
         return CleanupRecord(raw["drill"], raw["disk"], undo)
     except FileNotFoundError:
         return None
@@ -75,11 +75,11 @@ def end_fault(members: Members, paths: LabPaths) -> list[str]:
     record = load(paths)
     undos = record.undo if record else ()
     steps: list[Callable[[], object]] = [
-        partial(members.on, each.node, *each.argv) for each in undos if each.node
+        partial(members.on, undo.node, *undo.argv) for undo in undos if undo.node
     ]
     if steps:
         steps.append(members.await_cluster)
-    steps += [partial(members.run, *each.argv) for each in undos if not each.node]
+    steps += [partial(members.run, *undo.argv) for undo in undos if not undo.node]
     errors = _run_all(*steps)
     if record and not errors:
         replace(record, undo=()).save(paths)

@@ -135,7 +135,7 @@ class DrillRun:
         began = actions.began
         traces, now = reader.look(from_disk=True), time.time()
         clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_machines else 0.0
-        known = {number for each in earlier.rounds for number in each.lost}
+        known = {number for result in earlier.rounds for number in result.lost}
         outage = testbed.outage(began, now)
         measured = replace(
             rounds.figures(
@@ -149,7 +149,7 @@ class DrillRun:
         if healthy_after is None:
             stopped = rounds.stopped(traces, testbed.running)
             return replace(measured, missing=rounds.missing(traces), stopped=stopped)
-        if any(view.failed for each in traces for view in each.views[-1:]):
+        if any(view.failed for trace in traces for view in trace.views[-1:]):
             with contextlib.suppress(LabError):  # the next round waits for every node anyway
                 self.members.run("crm_resource", "--cleanup")  # so that the next failure is detected as new
         return replace(measured, healthy_after=max(0.0, healthy_after - began))

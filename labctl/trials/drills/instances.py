@@ -84,8 +84,8 @@ def duplicates(traces: Sequence[NodeTrace], watchlist: Watchlist, *, clock_skew:
     """Return all periods in which a resource that is not cloned was active on two nodes."""
     found = []
     for key in sorted(watchlist.singles):
-        own, uncertainty = periods(traces, key, alone=True)
-        found += overlaps(own, clock_skew=clock_skew + uncertainty)
+        of_key, uncertainty = periods(traces, key, alone=True)
+        found += overlaps(of_key, clock_skew=clock_skew + uncertainty)
     return sorted(found, key=lambda overlap: overlap.at)
 
 
@@ -95,15 +95,15 @@ def excesses(
     """Return all periods in which a clone exceeded promoted-max, or promoted-node-max on a node."""
     found: list[PromotionExcess] = []
     for clone in watchlist.promotable:
-        own: list[PromotionExcess] = []
+        excesses: list[PromotionExcess] = []
         for member in clone.members:
             promoted, uncertainty = periods(traces, promoted_key(member))
             least = clock_skew + uncertainty
-            own = own or list(_beyond(clone, promoted, clone.most_promoted, least))
+            excesses = excesses or list(_beyond(clone, promoted, clone.most_promoted, least))
             for trace in traces:
                 here = [period for period in promoted if period.node == trace.node]
-                own = own or list(_beyond(clone, here, clone.most_promoted_per_node, least))
-        found += own
+                excesses = excesses or list(_beyond(clone, here, clone.most_promoted_per_node, least))
+        found += excesses
     return found
 
 
@@ -140,8 +140,11 @@ def promotions(traces: Sequence[NodeTrace], watchlist: Watchlist, began: float) 
     for clone in watchlist.promotable:
         promoted, _ = periods(traces, promoted_key(clone.members[-1]))
         for trace in traces:
-            own = sorted((each for each in promoted if each.node == trace.node), key=lambda each: each.begin)
-            for previous, period in zip([None, *own], own, strict=False):
+            on_node = sorted(
+                (candidate for candidate in promoted if candidate.node == trace.node),
+                key=lambda candidate: candidate.begin,
+            )
+            for previous, period in zip([None, *on_node], on_node, strict=False):
                 if period.begin > began and (not previous or _is_new(traces, previous, period)):
                     found.append(Promotion(clone=clone.id, node=trace.node, seconds=period.begin - began))
     return sorted(found, key=lambda promotion: promotion.seconds)
@@ -153,7 +156,7 @@ def _is_new(traces: Sequence[NodeTrace], previous: ActivePeriod, period: ActiveP
     if period.begin < previous.end:  # another instance on the same node
         return True
     views = [view for trace in traces for view in trace.views if view.answers]
-    known = {each for view in views if view.at < previous.end for each in view.fenced}
+    known = {node for view in views if view.at < previous.end for node in view.fenced}
     return any(
         any(target == node for target, _ in view.fenced - known)
         or (node in view.started.get(resource_of(key), ()) and node not in view.started.get(key, ()))

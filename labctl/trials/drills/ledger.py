@@ -51,7 +51,7 @@ def parse(text: str) -> list[ServiceReply]:
 
 def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Gap:
     """Return the longest gap between replies. begin and end count as replies."""
-    times = [begin, *sorted(each.at for each in answers if begin < each.at < end), end]
+    times = [begin, *sorted(answer.at for answer in answers if begin < answer.at < end), end]
     return max((Gap(*pair) for pair in pairwise(times)), key=lambda gap: gap.seconds)
 
 
@@ -60,7 +60,7 @@ def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
     there: set[int] = set()
     for run in runs:
         there.update(range(run.first, run.last + 1))
-    return sorted({each.number for each in answers} - there)
+    return sorted({answer.number for answer in answers} - there)
 
 
 def interleaved(runs: Sequence[Run]) -> list[Run]:

@@ -50,7 +50,7 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
             Text(
                 "Lab {lab} already has active faults: {faults}.",
                 lab=paths.lab,
-                faults=", ".join(one.id for one in faults),
+                faults=", ".join(fault.id for fault in faults),
             ),
             fix=f"labctl fault heal{flag}",
             code="drill.faults_active",
@@ -65,18 +65,27 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
             tolerated.add("quorum")  # no-quorum-policy
     if all(map(_is_complete, clusters)):
         tolerated.add("nodes.online")  # a node is in standby, or a remote node is not connected
-    if failures := [one for one in examined.failures if one.id not in tolerated]:
+    if failures := [failure for failure in examined.failures if failure.id not in tolerated]:
         raise ActionFailed(
             Text("Cannot start a drill because lab {lab} is not healthy.", lab=paths.lab),
             details=Joined(
                 "\n",
-                [Text("{node}: {what}", node=one.node or paths.lab, what=one.message) for one in failures],
+                [
+                    Text("{node}: {what}", node=failure.node or paths.lab, what=failure.message)
+                    for failure in failures
+                ],
             ),
             fix=f"labctl validate{flag}",
             code="drill.lab_unhealthy",
         )
-    for one in examined.failures:
-        say(Text("continuing despite {check}: {message}", check=one.id, message=one.message))
+    for tolerated_failure in examined.failures:
+        say(
+            Text(
+                "continuing despite {check}: {message}",
+                check=tolerated_failure.id,
+                message=tolerated_failure.message,
+            )
+        )
 
 
 def _is_complete(roster: Roster) -> bool:
@@ -84,4 +93,4 @@ def _is_complete(roster: Roster) -> bool:
     view = roster.view
     if view is None or view.maintenance or any(node.maintenance or node.unclean for node in view.nodes):
         return False
-    return all(one.name in view.healthy for one in roster.members if one.machine)
+    return all(member.name in view.healthy for member in roster.members if member.machine)

@@ -70,12 +70,14 @@ def figures(
     clock_skew: see labctl.trials.drills.trace.overlaps.
     """
     promotions = instances.promotions(traces, watchlist, began)
-    views = sorted((view for each in traces for view in each.views if view.answers), key=lambda view: view.at)
+    views = sorted(
+        (view for trace in traces for view in trace.views if view.answers), key=lambda view: view.at
+    )
     before = [view for view in views if view.at < began]
     after = [view for view in views if view.at >= began]
-    everyone = frozenset(each.node for each in traces)
+    everyone = frozenset(trace.node for trace in traces)
     failed = {name for view in before for name in view.failed}
-    fenced = {one for view in before for one in view.fenced}
+    fenced = {node for view in before for node in view.fenced}
     noticing = [view for view in after if view.healthy != everyone or view.failed - failed]
     fencing = [view for view in after if view.fenced - fenced]
     noticed_at = noticing[0].at if noticing else None
@@ -112,7 +114,7 @@ def _first_fencing(views: Sequence[TracedView], known: Set[tuple[str, str]]) -> 
 
 def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: str) -> float | None:
     """The first promotion of the service, if it is promotable; else the latest of all clones' first ones."""
-    first = {each.clone: each.seconds for each in reversed(promotions)}
+    first = {promotion.clone: promotion.seconds for promotion in reversed(promotions)}
     clone = watchlist.clone_of(resource_of(service))
     return first.get(clone.id) if clone and clone.promotable else max(first.values(), default=None)
 
@@ -120,7 +122,7 @@ def _promoted(promotions: Sequence[Promotion], watchlist: Watchlist, service: st
 def missing(traces: Sequence[NodeTrace]) -> tuple[str, ...]:
     """Return the nodes outside the largest quorate partition; all nodes if there is no quorum."""
     seen = max((view.healthy for view in quorate(traces)), key=len, default=frozenset[str]())
-    return tuple(each.node for each in traces if each.node not in seen)
+    return tuple(trace.node for trace in traces if trace.node not in seen)
 
 
 def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, ...]:

@@ -147,7 +147,7 @@ def reattach(actions: ClusterActions, step: DrillStep) -> None:
 def lose_cib(actions: ClusterActions, step: DrillStep) -> None:
     """Start a node first and without its CIB. It must receive the CIB from the other nodes."""
     [node] = step.nodes
-    others = [each for each in actions.nodes if each != node]
+    others = [other for other in actions.nodes if other != node]
     with actions.stopping(*actions.nodes):
         actions.stop(*actions.nodes)
         actions.members.on(node, "sh", "-c", f"rm -f {CIB}/cib*")

@@ -137,7 +137,9 @@ def _named(resource_name: str, watchlist: Watchlist, members: Members) -> str:
     if resource_name not in names:
         raise unknown(Text("resource"), resource_name, names, code="resource.not_found")
     watched, view = watchlist.keys[resource_name], members.view()
-    if view and any(primitive_of(one.id) == resource_of(watched) and one.disabled for one in view.resources):
+    if view and any(
+        primitive_of(instance.id) == resource_of(watched) and instance.disabled for instance in view.resources
+    ):
         flag = lab_flag(members.full_lab.name)
         raise UsageError(
             Text("Resource {resource} is disabled.", resource=resource_name),
@@ -150,7 +152,7 @@ def _named(resource_name: str, watchlist: Watchlist, members: Members) -> str:
 def _await_service(reader: TraceReader, watched: str, lab: str, fix: str) -> tuple[str, ...]:
     """Wait until the service runs, and return the keys of all instances. Raises ActionFailed."""
     is_running = reader.await_healthy([watched], timeout=FORM_SECONDS) is not None
-    views = [each.view for each in reader.look() if each.view]
+    views = [trace.view for trace in reader.look() if trace.view]
     started = views[0].started if views else {}
     if is_running:
         return tuple(key for key, nodes in started.items() for _ in nodes) or (watched,)

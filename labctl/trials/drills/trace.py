@@ -74,7 +74,7 @@ class NodeTrace:
 
 def quorate(traces: Iterable[NodeTrace]) -> list[TracedView]:
     """Return the current views of the nodes that have quorum."""
-    return [each.view for each in traces if each.view and each.view.quorate]
+    return [trace.view for trace in traces if trace.view and trace.view.quorate]
 
 
 def parse(
@@ -146,11 +146,11 @@ def overlaps(periods: Iterable[ActivePeriod], *, clock_skew: float = 0.0) -> lis
     by_resource: dict[str, list[ActivePeriod]] = {}
     for period in periods:
         by_resource.setdefault(period.resource, []).append(period)
-    for resource, own in by_resource.items():
-        for one, other in combinations(sorted(own, key=lambda period: period.begin), 2):
-            both = min(one.end, other.end) - max(one.begin, other.begin)
-            if one.node != other.node and both > clock_skew:
-                found.append(Overlap(resource, (one.node, other.node), other.begin, both))
+    for resource, of_resource in by_resource.items():
+        for earlier, other in combinations(sorted(of_resource, key=lambda period: period.begin), 2):
+            both = min(earlier.end, other.end) - max(earlier.begin, other.begin)
+            if earlier.node != other.node and both > clock_skew:
+                found.append(Overlap(resource, (earlier.node, other.node), other.begin, both))
     return sorted(found, key=lambda overlap: overlap.at)
 
 

@@ -125,7 +125,7 @@ class TraceReader:
         found = self.await_(Text("the cluster to become healthy"), steady, timeout=timeout)
         if found is None:
             return None
-        changes = [each.views[-1].at for each in found if each.views]
+        changes = [trace.views[-1].at for trace in found if trace.views]
         return max(changes, default=since)
 
     def close(self) -> None:

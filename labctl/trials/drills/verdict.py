@@ -77,9 +77,9 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
 def _faults(outcome: DrillOutcome) -> CheckResult:
     """Check that every fault was injected and healed."""
     errors = [
-        Text("fault {number} ({test}) failed: {error}", **_round_values(each), error=each.error)
-        for each in outcome.rounds
-        if each.error
+        Text("fault {number} ({test}) failed: {error}", **_round_values(result), error=result.error)
+        for result in outcome.rounds
+        if result.error
     ]
     good = Text("faults injected and healed: {count}", count=len(outcome.rounds))
     return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
@@ -119,10 +119,10 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
             resource=overlap.resource,
             nodes=_abbreviated(overlap.nodes),
             seconds=overlap.seconds,
-            **_round_values(each),
+            **_round_values(result),
         )
-        for each in outcome.rounds
-        for overlap in each.overlaps
+        for result in outcome.rounds
+        for overlap in result.overlaps
     ]
     problems += [
         Text("{node} wrote to the disk at the same time as another node", node=run.node)
@@ -135,7 +135,7 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
 
 
 def _promoted(outcome: DrillOutcome) -> CheckResult:
-    found = [(excess, each) for each in outcome.rounds for excess in each.excesses]
+    found = [(excess, result) for result in outcome.rounds for excess in result.excesses]
     problems = [
         Text(
             "clone {clone} had {count} promoted instances (on {nodes}; allowed: {allowed}) for"
@@ -145,9 +145,9 @@ def _promoted(outcome: DrillOutcome) -> CheckResult:
             nodes=_abbreviated(list(dict.fromkeys(excess.nodes))),
             allowed=excess.allowed,
             seconds=excess.seconds,
-            **_round_values(each),
+            **_round_values(result),
         )
-        for excess, each in found
+        for excess, result in found
     ]
     good = Text("no clone had more promoted instances than allowed")
     hint = f"labctl why {found[0][0].clone}{lab_flag(outcome.lab)}" if found else ""
@@ -155,22 +155,22 @@ def _promoted(outcome: DrillOutcome) -> CheckResult:
 
 
 def _members(outcome: DrillOutcome) -> CheckResult:
-    absent = {node: each for each in outcome.rounds for node in each.missing}
+    absent = {node: result for result in outcome.rounds for node in result.missing}
     problems = [
         Text(
             "{node} did not rejoin the cluster after fault {number} ({test})",
             node=node,
-            **_round_values(each),
+            **_round_values(result),
         )
-        for node, each in absent.items()
+        for node, result in absent.items()
     ]
     problems += [
-        Text("the cluster did not recover after fault {number} ({test})", **_round_values(each))
-        for each in outcome.rounds
-        if each.healthy_after is None and not (each.missing or each.stopped)
+        Text("the cluster did not recover after fault {number} ({test})", **_round_values(result))
+        for result in outcome.rounds
+        if result.healthy_after is None and not (result.missing or result.stopped)
     ]
     good = Text("all nodes rejoined the cluster")
-    if powered_on := sorted({node for each in outcome.rounds for node in each.switched_on}):
+    if powered_on := sorted({node for result in outcome.rounds for node in result.switched_on}):
         good = Text(
             "all nodes rejoined the cluster; the drill powered on {nodes}, which fencing had left off",
             nodes=_abbreviated(powered_on),
@@ -179,10 +179,10 @@ def _members(outcome: DrillOutcome) -> CheckResult:
 
 
 def _resources(outcome: DrillOutcome) -> CheckResult:
-    absent = {name: each for each in outcome.rounds for name in each.stopped}
+    absent = {name: result for result in outcome.rounds for name in result.stopped}
     problems: list[str] = []
-    for key, each in absent.items():
-        values = {"resource": resource_of(key), **_round_values(each)}
+    for key, last_round in absent.items():
+        values = {"resource": resource_of(key), **_round_values(last_round)}
         if key == resource_of(key):
             problems.append(
                 Text("resource {resource} did not recover after fault {number} ({test})", **values)
@@ -201,10 +201,11 @@ def _answers(outcome: DrillOutcome) -> CheckResult:
         )
     problems = [
         Text(
-            "the service is running but does not respond after fault {number} ({test})", **_round_values(each)
+            "the service is running but does not respond after fault {number} ({test})",
+            **_round_values(result),
         )
-        for each in outcome.rounds
-        if each.unresponsive
+        for result in outcome.rounds
+        if result.unresponsive
     ]
     good = Text("the service responded again after every fault")
     return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
@@ -218,9 +219,9 @@ def _left(outcome: DrillOutcome) -> CheckResult:
     )
 
 
-def _round_values(each: Round) -> dict[str, object]:
+def _round_values(result: Round) -> dict[str, object]:
     """Return the template values that identify a round."""
-    return {"number": each.step.number, "test": each.step.test}
+    return {"number": result.step.number, "test": result.step.test}
 
 
 def _abbreviated(items: Sequence[str]) -> str:

@@ -55,10 +55,10 @@ def watchlist_of(configuration: str) -> Watchlist:
     if cib is None:
         return Watchlist()
     promotable = {member for clone in clones if clone.promotable for member in clone.members}
-    own = {item.get("id", "") for item in primitives(cib)}
+    primitive_ids = {item.get("id", "") for item in primitives(cib)}
     keys, unsuitable = {}, set()
     for name, resource in cib.resources().items():
-        if (members := cib.members(resource)) and members[-1] in own:
+        if (members := cib.members(resource)) and members[-1] in primitive_ids:
             keys[name] = promoted_key(members[-1]) if members[-1] in promotable else members[-1]
         else:
             unsuitable.add(name)

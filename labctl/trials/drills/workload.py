@@ -90,5 +90,5 @@ class Workload:
 def in_caller_environment(command: Sequence[str]) -> list[str]:
     """Wrap the user's command to run in the current directory and with the caller's PYTHONPATH."""
     path = os.environ.get("PYTHONPATH")
-    own = ["--unset=PYTHONPATH"] if path is None else [f"PYTHONPATH={path}"]
-    return ["env", f"--chdir={Path.cwd()}", *own, *command]
+    python_path = ["--unset=PYTHONPATH"] if path is None else [f"PYTHONPATH={path}"]
+    return ["env", f"--chdir={Path.cwd()}", *python_path, *command]

@@ -74,7 +74,9 @@ def test_nodes_and_access(user):
         node["hostname"]: [node["addresses"][name] for name in networks] for node in status["nodes"]
     }
     assert (status["state"], status["cluster"]["found"]) == ("up", "ha_cluster_lab")
-    assert [each["id"] for each in status["cluster"]["resources"]] == [f"fence-{node}" for node in ALL]
+    assert [resource["id"] for resource in status["cluster"]["resources"]] == [
+        f"fence-{node}" for node in ALL
+    ]
     assert user("echo hostname | ./lab ssh node3").endswith("node3.example.com")
 
     user.write("FILE", "there and back")
@@ -107,7 +109,9 @@ def test_results_for_scripts(user):
     assert user.json("./lab up")["changed"] is False
     report = user.json("./lab validate --junit validate.xml")
     assert (report["failed"], failed(report)) == (0, set())
-    assert sorted(junit_names(user.home / "validate.xml")) == sorted(each["id"] for each in report["checks"])
+    assert sorted(junit_names(user.home / "validate.xml")) == sorted(
+        check["id"] for check in report["checks"]
+    )
     assert set(json.loads(user("./lab schema validate"))["required"]) <= report.keys()
 
     assert "Online" in user(text.command("crm_mon -1"))
@@ -143,9 +147,9 @@ def test_waiting_for_a_failover(user):
     assert second != first
 
     events = user.json(page("explanation/failover.md").command("status --events"))["events"]
-    kinds = [(each["kind"], each["about"].partition(".")[0]) for each in events]
+    kinds = [(event["kind"], event["about"].partition(".")[0]) for event in events]
     assert {("left", first), ("fenced", first)} <= set(kinds)
-    starts = [each["node"] for each in events if (each["kind"], each["about"]) == ("started", "app")]
+    starts = [event["node"] for event in events if (event["kind"], event["about"]) == ("started", "app")]
     assert starts[:2] == [first + FQDN, second + FQDN]
     pcs(user, "resource delete app")
 
@@ -180,7 +184,7 @@ def test_why(user):
 def test_faults(user):
     kinds, cut, split, heal = page("how-to/faults.md").section("Faults").commands()
     documented = [row[0].strip("`") for row in page("how-to/faults.md").section("Kinds").rows()[1:]]
-    assert sorted(each["kind"] for each in user.json(kinds)["kinds"]) == sorted(documented)
+    assert sorted(kind["kind"] for kind in user.json(kinds)["kinds"]) == sorted(documented)
 
     boot = user.lab.started("node3")
     assert user.json(cut)["fault"]["nodes"] == ["node3"]
@@ -189,7 +193,7 @@ def test_faults(user):
     user("./lab wait node node3", "./lab wait idle")
 
     fault = user.json(split)["fault"]["id"]
-    assert [each["id"] for each in user.json("./lab status")["faults"]] == [fault]
+    assert [fault["id"] for fault in user.json("./lab status")["faults"]] == [fault]
     refused(user.run("./lab snapshot create", code=FAILED), FAILED, error="snapshot.faults_active")
     for node in ("node1", "node3"):
         wait_until(
@@ -210,7 +214,7 @@ def test_snapshots(user):
     )
     write = "./lab exec node1 -- sh -c 'echo {} | tee /root/note | dd of=/dev/sdc conv=fsync'"
     user(write.format("saved"), create)
-    notes = {each["name"]: each["note"] for each in user.json(listing)["snapshots"]}
+    notes = {snapshot["name"]: snapshot["note"] for snapshot in user.json(listing)["snapshots"]}
     assert (notes.keys(), notes["before"]) == ({"fresh", "before"}, "a note")
 
     user(write.format("later"))
@@ -218,7 +222,7 @@ def test_snapshots(user):
     assert user.json(restore)["quorate"]
     assert user("./lab exec node1 -- cat /root/note") == "saved"
     assert user("./lab exec node2 -- head -c 5 /dev/sdc") == "saved"
-    assert "later" not in [each["id"] for each in user.json("./lab status")["cluster"]["resources"]]
+    assert "later" not in [resource["id"] for resource in user.json("./lab status")["cluster"]["resources"]]
 
     user(delete)
     refused(user.run(restore, code=USAGE), USAGE, error="snapshot.not_found")
@@ -230,9 +234,9 @@ def test_agent(user):
     text = page("how-to/agents.md")
     report = user.json(text.command("--junit agent.xml") + " -o seconds=3600")
     steps = [row[0].strip("`") for row in text.section("Steps").rows()[1:]]
-    reported = [each["id"] for each in report["checks"]]
+    reported = [check["id"] for check in report["checks"]]
     assert (sorted(reported), junit_names(user.home / "agent.xml")) == (sorted(steps), reported)
-    skipped = [each["id"] for each in report["checks"] if each["status"] != "passed"]
+    skipped = [check["id"] for check in report["checks"] if check["status"] != "passed"]
     assert skipped == [f"agent.{step}" for step in ("clone", "promote", "demote", "recover", "notify")]
     assert (report["modes"], failed(report)) == (["primitive"], set())
     assert "labctl-agent-test" not in user("./lab exec node1 -- pcs resource config")

@@ -82,7 +82,7 @@ def test_a_saved_image_on_another_host(user):
             user(page("how-to/troubleshooting.md").command("doctor --report"))
             text = (user.home / "report.json").read_text()
             report = json.loads(text)
-            assert [each["passed"] for each in report["verdicts"]] == [True]
+            assert [verdict["passed"] for verdict in report["verdicts"]] == [True]
             assert (list(report["labs"]), report["build_logs"]) == ([user.lab.name], {})
             assert "PRIVATE KEY" not in text
         finally:

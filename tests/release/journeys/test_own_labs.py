@@ -74,5 +74,5 @@ def test_own_cluster(user):
     status = user.json("./lab status")
     assert status["cluster"]["found"] == "shop"
     assert [node["member_name"] for node in status["nodes"]] == ["node1", "node2"]
-    assert [each["id"] for each in status["cluster"]["resources"]] == ["fence-node1", "fence-node2"]
+    assert [resource["id"] for resource in status["cluster"]["resources"]] == ["fence-node1", "fence-node2"]
     assert dos(user.json(up)) == []

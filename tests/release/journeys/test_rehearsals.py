@@ -26,7 +26,7 @@ def test_drills(user):
     assert 1 < fault["gap"] < fault["whole"]
     assert (report["acknowledged"] > 0, report["lost"]) == (True, 0)
     documented = set(re.findall(r"^\| `(drill\.\w+)`", text.markdown, re.MULTILINE))
-    assert {each["id"]: each["status"] for each in report["checks"]} == dict.fromkeys(
+    assert {check["id"]: check["status"] for check in report["checks"]} == dict.fromkeys(
         documented - {"drill.promoted"}, "passed"
     )
 
@@ -45,8 +45,10 @@ def test_twin(user):
 
     def placement():
         cluster = user.json("./lab status")["cluster"]
-        [storefront] = [each["nodes"] for each in cluster["resources"] if each["id"] == "storefront"]
-        [promoted] = [each["promoted"] for each in cluster["clones"] if each["id"] == "db-clone"]
+        [storefront] = [
+            resource["nodes"] for resource in cluster["resources"] if resource["id"] == "storefront"
+        ]
+        [promoted] = [clone["promoted"] for clone in cluster["clones"] if clone["id"] == "db-clone"]
         return storefront, promoted
 
     command, *shown, _ = text.section("2. Import it").blocks("console")[0].splitlines()

@@ -166,7 +166,7 @@ class TestLearner:
         assert "labctl snapshot restore before-change" in user(debrief)
         assert user.json(start_next)["exercise"]["id"] == "day1/network"
 
-        results = {each["id"]: each["status"] for each in user.json("./lab check --all")["checks"]}
+        results = {check["id"]: check["status"] for check in user.json("./lab check --all")["checks"]}
         assert results[name] == "passed"
         user("./lab down", text.command("progress export"), "mkdir results", "mv kim.json results")
         [student] = user.json(text.command("progress report results/"))["students"]
@@ -218,9 +218,9 @@ def test_a_class(teacher):
         teacher(text.command("class heal"))
         student.see(node="node2", state="online")
 
-    assert [(each["state"], each["done"]) for each in teacher.json("labctl class status")["students"]] == [
-        ("running", 1)
-    ]
+    assert [
+        (student["state"], student["done"]) for student in teacher.json("labctl class status")["students"]
+    ] == [("running", 1)]
     assert steps(teacher.json("labctl class down")) == [("remove", None)]
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.1", urlsplit(links["teacher"]).port), 10)

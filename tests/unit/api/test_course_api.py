@@ -238,7 +238,7 @@ def test_watch_can_be_cancelled(course):
 
 def test_hints_come_one_at_a_time(course):
     shown = [course.hint() for _ in range(3)]
-    assert [(one.hints, one.exhausted) for one in shown] == [
+    assert [(result.hints, result.exhausted) for result in shown] == [
         (["one"], False),
         (["one", "two"], False),
         (["one", "two"], True),
@@ -251,7 +251,10 @@ def test_solve_waits_for_pcsd_and_reports_each_step(course, engine, seen):
     seen.clear()
     [step] = course.solve().steps
     assert (step.command, step.all_nodes) == ("solve node2.example.com", True)
-    assert [(one.node, one.stdout) for one in step.outputs] == [("node1", "solved\n"), ("node2", "solved\n")]
+    assert [(output.node, output.stdout) for output in step.outputs] == [
+        ("node1", "solved\n"),
+        ("node2", "solved\n"),
+    ]
     assert [type(event) for event in seen] == [results.StepStarted, *[results.StepFinished] * 2]
     on_node1 = [call.arguments[0] for call in engine.calls if (call.method, call.node) == ("run", "node1")]
     assert [pcs.AWAIT in argv for argv in on_node1] == [True, False]
@@ -278,13 +281,17 @@ def test_debrief_and_finish(course, directory):
 
 
 def test_next_steps_name_what_is_left(paths):
-    course, day1 = Lab("x").course(), [each.id for each in catalog.load().of_day("day1")]
+    course, day1 = Lab("x").course(), [exercise.id for exercise in catalog.load().of_day("day1")]
 
     def after(*names):
         passed = {name: ExerciseRecord(passed="2026-01-01") for name in names}
         progress.change(paths, lambda now: now.model_copy(update={"exercises": passed}))
         steps = course.next_steps(names[-1])
-        return steps.day_complete, bool(steps.skipped), [each.target for each in steps.suggestions]
+        return (
+            steps.day_complete,
+            bool(steps.skipped),
+            [suggestion.target for suggestion in steps.suggestions],
+        )
 
     assert after("day1/time") == (False, False, ["day1"])
     assert after("day1/add-remove") == (False, False, ["path"])
@@ -320,7 +327,7 @@ def test_the_commands_follow_an_exercise_into_a_second_lab(course, directory, pa
 def test_the_list_keeps_the_released_keys_and_languages(course):
     document = course.exercises().document("ko")
     assert list(document) == ["lab", "active", "exercises", "active_lab", "student"]
-    gfs2 = next(each for each in document["exercises"] if each["id"] == "day3/gfs2")
+    gfs2 = next(exercise for exercise in document["exercises"] if exercise["id"] == "day3/gfs2")
     assert list(gfs2) == ["id", "title", "state", "hints", "solved", "needs", "path", "minutes", "stage"]
     assert (gfs2["title"].isascii(), gfs2["needs"].isascii()) == (False, True)
 

@@ -46,9 +46,13 @@ def test_an_invalid_file_is_not_skipped(tmp_path):
 
 def test_each_exercise_gets_the_lab_that_it_needs():
     choice = LabChoice(family="debian")
-    assert all(choice.options_for(each) == {"family": "debian"} for each in IN_DEFAULT_LAB[::8])
-    assert {choice.options_for(each)["mode"] for each in IN_MACHINES} == {"vm"}
-    assert {choice.options_for(each)["scenario"] for each in IN_SCENARIOS} == {"qdevice", "dr", "booth"}
+    assert all(choice.options_for(exercise) == {"family": "debian"} for exercise in IN_DEFAULT_LAB[::8])
+    assert {choice.options_for(exercise)["mode"] for exercise in IN_MACHINES} == {"vm"}
+    assert {choice.options_for(exercise)["scenario"] for exercise in IN_SCENARIOS} == {
+        "qdevice",
+        "dr",
+        "booth",
+    }
 
 
 def test_with_mode_vm_exercises_share_one_lab():

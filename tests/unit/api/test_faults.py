@@ -115,7 +115,7 @@ def test_the_json_documents(engine, capsys):
     }  # fmt: skip
     engine.script(["sh"], RunResult(("sh",), 0, "", ""))
     listed = document("list")
-    assert [one["id"] for one in listed["active"]] == ["freeze-1"]
-    assert [one["kind"] for one in listed["kinds"] if one["lacks"]] == ["clock"]
+    assert [fault["id"] for fault in listed["active"]] == ["freeze-1"]
+    assert [kind["kind"] for kind in listed["kinds"] if kind["lacks"]] == ["clock"]
     refuses(capsys, ["fault", "heal", "freeze-2"], USAGE, "fault.not_found")
     assert document("heal") == {"lab": "x", "healed": ["freeze-1"]}

@@ -101,7 +101,7 @@ def test_up_leaves_the_task_of_an_exercise_to_the_student(
         assert ("labctl up --until all" in capsys.readouterr().err) is (until is not Until.ALL)
     else:
         Lab.up("x")
-    assert [(each.until, each.repair) for each in requests] == [(until, repair)]
+    assert [(request.until, request.repair) for request in requests] == [(until, repair)]
 
 
 def test_up_builds_everything_of_a_new_lab(requests):
@@ -187,7 +187,8 @@ def test_only_a_new_lab_gets_the_selected_family(monkeypatch):
 def test_web_has_the_options_of_up():
     commands = reference.commands()
     of_up, of_web = (
-        {(each.name, *each.opts) for each in commands[f"labctl {name}"].params} for name in ("up", "web")
+        {(parameter.name, *parameter.opts) for parameter in commands[f"labctl {name}"].params}
+        for name in ("up", "web")
     )
     assert of_up - of_web == {("dry_run", "--dry-run")}
 

@@ -161,13 +161,13 @@ def test_snapshots_are_listed_in_korean(
     paths = known_lab()
     assert run(["snapshot", "list"]) == 0
     assert "labctl snapshot create" in capsys.readouterr().out
-    one = snapshots.Snapshot(
+    snapshot = snapshots.Snapshot(
         name="fresh", lab="default", created="2020-01-01T00:00:00+00:00", family="debian", image="i",
         images=(), nodes={"node1": "", "node2": ""}, until="all", storage="none", quorate=True, names=(),
         size=2**20, bytes=1, entries=1, note=capture.BY_UP,
     )  # fmt: skip
     monkeypatch.setattr(snapshots, "names", lambda _: ["fresh"])
-    monkeypatch.setattr(snapshots, "load", lambda *_: one)
+    monkeypatch.setattr(snapshots, "load", lambda *_: snapshot)
     assert run(["snapshot", "list"]) == 0
     told = capsys.readouterr().out
     for word in ("스냅샷", "경과", "크기", "노드 2개, 쿼럼 있음", "labctl up이 만듦"):

@@ -116,8 +116,8 @@ def test_unsupported_faults_name_their_fix(connection: LabConnection, engine: Fa
 
 def test_a_network_without_the_node(connection: LabConnection) -> None:
     """No card at all would stand for everybody's."""
-    own = [node.model_copy(update={"interfaces": node.interfaces[:1]}) for node in connection.lab.nodes]
-    less = replace(connection, lab=connection.lab.model_copy(update={"nodes": tuple(own)}))
+    nodes = [node.model_copy(update={"interfaces": node.interfaces[:1]}) for node in connection.lab.nodes]
+    less = replace(connection, lab=connection.lab.model_copy(update={"nodes": tuple(nodes)}))
     refused(less, Fault("cut", ("node1",), networks=("storage",)))
     refused(less, Fault("cut", between="node1/node2", networks=("storage",)))
 
@@ -161,12 +161,12 @@ def test_amounts() -> None:
 def test_inject_list_and_heal(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     begun = client.inject(connection, Fault("freeze", ("node2.example.com",)))
     assert (begun.fault.nodes, begun.left) == (("node2",), None)
-    assert [one.id for one in faults.active(connection.paths)] == [begun.id]
+    assert [fault.id for fault in faults.active(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "frozen"
     with pytest.raises(LabError) as caught:
         faults.heal(connection.paths, ["freeze-99"])
     assert caught.value.exit_code == USAGE
-    assert [one.id for one in faults.heal(connection.paths)] == [begun.id]
+    assert [fault.id for fault in faults.heal(connection.paths)] == [begun.id]
     assert engine.observe()["node2"].state == "on"
     assert faults.active(connection.paths) == faults.heal(connection.paths) == ()
 
@@ -229,7 +229,7 @@ def test_a_failed_heal_is_retried_and_logged_once(
         broken.setattr(engine, "thaw", refuses)
         client.inject(connection, Fault("freeze", ("node1",), seconds=0.1))
         wait_until("several attempts", lambda: len(tried) > 2, timeout=20)
-        assert [one.trouble for one in faults.active(connection.paths)] == ["no"]
+        assert [fault.trouble for fault in faults.active(connection.paths)] == ["no"]
     wait_until("its end", lambda: not faults.active(connection.paths), timeout=20)
     assert len([line for line in caplog.messages if "cannot be healed" in line]) == 1
 
@@ -245,11 +245,13 @@ def left_by_a_former_daemon(
     connection: LabConnection, engine: FakeEngine, power: Power, **description
 ) -> None:
     """A record, and a daemon that starts."""
-    own = FaultServer(connection.paths, DaemonAccess(engine, power))
-    one = ActiveFault("power-off-1", Fault("power-off", ("node1",)), time.time(), None, boot=own._boot)
-    save(connection.paths, replace(one, **description))
+    fault_server = FaultServer(connection.paths, DaemonAccess(engine, power))
+    active_fault = ActiveFault(
+        "power-off-1", Fault("power-off", ("node1",)), time.time(), None, boot=fault_server._boot
+    )
+    save(connection.paths, replace(active_fault, **description))
     stop = threading.Event()
-    threading.Thread(target=own.watch, args=(stop,), daemon=True).start()
+    threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()
     wait_until("the daemon to look", lambda: power.asked or not faults.active(connection.paths), timeout=20)
     stop.set()
 
@@ -288,10 +290,10 @@ def test_every_kind_has_a_description_and_an_example() -> None:
 
 def test_a_link_between_groups(connection: LabConnection) -> None:
     both = flows(connection, Fault("cut", between="node1/node2,node3", networks=("internal",)))
-    one, others = (mac("node1", "eth1"),), (mac("node2", "eth1"), mac("node3", "eth1"))
-    assert [(flow.senders, flow.receivers) for flow in both] == [(one, others), (others, one)]
+    isolated, others = (mac("node1", "eth1"),), (mac("node2", "eth1"), mac("node3", "eth1"))
+    assert [(flow.senders, flow.receivers) for flow in both] == [(isolated, others), (others, isolated)]
     [current] = flows(connection, Fault("cut", between="node1/node2", one_way=True, networks=("internal",)))
-    assert current.senders == one
+    assert current.senders == isolated
 
 
 def test_each_fault_has_its_own_nft_table() -> None:
@@ -321,5 +323,5 @@ def test_the_released_names_and_keywords_work(connection, engine, server) -> Non
     assert isinstance(frozen, faults.Active)
     assert (frozen.fault.words, frozen.trouble, frozen.left > 0) == ("freeze node2", "", True)
     assert faults.names_of(faults=faults.active(places=places)) == "freeze-1 (freeze node2)"
-    assert [one.id for one in faults.heal(places=places, ids=[frozen.id], pace=1.0)] == [frozen.id]
+    assert [fault.id for fault in faults.heal(places=places, ids=[frozen.id], pace=1.0)] == [frozen.id]
     assert engine.observe()["node2"].state == "on"

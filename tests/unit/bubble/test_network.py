@@ -19,5 +19,7 @@ def test_nft_takes_the_rules() -> None:
     rules = ruleset(["192.168.122.1/24", "10.1.0.1/16"])
     show = 'printf %s "$0" | nft -f - && nft list ruleset'
     listed = run(["unshare", "--net", "--", "sh", "-c", show, rules], timeout=20).stdout
-    for own in ("192.168.122.0/24", "10.1.0.0/16"):
-        assert f"ip saddr {own} ip daddr != {{ {own}, 224.0.0.0/4 }} masquerade" in " ".join(listed.split())
+    for subnet in ("192.168.122.0/24", "10.1.0.0/16"):
+        assert f"ip saddr {subnet} ip daddr != {{ {subnet}, 224.0.0.0/4 }} masquerade" in " ".join(
+            listed.split()
+        )

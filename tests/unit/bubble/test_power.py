@@ -31,7 +31,7 @@ def test_power_switches_the_node_and_reports_its_state(
         assert json.loads(capsys.readouterr().out) == {"lab": "x", "node": "node1", "power": state}
         assert engine.is_on("node1") is (state == "on")
     assert engine.called("power_off", "power_on") == [
-        (each, "node1") for each in ("power_off", "power_on", "power_off", "power_on")
+        (action, "node1") for action in ("power_off", "power_on", "power_off", "power_on")
     ]
 
 

@@ -255,16 +255,16 @@ def test_any_input_ends_with_closed_streams_and_no_exception(parts):
 
 
 def test_a_running_agent_sees_changed_exercises(tmp_path):
-    own, there = tmp_path / "own", tmp_path / "instance"
-    (own / ".git").mkdir(parents=True)
-    (own / ".git/secret").touch()
-    spec = SPEC.model_copy(update={"courses": (own,)})
-    (own / "one.yaml").write_text("first")
+    local, there = tmp_path / "own", tmp_path / "instance"
+    (local / ".git").mkdir(parents=True)
+    (local / ".git/secret").touch()
+    spec = SPEC.model_copy(update={"courses": (local,)})
+    (local / "one.yaml").write_text("first")
     [first] = material.unpack(*material.pack(spec), there).courses
-    (own / "one.yaml").write_text("second")
+    (local / "one.yaml").write_text("second")
     material.unpack(*material.pack(spec), there)
     assert {path.name: path.read_text() for path in first.iterdir()} == {"one.yaml": "second"}
-    with (own / "video").open("wb") as large:
+    with (local / "video").open("wb") as large:
         large.truncate(material.MAX_BYTES)
     with raises_code("class.material_too_large"):
         material.pack(spec)
@@ -276,7 +276,7 @@ def test_the_first_labs_family_replaces_only_auto():
             ClassRecord(name="ha", family="debian", lab=LabSettings(family=asked))
         ).settings.family
 
-    assert [family(one) for one in (None, "Auto", "centos")] == ["debian", "debian", "centos"]
+    assert [family(name) for name in (None, "Auto", "centos")] == ["debian", "debian", "centos"]
 
 
 def test_the_smallest_host_limits_a_class():

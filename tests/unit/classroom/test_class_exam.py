@@ -24,7 +24,7 @@ from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write
 def labs(paths):
     roster = [RosterEntry("Kim"), RosterEntry("Lee"), RosterEntry("Oh")]
     record = Store("class").change(lambda new: new.with_roster(roster)[0])
-    return [record.lab_of(each) for each in record.students]
+    return [record.lab_of(student) for student in record.students]
 
 
 @pytest.fixture

@@ -46,8 +46,8 @@ def context(tmp_path_factory):
 def page(context, student, *, as_=None):
     """A client of a student's page or the teacher's, by default with its own token."""
     links = lifecycle.links(context, NAME)
-    urls = {"teacher": links.teacher, **{one.id: one.url for one in links.students}}
-    labs = {one.id: one.lab for one in grades.status(context, NAME).students}
+    urls = {"teacher": links.teacher, **{student.id: student.url for student in links.students}}
+    labs = {student.id: student.lab for student in grades.status(context, NAME).students}
     client = PageClient(urls[student], labs.get(student))
     client.token = urlsplit(urls[as_ or student]).fragment.removeprefix("token=")
     return client
@@ -60,17 +60,17 @@ def refused(client, path="events"):
 
 
 def test_a_link_opens_its_own_page(context):
-    own = page(context, "01")
-    assert own.get("/api/session")["labs"] == [own.lab]
-    assert own.request("GET", "/js/main.js").ok
-    with own.events() as events:
+    student_page = page(context, "01")
+    assert student_page.get("/api/session")["labs"] == [student_page.lab]
+    assert student_page.request("GET", "/js/main.js").ok
+    with student_page.events() as events:
         assert events.until("state")["phase"] == "absent"
 
 
 def test_a_lab_that_the_student_creates_has_the_classs_settings(context):
-    own = page(context, "01")
-    own.get("/api/session")
-    assert new_lab(context, own.lab) == (2, "debian", "userspace")
+    student_page = page(context, "01")
+    student_page.get("/api/session")
+    assert new_lab(context, student_page.lab) == (2, "debian", "userspace")
 
 
 def test_a_link_is_revoked_although_one_read_of_the_class_fails(tmp_path, monkeypatch):
@@ -106,9 +106,15 @@ def test_a_link_opens_no_other_page_or_lab(context):
     assert refused(other) == refused(other, "terminals/node1") == 401
     for path in ("/api/status", "/api/links", "/api/grades.csv"):
         assert page(context, "teacher", as_="01").request("GET", path).status_code == 401
-    own = page(context, "01")
-    assert own.request("GET", f"/api/labs/{other.lab}/snapshots").json()["error"]["code"] == "lab.not_found"
-    assert own.request("GET", f"/api/%2e%2e/%2e%2e/02/api/labs/{other.lab}/snapshots").status_code == 404
+    student_page = page(context, "01")
+    assert (
+        student_page.request("GET", f"/api/labs/{other.lab}/snapshots").json()["error"]["code"]
+        == "lab.not_found"
+    )
+    assert (
+        student_page.request("GET", f"/api/%2e%2e/%2e%2e/02/api/labs/{other.lab}/snapshots").status_code
+        == 404
+    )
 
 
 @pytest.mark.parametrize("headers", [{"Host": "example.test"}, {"Origin": "http://example.test"}])
@@ -118,10 +124,10 @@ def test_another_host_or_origin_is_refused(context, headers):
 
 def test_the_student_sees_the_teacher_come_and_go(context):
     with page(context, "01").events() as events:
-        events.until("visitors", lambda one: one["count"] == 0)
+        events.until("visitors", lambda message: message["count"] == 0)
         with page(context, "01", as_="teacher").terminal("node1"):
-            events.until("visitors", lambda one: one["count"] == 1)
-        events.until("visitors", lambda one: one["count"] == 0)
+            events.until("visitors", lambda message: message["count"] == 1)
+        events.until("visitors", lambda message: message["count"] == 0)
 
 
 def test_renewing_a_link_closes_its_page_and_no_other(context):
@@ -176,7 +182,7 @@ def test_the_printed_links_are_the_students_rows_without_formulas(context, capsy
     class_output.links(links)
     out, err = capsys.readouterr()
     rows = list(csv.reader(out.splitlines(), csv.excel_tab))
-    assert [row[2] for row in rows] == [one.url for one in links.students]
+    assert [row[2] for row in rows] == [student.url for student in links.students]
     assert rows[0][1] == "'=Kim"
     assert links.teacher in err.split()
 
@@ -186,13 +192,13 @@ def test_up_says_which_exercises_the_labs_can_run(tmp_path, nodes, runs_the_core
     (tmp_path / "r.csv").write_text("name\nKim\n")
     (file := tmp_path / "c.yaml").write_text(json.dumps({"roster": "r.csv", "lab": {"nodes": nodes}}))
     planned = lifecycle.up(Context(state_dir=tmp_path / "state"), file, overcommit=True, dry_run=True)
-    assert {not one.needs for one in planned.exercises if one.core} == {runs_the_core}
+    assert {not exercise.needs for exercise in planned.exercises if exercise.core} == {runs_the_core}
 
 
 def test_a_failed_action_names_each_students_error(context):
     teacher = page(context, "teacher")
     job = teacher.act(step="heal", students=["01", "02"])
-    assert {one["id"]: one["error"]["code"] for one in job["outcomes"]} == dict.fromkeys(
+    assert {outcome["id"]: outcome["error"]["code"] for outcome in job["outcomes"]} == dict.fromkeys(
         ("01", "02"), "lab.not_found"
     )
     assert teacher.act(step="exercise", name="nothing")["error"]["code"] == "exercise.not_found"
@@ -210,16 +216,16 @@ def test_a_removed_student_has_grades_but_no_link(context):
 
 
 def test_a_dry_run_changes_nothing_and_capacity_is_checked_first(tmp_path):
-    own, file = Context(state_dir=tmp_path / "state"), tmp_path / "c.yaml"
+    class_context, file = Context(state_dir=tmp_path / "state"), tmp_path / "c.yaml"
     (tmp_path / "r.csv").write_text("name\n" + "Kim\n" * 999)
     file.write_text(json.dumps({"roster": "r.csv", "lab": {"nodes": 16}}))
-    planned = lifecycle.up(own, file, overcommit=True, dry_run=True)
-    assert len({one.lab for one in planned.students if one.step == "start"}) == 999
-    assert not own.state_dir.exists()
+    planned = lifecycle.up(class_context, file, overcommit=True, dry_run=True)
+    assert len({student.lab for student in planned.students if student.step == "start"}) == 999
+    assert not class_context.state_dir.exists()
     with raises_code("class.no_capacity"):
-        lifecycle.up(own, file)
+        lifecycle.up(class_context, file)
     with raises_code("class.not_found"):
-        grades.status(own, "class")
+        grades.status(class_context, "class")
 
 
 def test_a_second_up_or_down_is_refused(context):

@@ -94,9 +94,9 @@ def test_a_student_number_loses_only_a_zero_fraction(read, saved, number):
 @pytest.mark.parametrize("stored", ["2701", "2701.0"])
 def test_a_stored_number_matches_with_and_without_a_fraction(stored):
     record, _ = ClassRecord(name="c").with_roster([RosterEntry("Kim", stored)])
-    assert [one.id for one in record.select(["2701"]) + record.select(["2701.0"])] == ["01", "01"]
+    assert [student.id for student in record.select(["2701"]) + record.select(["2701.0"])] == ["01", "01"]
     changed, absent = record.with_roster([RosterEntry("Kim", "2701")])
-    assert ([(one.id, one.number) for one in changed.students], absent) == ([("01", "2701")], [])
+    assert ([(student.id, student.number) for student in changed.students], absent) == ([("01", "2701")], [])
 
 
 def test_a_long_file_is_refused_without_reading_all_rows(read, monkeypatch):
@@ -166,20 +166,19 @@ def test_students_keep_their_id_and_link_when_the_roster_changes():
         RosterEntry("Kim", "3"),
     ]
     second, absent = first.with_roster(edited)
-    assert [(one.id, one.name, one.number) for one in second.students] == [
+    assert [(student.id, student.name, student.number) for student in second.students] == [
         ("01", "KIM", "1"), ("02", "Kim", "2"), ("03", "Yi", "7"), ("04", "Oh", ""), ("05", "Ahn", ""),
         ("06", "Kim", "3"),
     ]  # fmt: skip
-    assert [one.token for one in second.students[:4]] == [one.token for one in first.students]
-    assert [one.name for one in absent] == ["Oh"]
+    assert [student.token for student in second.students[:4]] == [student.token for student in first.students]
+    assert [entry.name for entry in absent] == ["Oh"]
     assert second.with_roster(edited[::-1])[0] == second
 
 
 def test_a_student_is_selected_by_id_number_or_a_name_of_their_own():
     record, _ = ClassRecord(name="c").with_roster(KOREAN)
-    assert [one.id for one in record.select(["2", "2701", unicodedata.normalize("NFD", "이똠방")])] == [
-        "02", "01", "03",
-    ]  # fmt: skip
+    selected = record.select(["2", "2701", unicodedata.normalize("NFD", "이똠방")])
+    assert [student.id for student in selected] == ["02", "01", "03"]
     with raises_code("class.ambiguous_student"):
         record.select(["김민수"])
     with raises_code("class.student_not_found"):

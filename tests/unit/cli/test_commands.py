@@ -22,13 +22,13 @@ WITHOUT_RESULT = {
 
 
 def below(command, name=""):
-    for word, each in getattr(command, "commands", {}).items():
-        yield f"{name}{word}", each
-        yield from below(each, f"{name}{word} ")
+    for word, subcommand in getattr(command, "commands", {}).items():
+        yield f"{name}{word}", subcommand
+        yield from below(subcommand, f"{name}{word} ")
 
 
 COMMANDS = dict(below(ROOT))
-LEAVES = {name: each for name, each in COMMANDS.items() if not hasattr(each, "commands")}
+LEAVES = {name: command for name, command in COMMANDS.items() if not hasattr(command, "commands")}
 
 
 @pytest.mark.parametrize("name", sorted(LEAVES.keys() - WITHOUT_RESULT))
@@ -67,9 +67,11 @@ def test_the_main_commands_have_examples(name, capsys):
     assert f"\n   labctl {name}" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("name", [name for name, each in LEAVES.items() if each.callback.examples])
+@pytest.mark.parametrize("name", [name for name, command in LEAVES.items() if command.callback.examples])
 def test_examples_use_only_options_that_exist(name):
-    known = {option for each in LEAVES[name].params for option in (*each.opts, *each.secondary_opts)}
+    known = {
+        option for parameter in LEAVES[name].params for option in (*parameter.opts, *parameter.secondary_opts)
+    }
     for example in LEAVES[name].callback.examples:
         words = shlex.split(re.split(r" -- | && | \| ", example)[0])
         assert {word for word in words if word.startswith("--")} <= known | {"--all"}, example

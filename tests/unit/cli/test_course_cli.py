@@ -42,7 +42,7 @@ def test_a_mistake_is_told_with_its_place(tmp_path: Path, capsys: pytest.Capture
     told = capsys.readouterr().err
     assert "ssh.yaml:8: aims: unknown key (did you mean aim?)" in told
     assert run(["exercise", "lint", str(tmp_path), "--json"]) == BAD_FILE
-    codes = {one["code"]: one["line"] for one in json.loads(capsys.readouterr().out)["mistakes"]}
+    codes = {mistake["code"]: mistake["line"] for mistake in json.loads(capsys.readouterr().out)["mistakes"]}
     assert codes == {"unknown-key": 8, "missing": 1}
 
 
@@ -92,9 +92,9 @@ def test_a_guide_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.parametrize("day", guide.days())
 def test_a_guide_names_every_exercise_of_its_day_in_both_languages(day: str) -> None:
-    for each in catalog.load().of_day(day):
+    for exercise in catalog.load().of_day(day):
         for lang in ("en", "ko"):
-            assert each.id in guide.page(day, lang)
+            assert exercise.id in guide.page(day, lang)
 
 
 def test_a_class_report_needs_no_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -115,7 +115,7 @@ def known(tmp_path: Path) -> Callable[..., LabPaths]:
     def made(*ids: str, active: str = "") -> LabPaths:
         paths = lab_paths("default")
         paths.root.mkdir(parents=True)
-        passed_ones = {each: ExerciseRecord(passed="2026-01-01") for each in ids}
+        passed_ones = {exercise_id: ExerciseRecord(passed="2026-01-01") for exercise_id in ids}
         progress.change(
             paths, lambda now: now.model_copy(update={"active": active, "exercises": passed_ones})
         )
@@ -138,7 +138,7 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
     assert result["exercise"] is None
     gfs2 = {"id": "day3/gfs2", "needs": "virtual machines (dlm, lvm)", "lab": "vm", "command": command}
     assert gfs2 in result["skipped"]
-    assert not {each["id"] for each in result["skipped"]}.intersection(IN_CONTAINERS)
+    assert not {exercise["id"] for exercise in result["skipped"]}.intersection(IN_CONTAINERS)
     assert run(["exercise", "day3"]) == OK
     assert "labctl exercise day3 --yes" in capsys.readouterr().out
 

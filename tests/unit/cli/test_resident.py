@@ -81,7 +81,7 @@ class ServedLab:
         """With their workers."""
         processes = psutil.process_iter(["cmdline"])
         wanted = {client.SERVER, str(self.paths.root)}
-        return [each for each in processes if wanted <= set(each.info["cmdline"] or ())]
+        return [process for process in processes if wanted <= set(process.info["cmdline"] or ())]
 
     def await_server(self):
         def listening():
@@ -248,7 +248,7 @@ def test_one_server_starts_and_a_stopped_one_is_in_nobodys_way(lab):
     with (lab.state / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         both = [lab.begin("status", "--json", pass_fds=[lock.fileno()]) for _ in range(2)]
-        [expected] = {each.communicate(timeout=TIMEOUT) for each in both}
+        [expected] = {process.communicate(timeout=TIMEOUT) for process in both}
     server = lab.await_server()
     assert lab.servers() == [server]
     assert server.num_threads() == 1

@@ -124,7 +124,7 @@ def test_a_lab_has_the_same_ports_after_every_start_and_others_have_others(tmp_p
 
     first = asked("one")
     assert first == asked("one")
-    assert [each.first for each in first] == list(range(first[0].first, first[0].first + 4))
+    assert [listener.first for listener in first] == list(range(first[0].first, first[0].first + 4))
     assert len({asked(name)[0].first for name in "abcdefgh"}) > 6
     assert first[1] == BubbleForward(first[1].first, 32767, "192.168.90.120", 22)
 

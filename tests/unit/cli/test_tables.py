@@ -20,7 +20,10 @@ def characters(monkeypatch, width, rows, **options):
     monkeypatch.setattr(streams, "OUT", screen)
     console.table(COLUMNS, rows, **options)
     return [
-        [(each, each.strip() and line.get_style_at_offset(screen, at)) for at, each in enumerate(line.plain)]
+        [
+            (character, character.strip() and line.get_style_at_offset(screen, at))
+            for at, character in enumerate(line.plain)
+        ]
         for line in map(Text.from_ansi, screen.file.getvalue().splitlines())
     ]
 

@@ -28,7 +28,9 @@ def results(exercise, *failed):
     """As a grading without proofs returns them."""
     found = []
     for check in exercise.checks:
-        blocked = any(one.id in check.requires and one.status is not CheckStatus.PASSED for one in found)
+        blocked = any(
+            result.id in check.requires and result.status is not CheckStatus.PASSED for result in found
+        )
         status = CheckStatus.FAILED if check.id in failed else CheckStatus.PASSED
         status = CheckStatus.SKIPPED if blocked or isinstance(check, Proof) else status
         found.append(

@@ -27,7 +27,7 @@ def meaning(scripts, path):
 
 @pytest.mark.parametrize("width", [40, 80])
 def test_wrapped_solutions_mean_the_same(width, tmp_path):
-    scripts = [TRICKY, *(step.run for each in catalog.load().exercises for step in each.solution)]
+    scripts = [TRICKY, *(step.run for exercise in catalog.load().exercises for step in exercise.solution)]
     wrapped = [fold_script(script, width, begun=7) for script in scripts]
     assert wrapped != scripts
     assert meaning(wrapped, tmp_path / "script") == meaning(scripts, tmp_path / "script")

@@ -114,13 +114,13 @@ def commands(engine: FakeEngine, word: str) -> list[tuple[str, str]]:
 
 def statuses(results: list[Any]) -> dict[str, set[str]]:
     found: dict[str, set[str]] = {}
-    for one in results:
-        found.setdefault(one.id, set()).add(one.status.value)
+    for result in results:
+        found.setdefault(result.id, set()).add(result.status.value)
     return found
 
 
 def all_passed(results) -> bool:
-    return all(one.status is CheckStatus.PASSED for one in results)
+    return all(result.status is CheckStatus.PASSED for result in results)
 
 
 # -- grading ----------------------------------------------------------------------------------------
@@ -149,7 +149,7 @@ def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine:
         return RunResult(words, 0, "", "")
 
     engine.script(["systemctl", "reboot"], reboot)
-    [proof] = [one for one in grading.grade(here, made()) if one.id == "reboot"]
+    [proof] = [result for result in grading.grade(here, made()) if result.id == "reboot"]
     assert proof.status is CheckStatus.FAILED
     assert "after a reboot of node2" in proof.message
     assert "is lost, not node2.example.com" in proof.message
@@ -159,7 +159,7 @@ def test_what_builds_upon_a_failure_is_not_tried(here: ExerciseEnv, engine: Fake
     probed(engine, "node3", hostname="lost")
     results = grading.grade(here, made())
     assert statuses(results) == {"name": {"passed", "failed"}, "said": {"skipped"}, "reboot": {"skipped"}}
-    assert "name" in next(one.message for one in results if one.id == "said")
+    assert "name" in next(result.message for result in results if result.id == "said")
     assert commands(engine, "say it") == []
 
 
@@ -206,8 +206,10 @@ def test_a_proof_that_is_cut_off_says_so(
 
 def test_points_and_findings_name_the_labs_own_values(here: ExerciseEnv, engine: FakeEngine) -> None:
     named = {"en": "of {cluster.name}", "ko": "{cluster.name}의 것"}
-    one = check("it", "command", run="say it", equals="no", on=["node1"], found=named) | {"point": named}
-    [found] = grading.grade(here, made(checks=[one]), wait=False)
+    definition = check("it", "command", run="say it", equals="no", on=["node1"], found=named) | {
+        "point": named
+    }
+    [found] = grading.grade(here, made(checks=[definition]), wait=False)
     filled = f"of {LAB.cluster.name}"
     assert (found.expected, found.found) == (filled, (filled,))
     assert found.message == f"Expected: {filled}. Found: {filled}."
@@ -217,9 +219,9 @@ def test_points_and_findings_name_the_labs_own_values(here: ExerciseEnv, engine:
 def test_the_clusters_name_may_be_the_labs_own(
     here: ExerciseEnv, engine: FakeEngine, name: str, good: bool
 ) -> None:
-    one = {**check("it", "cluster", members=list(ALL)), "name": name}
+    definition = {**check("it", "cluster", members=list(ALL)), "name": name}
     near = {"why": TEXT, "steps": [{"on": ["node1"], "run": "x"}], "fails": "it", "says": "x"}
-    [found] = grading.grade(here, made(checks=[one], at_start=["it"], near_miss=[near]))
+    [found] = grading.grade(here, made(checks=[definition], at_start=["it"], near_miss=[near]))
     assert found.failed is not good, found.message
 
 
@@ -227,7 +229,9 @@ def test_a_silent_node_is_told_in_the_learners_language(here: ExerciseEnv, engin
     engine.stop("node3", timeout=1)
     results = grading.grade(here, made(), proofs=False, wait=False)
     [message] = [
-        in_language(one.message, load("ko")) for one in results if one.failed and one.node == "node3"
+        in_language(result.message, load("ko"))
+        for result in results
+        if result.failed and result.node == "node3"
     ]
     assert "전원이 꺼져 있습니다" in message
     assert "switched off" not in message

@@ -19,18 +19,18 @@ from tests.fakes.course import read_exercise
 VARIABLES = variable_names()
 OWN = catalog.load(variables=VARIABLES)
 FAULTS = OWN.find("day4/break-fix")
-WITH_CASES = [each for each in OWN.exercises if each.cases]
+WITH_CASES = [exercise for exercise in OWN.exercises if exercise.cases]
 
 
 @pytest.fixture
 def faults(tmp_path: Path) -> Path:
     """labctl's exercise with two of its cases, as a teacher's. Returns its file."""
-    own = catalog.OWN / "day4" / "break-fix.yaml"
-    path = tmp_path / own.name
-    path.write_text(own.read_text(encoding="utf-8"), encoding="utf-8")
+    built_in = catalog.OWN / "day4" / "break-fix.yaml"
+    path = tmp_path / built_in.name
+    path.write_text(built_in.read_text(encoding="utf-8"), encoding="utf-8")
     cases_of(path).mkdir()
     for name in ("ban", "firewall"):
-        text = (cases_of(own) / f"{name}.yaml").read_text(encoding="utf-8")
+        text = (cases_of(built_in) / f"{name}.yaml").read_text(encoding="utf-8")
         (cases_of(path) / f"{name}.yaml").write_text(text, encoding="utf-8")
     return path
 
@@ -48,8 +48,8 @@ def test_there_are_at_least_twelve_faults_to_find() -> None:
 
 @pytest.mark.parametrize(
     "exercise",
-    [each.in_case(name) for each in WITH_CASES for name in each.cases],
-    ids=lambda each: each.word,
+    [exercise.in_case(name) for exercise in WITH_CASES for name in exercise.cases],
+    ids=lambda exercise: exercise.word,
 )
 def test_a_case_adds_to_its_exercise(exercise: Exercise) -> None:
     whole = OWN.find(exercise.id)
@@ -111,7 +111,7 @@ def test_a_mistake_of_all_cases_is_told_once(faults: Path) -> None:
     text = faults.read_text(encoding="utf-8").replace("at_start: [cause]", "at_start: [caus]")
     faults.write_text(text, encoding="utf-8")
     _, found = read_exercise(faults, variables=VARIABLES)
-    assert [(one.code, one.path, one.where.file) for one in found] == [
+    assert [(mistake.code, mistake.path, mistake.where.file) for mistake in found] == [
         ("reference", ("at_start", 0), str(faults))
     ]
 

@@ -51,7 +51,7 @@ def observed(facts: Mapping[str, NodeFacts | ProbeFailure] | None = None) -> Exe
 
 
 def failing(results: Sequence[CheckResult]) -> list[str]:
-    return [one.message for one in results if one.status is CheckStatus.FAILED]
+    return [result.message for result in results if result.status is CheckStatus.FAILED]
 
 
 # -- from facts -------------------------------------------------------------------------------------
@@ -71,7 +71,7 @@ GOOD = [
 ]
 
 
-@pytest.mark.parametrize("one", GOOD, ids=lambda one: one.type)
+@pytest.mark.parametrize("one", GOOD, ids=lambda definition: definition.type)
 def test_a_healthy_lab_passes(one: Any) -> None:
     results = judge(observed(), one)
     assert failing(results) == []
@@ -86,11 +86,11 @@ def cut_in_two(*quorate: str) -> Mapping[str, NodeFacts | ProbeFailure]:
     ]
     table = dict(recorded.facts("healthy"))
     for name in ALL:
-        own = table[name]
-        assert isinstance(own, NodeFacts)
-        assert own.corosync
-        seen = replace(own.corosync, members=halves[name > "node2"], quorate=name in quorate)
-        table[name] = replace(own, corosync=seen)
+        answer = table[name]
+        assert isinstance(answer, NodeFacts)
+        assert answer.corosync
+        seen = replace(answer.corosync, members=halves[name > "node2"], quorate=name in quorate)
+        table[name] = replace(answer, corosync=seen)
     return table
 
 
@@ -158,93 +158,103 @@ def test_the_fencing_check_needs_one_node_with_a_cluster(recording: str, node: s
 WRONG: list[tuple[Any, Edit, str]] = [
     (
         check("hostname"),
-        lambda own: replace(own, hostname="localhost"),
+        lambda answer: replace(answer, hostname="localhost"),
         "is localhost, not node2.example.com",
     ),
     (
         check("resolve"),
-        lambda own: replace(own, names={**own.names, "node3": ("192.168.100.130",)}),
+        lambda answer: replace(answer, names={**answer.names, "node3": ("192.168.100.130",)}),
         "node3 resolves to 192.168.100.130 instead of 192.168.90.130",
     ),
     (
         check("resolve"),
-        lambda own: replace(own, reach={**own.reach, "192.168.90.130": False}),
+        lambda answer: replace(answer, reach={**answer.reach, "192.168.90.130": False}),
         "node3 (192.168.90.130) does not answer a ping",
     ),
     (
         check("address", networks=["storage"]),
-        lambda own: replace(own, nics={**own.nics, "eth2": replace(own.nics["eth2"], addresses=())}),
+        lambda answer: replace(
+            answer, nics={**answer.nics, "eth2": replace(answer.nics["eth2"], addresses=())}
+        ),
         "192.168.100.120/24, but has no address",
     ),
     (
         check("address", networks=["storage"]),
-        lambda own: replace(own, nics={name: leg for name, leg in own.nics.items() if name != "eth2"}),
+        lambda answer: replace(
+            answer, nics={name: leg for name, leg in answer.nics.items() if name != "eth2"}
+        ),
         "eth2 (network storage) is missing",
     ),
     (
         check("unit", units=["chrony"], active=True),
-        lambda own: replace(own, units={**own.units, "chrony": Unit("chrony", "failed", "enabled")}),
+        lambda answer: replace(answer, units={**answer.units, "chrony": Unit("chrony", "failed", "enabled")}),
         "chrony is failed, not active",
     ),
     (
         check("unit", units=["chrony"], enabled=True),
-        lambda own: replace(own, units={**own.units, "chrony": Unit("chrony", "active", "disabled")}),
+        lambda answer: replace(
+            answer, units={**answer.units, "chrony": Unit("chrony", "active", "disabled")}
+        ),
         "chrony is disabled at boot, not enabled",
     ),
     (
         check("unit", units=["chrony"], enabled=True),
-        lambda own: replace(own, units={"chrony": Unit("chrony", "active", "enabled-runtime")}),
+        lambda answer: replace(answer, units={"chrony": Unit("chrony", "active", "enabled-runtime")}),
         "chrony is enabled-runtime at boot, not enabled",
     ),
     (
         check("unit", units=["firewalld"], active=True),
-        lambda own: replace(own, units={"chrony": Unit("chrony", "active", "enabled")}),
+        lambda answer: replace(answer, units={"chrony": Unit("chrony", "active", "enabled")}),
         "firewalld is not installed",
     ),
     (
         check("unit", units=["firewalld"], active=True),
-        lambda own: replace(own, units={}, silent={"units": "no answer within 5 s"}),
+        lambda answer: replace(answer, units={}, silent={"units": "no answer within 5 s"}),
         "systemd timed out",
     ),
     (
         check("time", server="node4", on=["node2"]),
-        lambda own: replace(own, sources=(TimeSource("192.0.2.1", "?", 0),)),
+        lambda answer: replace(answer, sources=(TimeSource("192.0.2.1", "?", 0),)),
         "no source node4.example.com (192.168.90.140); its sources: 192.0.2.1",
     ),
     (  # it serves the cluster's network only
         check("time", server="node4", on=["node2"]),
-        lambda own: replace(own, sources=(TimeSource("192.168.122.140", "?", 0),)),
+        lambda answer: replace(answer, sources=(TimeSource("192.168.122.140", "?", 0),)),
         "no source node4.example.com (192.168.90.140); its sources: 192.168.122.140",
     ),
     (
         check("time", server="node4", on=["node2"]),
-        lambda own: replace(own, sources=(TimeSource("192.168.90.140", "?", 0),)),
+        lambda answer: replace(answer, sources=(TimeSource("192.168.90.140", "?", 0),)),
         "no response from node4.example.com yet (state ?); is chronyd running there?",
     ),
     (
         check("time", server="node4", on=["node2"]),
-        lambda own: replace(own, sources=(TimeSource("192.168.90.140", "?", 3),)),
+        lambda answer: replace(answer, sources=(TimeSource("192.168.90.140", "?", 3),)),
         "node4.example.com responds, but chronyd needs more samples",
     ),
     (
         check("time", server="node4", on=["node2"]),
-        lambda own: replace(own, stratum=None),
+        lambda answer: replace(answer, stratum=None),
         "chronyd is not responding",
     ),
     (
         check("pcs_hosts", hosts=list(ALL)),
-        lambda own: replace(own, pcs_hosts=("node1.example.com",)),
+        lambda answer: replace(answer, pcs_hosts=("node1.example.com",)),
         "token for node2.example.com, node3.example.com, node4.example.com (only for node1.example.com)",
     ),
-    (check("links", networks=["storage"]), lambda own: own, "link 0 is 192.168.90.120, not 192.168.100.120"),
+    (
+        check("links", networks=["storage"]),
+        lambda answer: answer,
+        "link 0 is 192.168.90.120, not 192.168.100.120",
+    ),
     (
         check("links", networks=["internal", "storage"]),
-        lambda own: own,
+        lambda answer: answer,
         "link 1 is missing; expected address: 192.168.100.120",
     ),
     (
         check("links", networks=["internal"]),
-        lambda own: replace(own, corosync=None),
+        lambda answer: replace(answer, corosync=None),
         "corosync is not responding",
     ),
 ]
@@ -259,25 +269,25 @@ def test_what_is_wrong_on_a_node_is_told_in_words(one: Any, edit: Edit, words: s
     assert results[0].hint == "labctl exec node2 --lab spike -- true"
 
 
-def short_names(own: NodeFacts) -> NodeFacts:
-    assert own.cluster is not None
-    nodes = tuple(replace(node, name=node.name.partition(".")[0]) for node in own.cluster.nodes)
-    return replace(own, cluster=replace(own.cluster, nodes=nodes))
+def short_names(answer: NodeFacts) -> NodeFacts:
+    assert answer.cluster is not None
+    nodes = tuple(replace(node, name=node.name.partition(".")[0]) for node in answer.cluster.nodes)
+    return replace(answer, cluster=replace(answer.cluster, nodes=nodes))
 
 
 OF_CLUSTER: list[tuple[dict[str, Any], Edit, str]] = [
     ({}, view(quorate=False), "no quorum"),
     ({}, view(dc=""), "no DC is elected"),
-    ({"name": "other"}, lambda own: own, "is ha_cluster_lab, not other"),
+    ({"name": "other"}, lambda answer: answer, "is ha_cluster_lab, not other"),
     ({}, short_names, "node1 is in the cluster under its short name instead of node1.example.com"),
     (
         {"members": ["node1", "node2", "node3"]},
-        lambda own: own,
+        lambda answer: answer,
         "node4.example.com is an extra member",
     ),
     (
         {},
-        lambda own: replace(own, cluster=None, corosync=None),
+        lambda answer: replace(answer, cluster=None, corosync=None),
         "no cluster is running on node1, node2, node3, node4",
     ),
 ]
@@ -292,11 +302,11 @@ def test_what_is_wrong_with_the_cluster_is_told_in_words(
 
 
 def test_nodes_that_are_offline_or_unknown() -> None:
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        first, second, third, _ = own.cluster.nodes
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        first, second, third, _ = answer.cluster.nodes
         gone = (first, replace(second, online=False), replace(third, standby=True))
-        return replace(own, cluster=replace(own.cluster, nodes=gone))
+        return replace(answer, cluster=replace(answer.cluster, nodes=gone))
 
     [result] = judge(observed(edited(edit)), check("cluster", members=list(ALL)))
     for words in ("is offline", "is standby", "node4.example.com is not in the cluster"):
@@ -306,19 +316,19 @@ def test_nodes_that_are_offline_or_unknown() -> None:
 def test_a_member_on_which_the_cluster_is_not_started() -> None:
     """The others call it unclean: they have never seen it."""
 
-    def seen(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        first, second, *rest = own.cluster.nodes
+    def seen(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        first, second, *rest = answer.cluster.nodes
         second = replace(second, online=False, unclean=True)
-        return replace(own, cluster=replace(own.cluster, nodes=(first, second, *rest)))
+        return replace(answer, cluster=replace(answer.cluster, nodes=(first, second, *rest)))
 
     table = edited(seen)
     [result] = judge(observed(table), check("cluster", members=list(ALL)))
     assert "node2.example.com is unclean, offline, not online" in result.message
-    own = table["node2"]
-    assert isinstance(own, NodeFacts)
+    node2 = table["node2"]
+    assert isinstance(node2, NodeFacts)
     down = Unit("pacemaker", "inactive", "disabled")
-    table |= {"node2": replace(own, cluster=None, units={**own.units, "pacemaker": down})}
+    table |= {"node2": replace(node2, cluster=None, units={**node2.units, "pacemaker": down})}
     [result] = judge(observed(table), check("cluster", members=list(ALL)))
     assert "the cluster is not started on node2.example.com" in result.message
     assert "unclean" not in result.message
@@ -331,7 +341,9 @@ def test_two_dcs_are_seen() -> None:
 
 
 @pytest.mark.parametrize(
-    "one", [one for one in GOOD if one.type not in ("quorum", "fencing")], ids=lambda one: one.type
+    "one",
+    [definition for definition in GOOD if definition.type not in ("quorum", "fencing")],
+    ids=lambda definition: definition.type,
 )  # the side without quorum may have been fenced
 def test_a_node_that_is_silent_gives_words(one: Any) -> None:
     table = recorded.facts("healthy") | {"node2": ProbeFailure("node2", "off", "it is switched off")}
@@ -343,20 +355,22 @@ def test_a_node_that_is_off_has_to_be_switched_on_before_one_can_look() -> None:
     off = ProbeFailure("node2", "off", NOT_ON[State.OFF])
     frozen = ProbeFailure("node3", "frozen", NOT_ON[State.FROZEN])
     table = recorded.facts("healthy") | {"node2": off, "node3": frozen}
-    hints = {one.node: one.hint for one in judge(observed(table), check("hostname")) if one.failed}
+    hints = {
+        result.node: result.hint for result in judge(observed(table), check("hostname")) if result.failed
+    }
     assert hints == {"node2": "labctl up --lab spike", "node3": "labctl exec node3 --lab spike -- true"}
 
 
 def test_a_long_list_of_problems_is_cut() -> None:
     [result] = judge(
-        observed(edited(lambda own: replace(own, names={}), "node1")), check("resolve", on=["node1"])
+        observed(edited(lambda answer: replace(answer, names={}), "node1")), check("resolve", on=["node1"])
     )
     assert result.message.count(" does not resolve ") == MAX_PROBLEMS
     assert result.message.endswith("more.")
 
 
 def test_the_words_are_korean_when_asked() -> None:
-    table = edited(lambda own: replace(own, hostname="x"), "node1")
+    table = edited(lambda answer: replace(answer, hostname="x"), "node1")
     [result] = judge(observed(table), check("hostname", on=["node1"]))
     assert (
         translate(result.message, load("ko"))
@@ -394,15 +408,17 @@ def test_a_lab_at_rest_is_settled() -> None:
 
 def test_a_cluster_in_transition_is_waited_for() -> None:
     table = edited(
-        lambda own: replace(own, controller="S_TRANSITION_ENGINE" if own.controller == "S_IDLE" else "")
+        lambda answer: replace(
+            answer, controller="S_TRANSITION_ENGINE" if answer.controller == "S_IDLE" else ""
+        )
     )
     assert unsettled(observed(table), []) == "the cluster is still busy"
 
 
 def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
-    def edit(own: NodeFacts) -> NodeFacts:
-        units = {**own.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
-        return view(dc="")(replace(own, units=units))
+    def edit(answer: NodeFacts) -> NodeFacts:
+        units = {**answer.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
+        return view(dc="")(replace(answer, units=units))
 
     assert unsettled(observed(edited(edit)), []) == "the cluster is still busy"
 
@@ -417,7 +433,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
 )
 def test_a_node_that_was_fenced_a_moment_ago_is_waited_for(action: str, age: float, reason: str) -> None:
     event = FenceEvent("node2.example.com", action, "success", at=time.time() - age)
-    table = edited(lambda own: replace(own, cluster=replace(own.cluster, fencings=(event,))))
+    table = edited(lambda answer: replace(answer, cluster=replace(answer.cluster, fencings=(event,))))
     away = {**table, "node2": ProbeFailure("node2", "off", NOT_ON)}
     assert unsettled(observed(away), []) == reason
     assert unsettled(observed(table), []) == ""
@@ -426,11 +442,14 @@ def test_a_node_that_was_fenced_a_moment_ago_is_waited_for(action: str, age: flo
 def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> None:
     silent = {**recorded.facts("healthy"), "node2": ProbeFailure("node2", "off", NOT_ON)}
     fenced = edited(
-        lambda own: replace(
-            own,
+        lambda answer: replace(
+            answer,
             cluster=replace(
-                own.cluster,
-                nodes=tuple(replace(one, unclean=one.name.startswith("node3")) for one in own.cluster.nodes),
+                answer.cluster,
+                nodes=tuple(
+                    replace(member, unclean=member.name.startswith("node3"))
+                    for member in answer.cluster.nodes
+                ),
             ),
         )
     )
@@ -442,12 +461,14 @@ def test_a_node_that_a_proof_took_away_is_missed_until_it_is_online_again() -> N
 
 def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
     def without_node3(*jobs):
-        def edit(own):
-            if own.hostname.startswith("node3"):
-                units = {**own.units, "pacemaker": Unit("pacemaker", "inactive", "enabled", 0.0)}
-                return replace(own, cluster=None, units=units, uptime=50.0, jobs=jobs)
-            nodes = tuple(replace(one, online=not one.name.startswith("node3")) for one in own.cluster.nodes)
-            return replace(own, cluster=replace(own.cluster, nodes=nodes))
+        def edit(answer):
+            if answer.hostname.startswith("node3"):
+                units = {**answer.units, "pacemaker": Unit("pacemaker", "inactive", "enabled", 0.0)}
+                return replace(answer, cluster=None, units=units, uptime=50.0, jobs=jobs)
+            nodes = tuple(
+                replace(member, online=not member.name.startswith("node3")) for member in answer.cluster.nodes
+            )
+            return replace(answer, cluster=replace(answer.cluster, nodes=nodes))
 
         return observed(edited(edit))
 
@@ -463,7 +484,7 @@ def test_a_proof_does_not_wait_for_a_node_that_only_its_reboot_brings_back():
 def test_a_source_that_is_there_is_waited_for_and_one_that_is_not_is_not() -> None:
     def young(*sources: TimeSource) -> Edit:
         daemon = Unit("chrony", "active", "enabled", 3.0)
-        return lambda own: replace(own, units={**own.units, "chrony": daemon}, sources=sources)
+        return lambda answer: replace(answer, units={**answer.units, "chrony": daemon}, sources=sources)
 
     wrong = [check("time", server="node4")]
     coming = TimeSource("192.168.90.140", "?", 0)
@@ -542,13 +563,13 @@ def test_a_port_that_is_not_tried_in_time_is_not_called_closed(engine: FakeEngin
 
 def test_a_node_that_breaks_off_gives_words(engine: FakeEngine) -> None:
     engine.failures["run"] = ActionFailed("The lab's podman service does not answer.")
-    for one in (
+    for definition in (
         check("command", run="true"),
         check("login", source="node4"),
         check("port", source="node4", port=2224),
         check("cib", xpath="//x"),
     ):
-        told = failing(ask(env(engine), observed(), one))
+        told = failing(ask(env(engine), observed(), definition))
         assert told
         assert all("podman service does not answer" in words for words in told)
 
@@ -577,8 +598,8 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
 def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good: bool) -> None:
     engine.script(["python3"], answer(), node="node1")
     engine.script(["python3"], answer(said + "\n"), node="node4")
-    one = check("port", source="node4", port=2224, open=wanted, on=["node1"])
-    [result] = ask(env(engine), observed(), one)
+    definition = check("port", source="node4", port=2224, open=wanted, on=["node1"])
+    [result] = ask(env(engine), observed(), definition)
     assert (result.status is CheckStatus.PASSED) is good
 
 
@@ -605,17 +626,17 @@ def test_the_cib_is_asked_by_xpath(
 
 def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
     here = env(engine)
-    one = check("restored", snapshot="before")
-    [told] = failing(ask(here, observed(), one))
+    definition = check("restored", snapshot="before")
+    [told] = failing(ask(here, observed(), definition))
     assert "has no snapshot before" in told
     assert isinstance(here.host, FakeHost)
     here.host.ages["before"] = 60.0
     for back in (("", 0.0), ("before", 70.0), ("another", 10.0)):
         here.host.back = back
-        [told] = failing(ask(here, observed(), one))
+        [told] = failing(ask(here, observed(), definition))
         assert "has not been restored from snapshot before" in told
     here.host.back = ("before", 50.0)
-    assert failing(ask(here, observed(), one)) == []
+    assert failing(ask(here, observed(), definition)) == []
 
 
 # -- the lab's fingerprint ----------------------------------------------------------------------------
@@ -623,9 +644,9 @@ def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
 
 def test_a_fingerprint_forgets_what_changes_by_itself() -> None:
     before = fingerprint(recorded.facts("healthy"))
-    later = fingerprint(edited(lambda own: replace(own, uptime=own.uptime + 60, disk_free=1)))
+    later = fingerprint(edited(lambda answer: replace(answer, uptime=answer.uptime + 60, disk_free=1)))
     assert differences(before, later) == []
-    changed = fingerprint(edited(lambda own: replace(own, hostname="x"), "node2"))
+    changed = fingerprint(edited(lambda answer: replace(answer, hostname="x"), "node2"))
     assert differences(before, changed) == ["node2: hostname was 'node2.example.com' and is 'x'"]
     silent = recorded.facts("healthy") | {"node1": ProbeFailure("node1", "off", "")}
     assert differences(before, fingerprint(silent))
@@ -635,8 +656,8 @@ def test_a_fingerprint_takes_pcsd_for_started_while_it_starts() -> None:
     """And nothing else, and not when nobody is starting it."""
 
     def with_unit(name: str, active: str, *jobs: str) -> Edit:
-        return lambda own: replace(
-            own, jobs=jobs, units={**own.units, name: replace(own.units[name], active=active)}
+        return lambda answer: replace(
+            answer, jobs=jobs, units={**answer.units, name: replace(answer.units[name], active=active)}
         )
 
     before = fingerprint(recorded.facts("healthy"))
@@ -663,8 +684,10 @@ def test_a_failed_cib_check_names_the_actual_value() -> None:
 def test_a_command_reports_its_own_problem() -> None:
     engine = FakeEngine(on=ALL)
     engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
-    one = check("command", on="node1", run='problem "it is $((6 * 7))" "42입니다"', rc=None, found=TEXT)
-    [result] = ask(env(engine), observed(), one)
+    definition = check(
+        "command", on="node1", run='problem "it is $((6 * 7))" "42입니다"', rc=None, found=TEXT
+    )
+    [result] = ask(env(engine), observed(), definition)
     assert result.found == ("it is 42",)
     assert translate(result.found[0], load("ko")) == "42입니다"
 

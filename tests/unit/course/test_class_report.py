@@ -131,7 +131,7 @@ def test_each_file_that_is_left_out_is_named_with_the_reason(tmp_path: Path) -> 
 def test_what_only_a_teachers_folder_has_counts_where_somebody_began_it(tmp_path: Path) -> None:
     exported(tmp_path, "a.json", "kim", exercise="extra/motd", started="x", passed="2026-01-01")
     exported(tmp_path, "b.json", "lee", exercise="extra/never")
-    scores = [each.days["extra"] for each in class_report(tmp_path).summaries]
+    scores = [summary.days["extra"] for summary in class_report(tmp_path).summaries]
     assert [(score.done, score.total) for score in scores] == [(1, 1), (0, 1)]
 
 
@@ -151,7 +151,7 @@ def test_the_report_of_one_student(tmp_path: Path, capsys: pytest.CaptureFixture
     exported(tmp_path, "a.json", "kim", started="x", passed="2026-01-01")
     exported(tmp_path, "b.json", "lee")
     assert run(["progress", "report", str(tmp_path), "--student", "KIM", "--json"]) == OK
-    assert [one["student"] for one in json.loads(capsys.readouterr().out)["students"]] == ["kim"]
+    assert [student["student"] for student in json.loads(capsys.readouterr().out)["students"]] == ["kim"]
     assert run(["progress", "report", str(tmp_path), "--student", "kin"]) == USAGE
     assert "kim" in capsys.readouterr().err
 

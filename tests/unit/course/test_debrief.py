@@ -19,8 +19,8 @@ from tests.rig.errors import refuses
 
 COURSE = catalog.load(variables=variable_names())
 LAB = load_lab("default", environment={})
-BY_PATH = [each.id for each in COURSE.of_day(PATH)]
-BY_DAY = [each.id for each in COURSE.of_day("day1")]
+BY_PATH = [exercise.id for exercise in COURSE.of_day(PATH)]
+BY_DAY = [exercise.id for exercise in COURSE.of_day("day1")]
 HISTORY = """\
 typed in a shell that notes no time
 #100
@@ -40,8 +40,8 @@ pcs cluster start --all
 
 def record(*ids: str) -> CourseProgress:
     known = CourseProgress(lab="default")
-    for each in ids:
-        known = known.with_record(each, passed="2026-01-01")
+    for exercise_id in ids:
+        known = known.with_record(exercise_id, passed="2026-01-01")
     return known
 
 
@@ -55,9 +55,9 @@ def test_the_commands_of_an_attempt_are_those_typed_since_its_begin() -> None:
 def test_stage_1_takes_an_afternoon_and_the_path_fits_a_lab_of_containers() -> None:
     exercises = COURSE.of_day(PATH)
     assert 12 <= sum(exercise.stage == "basics" for exercise in exercises) <= 15
-    assert all(each.minutes and each.debrief for each in exercises)
-    assert len({each.path for each in exercises}) == len(exercises)
-    assert [each.id for each in exercises if next_exercise.unmet(each, LAB)] == []
+    assert all(exercise.minutes and exercise.debrief for exercise in exercises)
+    assert len({exercise.path for exercise in exercises}) == len(exercises)
+    assert [exercise.id for exercise in exercises if next_exercise.unmet(exercise, LAB)] == []
 
 
 @pytest.mark.parametrize(
@@ -102,4 +102,4 @@ def test_machines_without_room_are_refused_before_anything_starts(
 
 
 def test_an_exercise_on_the_host_does_not_send_its_learner_into_a_node() -> None:
-    assert [each.id for each in COURSE.exercises if each.on_the_host] == ["day1/snapshot"]
+    assert [exercise.id for exercise in COURSE.exercises if exercise.on_the_host] == ["day1/snapshot"]

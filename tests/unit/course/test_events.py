@@ -34,8 +34,8 @@ def graded(lines=LINES, facts=None, **keys):
     engine = FakeEngine(on=ALL)
     engine.script(["cibadmin"], RunResult((), 0, CIB, ""))
     for node in ALL:
-        own = sorted(one for one in lines if one.split()[1].startswith(node))
-        engine.script(["bash"], RunResult((), 0, "\n".join(own), ""), node=node)
+        of_node = sorted(line for line in lines if line.split()[1].startswith(node))
+        engine.script(["bash"], RunResult((), 0, "\n".join(of_node), ""), node=node)
     [result] = ask(ExerciseEnv(LAB, FakeHost(engine), {}, {}), observed(facts), check("events", **keys))
     return result
 
@@ -85,13 +85,16 @@ def test_events_of_a_proof_do_not_count():
 
 def test_a_refresh_is_neither_a_start_nor_a_stop():
     probe = "notice: Result of probe operation for lostvip on node3.example.com: ok"
-    lines = [line(10, "pacemaker-controld", probe, "node3"), *(one for one in LINES if "Peer node3" in one)]
+    lines = [
+        line(10, "pacemaker-controld", probe, "node3"),
+        *(line for line in LINES if "Peer node3" in line),
+    ]
     assert not graded(lines, happened=[FENCED]).failed
     assert not graded(lines, never=[{"event": "started"}, {"event": "stopped"}]).failed
 
 
 def test_the_scheduler_knows_what_ran_on_a_node_whose_last_lines_are_lost():
-    others = [one for one in LINES if one.split()[1] != "node3.example.com"]
+    others = [line for line in LINES if line.split()[1] != "node3.example.com"]
     assert graded(others, happened=[FENCED]).failed
     move = "notice: Actions: Move       lostvip     ( node3.example.com -> node2.example.com )"
     assert not graded([*others, line(FENCING - 6, "pacemaker-schedulerd", move)], happened=[FENCED]).failed

@@ -63,7 +63,7 @@ def linted(paths, *, variables):
 def mistakes(path: Path) -> list[tuple[str, str]]:
     """Code and dotted path of every mistake."""
     _, found = read_exercise(path, variables=VARIABLES)
-    return sorted((one.code, ".".join(map(str, one.path))) for one in found)
+    return sorted((mistake.code, ".".join(map(str, mistake.path))) for mistake in found)
 
 
 # -- labctl's own ---------------------------------------------------------------------------------
@@ -71,10 +71,10 @@ def mistakes(path: Path) -> list[tuple[str, str]]:
 
 @pytest.mark.parametrize("day", DAYS)
 def test_a_day_is_whole_and_in_the_order_of_the_course(day: str) -> None:
-    assert [each.name for each in OWN.of_day(day)] == DAYS[day].split()
+    assert [exercise.name for exercise in OWN.of_day(day)] == DAYS[day].split()
 
 
-@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
+@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_text_of_labctls_own_is_there_in_both_languages(exercise: Exercise) -> None:
     found = list(texts(exercise.model_dump()))
     assert len(found) > len(exercise.tasks) + len(exercise.checks)
@@ -84,7 +84,11 @@ def test_every_text_of_labctls_own_is_there_in_both_languages(exercise: Exercise
 
 
 def test_every_slide_reference_has_a_korean_heading() -> None:
-    assert [each.id for each in OWN.exercises if each.slide and not KOREAN_HEADING.search(each.slide)] == []
+    assert [
+        exercise.id
+        for exercise in OWN.exercises
+        if exercise.slide and not KOREAN_HEADING.search(exercise.slide)
+    ] == []
 
 
 def texts(part):
@@ -96,19 +100,19 @@ def texts(part):
             yield from texts(child)
 
 
-@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
+@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_task_is_judged(exercise: Exercise) -> None:
     """But for those that ask for a look, or begin what another one ends."""
     judged = {check.task for check in exercise.checks}
     assert judged
 
 
-@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
+@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_exercise_has_another_way_that_is_right(exercise: Exercise) -> None:
     assert exercise.also_right or exercise.experiment
 
 
-@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
+@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_a_task_does_not_tell_the_commands(exercise: Exercise) -> None:
     told = " ".join(task.en for task in exercise.tasks)
     assert not re.search(r"\b(pcs|nmcli|firewall-cmd|ssh-keygen|hostnamectl|chronyc) [a-z-]", told)
@@ -136,14 +140,14 @@ def test_a_teachers_folder_adds_and_replaces(tmp_path: Path) -> None:
     changed(tmp_path, ("en: Host names and /etc/hosts", "en: Mine"))
     changed(tmp_path, ("id: day1/names", "id: day5/more"), name="more")
     course = catalog.load((tmp_path,), variables=VARIABLES)
-    assert [each.name for each in course.of_day("day1")] == DAYS["day1"].split()
+    assert [exercise.name for exercise in course.of_day("day1")] == DAYS["day1"].split()
     assert course.find("names").title.en == "Mine"
     assert course.days[-1] == "day5"
 
 
 def test_one_exercise_is_read_alone() -> None:
-    for each in OWN.exercises:
-        assert catalog.load(only=[each.id]).exercises == (each,)
+    for exercise in OWN.exercises:
+        assert catalog.load(only=[exercise.id]).exercises == (exercise,)
     assert catalog.load(only=["day1/names", "day1/../day1/ssh"]) == OWN, "an id is not a path"
 
 
@@ -151,7 +155,7 @@ def test_a_broken_file_of_a_teacher_leaves_the_rest_usable(tmp_path: Path) -> No
     changed(tmp_path, ("aim:", "amis:"))
     course = catalog.load((tmp_path,), variables=VARIABLES)
     assert course.find("names") == OWN.find("names")
-    assert {one.code for one in course.broken} == {"unknown-key", "missing"}
+    assert {mistake.code for mistake in course.broken} == {"unknown-key", "missing"}
 
 
 def test_a_teachers_broken_exercise_is_told_when_it_is_asked_for(tmp_path: Path) -> None:
@@ -182,7 +186,7 @@ def test_an_exercise_may_be_saved_under_either_ending(tmp_path: Path, name: str)
 def test_a_file_with_another_ending_behind_that_is_a_mistake(tmp_path: Path) -> None:
     changed(tmp_path).rename(tmp_path / "names.yaml.txt")
     _, wrong = linted([tmp_path], variables=VARIABLES)
-    assert [one.code for one in wrong] == ["id"]
+    assert [mistake.code for mistake in wrong] == ["id"]
 
 
 def test_an_exercise_may_be_about_more_nodes_than_labctls_own_lab_has(tmp_path: Path) -> None:
@@ -250,7 +254,7 @@ def test_a_mistake_is_seen_where_it_is(
     path = changed(tmp_path, *changes)
     assert (code, place) in mistakes(path)
     _, found = read_exercise(path, variables=VARIABLES)
-    assert all(one.where.file == str(path) and one.where.line > 0 for one in found)
+    assert all(mistake.where.file == str(path) and mistake.where.line > 0 for mistake in found)
 
 
 def test_the_lint_reads_every_text_in_which_variables_are_filled() -> None:
@@ -274,8 +278,8 @@ def test_an_id_that_comes_twice_among_the_files_given(tmp_path: Path) -> None:
         (tmp_path / folder).mkdir()
         changed(tmp_path / folder)
     good, wrong = linted([tmp_path / "a", tmp_path / "b"], variables=VARIABLES)
-    assert [each.id for each in good] == ["day1/names"]
-    assert [(one.code, one.where.file) for one in wrong] == [
+    assert [exercise.id for exercise in good] == ["day1/names"]
+    assert [(mistake.code, mistake.where.file) for mistake in wrong] == [
         ("duplicate", str(tmp_path / "b" / "names.yaml"))
     ]
     assert str(tmp_path / "a" / "names.yaml") in wrong[0].text
@@ -290,7 +294,9 @@ def test_a_mistake_names_file_line_key_and_the_near_word(tmp_path: Path) -> None
     lines = path.read_text(encoding="utf-8").splitlines()
     line = next(number for number, text in enumerate(lines, start=1) if "hostnam" in text and "type:" in text)
     assert error.exit_code == BAD_FILE
-    [reported] = [one for one in error.details.splitlines() if f"{path}:{line}: checks[0].type:" in one]
+    [reported] = [
+        detail for detail in error.details.splitlines() if f"{path}:{line}: checks[0].type:" in detail
+    ]
     assert "'hostnam'" in reported
     assert "(did you mean hostname?)" in reported
     assert "task: unknown key (did you mean tasks?)" in error.details
@@ -336,11 +342,11 @@ def commands(part: Any) -> Iterator[str]:
         yield from (part[key] for key in ("run", "unless", "undo") if isinstance(part.get(key), str))
         part = list(part.values())
     if isinstance(part, (list, tuple)):
-        for each in part:
-            yield from commands(each)
+        for item in part:
+            yield from commands(item)
 
 
-@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda each: each.id)
+@pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_command_can_be_read_by_bash_with_any_password(exercise: Exercise) -> None:
     """A quote within quotes would end them."""
     odd = dict.fromkeys(("password.root", "password.hacluster", "bmc.password"), "it's $$")

@@ -32,7 +32,9 @@ def test_steps_that_only_observe_are_recognised(script, effective):
 
 
 def test_steps_are_dropped_and_stated_values_are_changed(health):
-    changed = {one.change: "\n".join(step.run for step in one.steps) for one in mutations(health)}
+    changed = {
+        mutation.change: "\n".join(step.run for step in mutation.steps) for mutation in mutations(health)
+    }
     assert "node-health-strategy" not in changed["without-step-1"]
     assert "min_disk_free=33M" in changed["16-as-33"]
     assert "interval=21s" in changed["10-as-21"]
@@ -46,8 +48,11 @@ def test_declared_exceptions_are_left_alone(health):
         second.model_copy(update={"examples": ("16",)}),
         *rest,
     )
-    left = {one.id for one in mutations(health.model_copy(update={"solution": steps}))}
-    assert {one.change for one in mutations(health) if one.id not in left} == {"without-step-1", "16-as-33"}
+    left = {mutation.id for mutation in mutations(health.model_copy(update={"solution": steps}))}
+    assert {mutation.change for mutation in mutations(health) if mutation.id not in left} == {
+        "without-step-1",
+        "16-as-33",
+    }
 
 
 def test_the_seed_decides_the_sample(health):

@@ -43,7 +43,11 @@ def advised(exercise, lab, existing=needs.NO_LABS):
 @pytest.mark.parametrize("mode", ["container", "vm"])
 def test_the_advised_lab_offers_the_exercise(family, mode):
     poor = lab_with(family=family, mode=mode, storage="none", nodes=2)
-    distinct = {(each.needs, each.nodes): each for each in COURSE.exercises if needs.unmet(each, poor)}
+    distinct = {
+        (exercise.needs, exercise.nodes): exercise
+        for exercise in COURSE.exercises
+        if needs.unmet(exercise, poor)
+    }
     assert DRBD in distinct.values()
     for exercise in distinct.values():
         options = advised(exercise, poor)
@@ -103,7 +107,11 @@ def test_an_exercise_that_a_lab_can_run_has_no_variable_without_a_value(options)
 
 def test_the_built_in_lab_can_run_everything_that_needs_only_containers():
     lab = lab_with(family="debian", storage="userspace")
-    assert [one.id for one in COURSE.exercises if set(one.needs) <= {"block"} and needs.unmet(one, lab)] == []
+    assert [
+        exercise.id
+        for exercise in COURSE.exercises
+        if set(exercise.needs) <= {"block"} and needs.unmet(exercise, lab)
+    ] == []
 
 
 @pytest.mark.parametrize(

@@ -20,8 +20,8 @@ IN_CONTAINERS = ("day3/apache", "day3/apache-second", "day3/tomcat", "day3/maria
 
 def passed(*ids: str, active: str = "") -> CourseProgress:
     known = NOTHING.model_copy(update={"active": active})
-    for each in ids:
-        known = known.with_record(each, passed="2026-01-01")
+    for exercise_id in ids:
+        known = known.with_record(exercise_id, passed="2026-01-01")
     return known
 
 
@@ -29,7 +29,7 @@ def test_the_first_that_is_not_passed_comes_next() -> None:
     assert next_exercise.of_day(
         DAY1, passed(DAY1[0].id, DAY1[2].id), CONTAINERS
     ) == next_exercise.NextExercise(DAY1[1])
-    everything = passed(*(each.id for each in DAY1))
+    everything = passed(*(exercise.id for exercise in DAY1))
     assert next_exercise.of_day(DAY1, everything, CONTAINERS) == next_exercise.NextExercise(None)
 
 
@@ -37,14 +37,16 @@ def test_what_the_lab_cannot_hold_is_passed_over_and_named() -> None:
     choice = next_exercise.of_day(DAY3, NOTHING, CONTAINERS)
     assert choice.exercise is not None
     assert choice.exercise.id == "day3/apache"
-    assert [each.id for each in choice.skipped] == ["day3/ha-lvm", "day3/lvm-shared", "day3/nfs"]
+    assert [exercise.id for exercise in choice.skipped] == ["day3/ha-lvm", "day3/lvm-shared", "day3/nfs"]
     assert next_exercise.of_day(DAY3, NOTHING, MACHINES) == next_exercise.NextExercise(DAY3[0])
 
 
 def test_a_day_of_which_only_the_rest_needs_another_lab() -> None:
     choice = next_exercise.of_day(DAY3, passed(*IN_CONTAINERS), CONTAINERS)
     assert choice.exercise is None
-    assert {each.id for each in choice.skipped} == {each.id for each in DAY3} - set(IN_CONTAINERS)
+    assert {exercise.id for exercise in choice.skipped} == {exercise.id for exercise in DAY3} - set(
+        IN_CONTAINERS
+    )
 
 
 @pytest.mark.parametrize("track", ["path", "day1"])
@@ -69,7 +71,9 @@ def test_what_is_under_way_comes_first_until_it_is_passed() -> None:
 
 
 def test_the_next_day_has_something_that_the_lab_can_hold() -> None:
-    first, second, last = (tuple(each.id for each in COURSE.of_day(day)) for day in ("day1", "day2", "day4"))
+    first, second, last = (
+        tuple(exercise.id for exercise in COURSE.of_day(day)) for day in ("day1", "day2", "day4")
+    )
     assert next_exercise.next_day(COURSE, passed(first[-1]), CONTAINERS, "day1") == "day1"
     assert next_exercise.next_day(COURSE, passed(*first), CONTAINERS, "day1") == "day2"
     assert next_exercise.next_day(COURSE, passed(*IN_CONTAINERS), CONTAINERS, "day3") == "day4"

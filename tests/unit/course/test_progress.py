@@ -111,7 +111,7 @@ def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str, 
     with Context(on_event=warnings.append).active():
         assert progress.load(paths) == CourseProgress(lab="t-progress", student="root")
     [aside] = path.parent.glob("*.damaged-*.json")
-    assert [str(aside) in one.message for one in warnings] == [True]
+    assert [str(aside) in warning.message for warning in warnings] == [True]
     assert (aside.read_text(), path.exists(), student.names()) == (content, False, [])
 
 

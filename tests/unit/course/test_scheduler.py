@@ -66,10 +66,10 @@ def engine() -> FakeEngine:
 
 
 def asked(engine: FakeEngine, **words: object) -> list[str]:
-    one = CHECK.validate_python(
+    definition = CHECK.validate_python(
         {"id": "it", "type": "scheduler", "point": TEXT, "look": "true", "on": "node1"} | words
     )
-    return problems(observed(), one, engine.node("node1"))
+    return problems(observed(), definition, engine.node("node1"))
 
 
 def test_groups_clones_and_promoted_instances_are_read() -> None:
@@ -165,9 +165,9 @@ def test_a_disabled_resource_is_not_said_to_lack_a_monitor(engine: FakeEngine) -
 def test_a_resource_is_tried_on_each_node_that_may_run_it(engine: FakeEngine) -> None:
     def simulated(_: tuple[str, ...], given: str | None) -> RunResult:
         barred = {
-            one.get("node")
-            for one in ET.fromstring(given or "").iter("rsc_location")
-            if "ban" in one.get("id", "")
+            location.get("node")
+            for location in ET.fromstring(given or "").iter("rsc_location")
+            if "ban" in location.get("id", "")
         }
         [at] = [name.partition(".")[0] for name in NODES if name not in barred]
         vip = "" if at == "node4" else at
@@ -180,7 +180,7 @@ def test_a_resource_is_tried_on_each_node_that_may_run_it(engine: FakeEngine) ->
 
 def test_a_constraint_for_an_unknown_node_is_named(engine: FakeEngine) -> None:
     dead = list(ineffective_constraints(ET.fromstring(CIB)))
-    assert [("dead" in one, "node2" in one) for one in dead] == [(True, True), (False, False)]
+    assert [("dead" in problem, "node2" in problem) for problem in dead] == [(True, True), (False, False)]
     assert "nodeX" in dead[1]
     engine.script(["crm_simulate"], RunResult((), 0, answer({"web": "node1"}), ""))
     assert asked(engine, where={"web": "node2"})[1:] == dead
@@ -303,4 +303,7 @@ def test_each_choice_of_lost_nodes_is_simulated(engine: FakeEngine) -> None:
         lambda words, cib: RunResult(words, 0, answer({"web": "" if "node3" in cib else "node3"}), ""),
     )
     found = asked(engine, down=["node1", "node2", "node3"], down_count=2, where={"web": "somewhere"})
-    assert [one.partition(":")[0] for one in found[:2]] == ["without node1, node3", "without node2, node3"]
+    assert [problem.partition(":")[0] for problem in found[:2]] == [
+        "without node1, node3",
+        "without node2, node3",
+    ]

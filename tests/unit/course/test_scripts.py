@@ -58,7 +58,7 @@ def output(command):
 
 
 def errors(course):
-    return [(one.code, ".".join(map(str, one.path))) for one in catalog.load([course]).broken]
+    return [(mistake.code, ".".join(map(str, mistake.path))) for mistake in catalog.load([course]).broken]
 
 
 def test_korean_falls_back_to_english(course):
@@ -109,7 +109,7 @@ def test_files_outside_the_course_directory_are_refused(course, name):
     name = name.format(outside=outside)
     path = write(course, {"script": name}, {"run": f"{{include:{name}}}"})
     assert errors(course) == [("script", "prepare.0.script"), ("script", "checks.0.run")]
-    assert [one.code for one in lint.lint([path]).mistakes] == ["script", "script"]
+    assert [mistake.code for mistake in lint.lint([path]).mistakes] == ["script", "script"]
 
 
 @pytest.mark.parametrize(
@@ -156,8 +156,8 @@ def test_a_shellcheck_warning_names_the_line_of_the_script_and_is_no_error(cours
     script.write_text('\n# a comment\necho "$misspelled" >{path.chrony_conf}\n')
     write(course, {"script": f"x.sh{arguments}"})
     found = lint.lint([course])
-    assert [each.id for each in found.exercises] == ["extra/small"]
-    assert [(one.code, one.where.file, one.where.line) for one in found.warnings] == [
+    assert [exercise.id for exercise in found.exercises] == ["extra/small"]
+    assert [(warning.code, warning.where.file, warning.where.line) for warning in found.warnings] == [
         ("SC2154", str(script), 3)
     ]
 
@@ -166,7 +166,7 @@ def test_lint_works_without_shellcheck(course, monkeypatch):
     monkeypatch.setattr(lint, "find_shellcheck", lambda: None)
     write(course, {"run": "fi"})
     found = lint.lint([course])
-    assert (found.shellcheck, [one.code for one in found.mistakes]) == (False, ["shell-syntax"])
+    assert (found.shellcheck, [mistake.code for mistake in found.mistakes]) == (False, ["shell-syntax"])
 
 
 def test_the_course_keeps_long_commands_in_files_and_uses_every_file():

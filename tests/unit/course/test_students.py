@@ -58,7 +58,7 @@ def pass_in(paths, exercise=SSH):
 
 
 def done(name):
-    return {key for key, one in students.record(Context(), name).exercises.items() if one.state == "done"}
+    return {key for key, entry in students.record(Context(), name).exercises.items() if entry.state == "done"}
 
 
 def test_progress_spans_labs_and_survives_down():
@@ -114,7 +114,7 @@ def test_a_check_fails_since_it_was_first_seen_failing(monkeypatch):
     for time, (failed, skipped) in enumerate(steps):
         monkeypatch.setattr(record, "now", lambda time=time: str(time))
         history = record.ExerciseRecord(failing=record.failing(history, failed, skipped))
-    assert {name: one.since for name, one in history.failing.items()} == {"a": "3", "b": "0"}
+    assert {name: failure.since for name, failure in history.failing.items()} == {"a": "3", "b": "0"}
 
 
 def test_the_teacher_sees_failing_checks_and_solutions(tmp_path, capsys):
@@ -182,7 +182,7 @@ def test_migration_keeps_the_better_record():
 
 
 def test_down_saves_an_old_record_for_the_user_who_created_the_lab():
-    paths, account = lab("course", OLD), next(each for each in pwd.getpwall() if each.pw_uid)
+    paths, account = lab("course", OLD), next(user for user in pwd.getpwall() if user.pw_uid)
     paths.conf.mkdir()
     (paths.conf / "bubble.json").write_text(json.dumps({"callers": [0, account.pw_uid]}))
     assert run(["down", "--lab", "course"]) == OK

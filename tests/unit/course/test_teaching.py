@@ -34,11 +34,11 @@ def test_the_core_exercises_fit_four_days_and_the_default_lab(timetable):
     assert len(timetable.days) == 4
     for day in timetable.days:
         assert timetable.minutes_per_day * 0.8 <= day.minutes <= timetable.minutes_per_day
-        assert {one.lab for one in day.core} == {"default"}
+        assert {entry.lab for entry in day.core} == {"default"}
 
 
 def test_every_exercise_is_printed_once_with_its_values(timetable):
-    listed = [one.id for day in timetable.days for one in (*day.core, *day.optional)]
+    listed = [entry.id for day in timetable.days for entry in (*day.core, *day.optional)]
     assert len(listed) == len(set(listed)) == len(catalog.files(catalog.OWN))
     handout = teaching.handout(family="centos", answers=True)
     assert [sheet.id for sheet in handout.sheets] == listed

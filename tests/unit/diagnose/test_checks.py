@@ -30,28 +30,34 @@ def failing(results: list[CheckResult]) -> set[tuple[str, str | None]]:
 
 
 def member(name: str, **changes: Any) -> Edit:
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        nodes = tuple(replace(node, **changes) if node.name == name else node for node in own.cluster.nodes)
-        return view(nodes=nodes)(own)
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        nodes = tuple(
+            replace(node, **changes) if node.name == name else node for node in answer.cluster.nodes
+        )
+        return view(nodes=nodes)(answer)
 
     return edit
 
 
 def resource(name: str, **changes: Any) -> Edit:
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        found = tuple(replace(item, **changes) if item.id == name else item for item in own.cluster.resources)
-        return view(resources=found)(own)
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        found = tuple(
+            replace(item, **changes) if item.id == name else item for item in answer.cluster.resources
+        )
+        return view(resources=found)(answer)
 
     return edit
 
 
 def device(name: str, **changes: Any) -> Edit:
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.fencing is not None
-        found = tuple(replace(item, **changes) if item.id == name else item for item in own.fencing.devices)
-        return replace(own, fencing=replace(own.fencing, devices=found))
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.fencing is not None
+        found = tuple(
+            replace(item, **changes) if item.id == name else item for item in answer.fencing.devices
+        )
+        return replace(answer, fencing=replace(answer.fencing, devices=found))
 
     return edit
 
@@ -74,52 +80,54 @@ def corosync(**changes: Any) -> Edit:
     return part("corosync", **changes)
 
 
-def rebound(own: NodeFacts) -> NodeFacts:
-    assert own.corosync is not None
-    return corosync(links=(replace(own.corosync.links[0], address="192.168.122.110"),))(own)
+def rebound(answer: NodeFacts) -> NodeFacts:
+    assert answer.corosync is not None
+    return corosync(links=(replace(answer.corosync.links[0], address="192.168.122.110"),))(answer)
 
 
 def with_unit(unit: Unit) -> Edit:
-    return lambda own: replace(own, units={**own.units, unit.name: unit})
+    return lambda answer: replace(answer, units={**answer.units, unit.name: unit})
 
 
 def with_device(state: str) -> Edit:
     """A quorum device with three votes, and its daemon in this state (corosync-qdevice(8))."""
 
-    def edit(own: NodeFacts) -> NodeFacts:
+    def edit(answer: NodeFacts) -> NodeFacts:
         flags = frozenset({"Quorate", "Qdevice"} if state == "active" else {"Quorate"})
         device = Unit("corosync-qdevice", state, "enabled")
-        return with_unit(device)(corosync(device="net", expected_votes=7, flags=flags)(own))
+        return with_unit(device)(corosync(device="net", expected_votes=7, flags=flags)(answer))
 
     return edit
 
 
 def with_leg(**changes: Any) -> Edit:
-    return lambda own: replace(own, nics={**own.nics, "eth2": replace(own.nics["eth2"], **changes)})
+    return lambda answer: replace(
+        answer, nics={**answer.nics, "eth2": replace(answer.nics["eth2"], **changes)}
+    )
 
 
 def with_stratum(stratum: int) -> Edit:
-    def edit(own: NodeFacts) -> NodeFacts:
-        return replace(own, stratum=stratum)
+    def edit(answer: NodeFacts) -> NodeFacts:
+        return replace(answer, stratum=stratum)
 
     return edit
 
 
-def unheard(own: NodeFacts) -> NodeFacts:
-    return replace(own, sources=tuple(replace(source, reach=0) for source in own.sources))
+def unheard(answer: NodeFacts) -> NodeFacts:
+    return replace(answer, sources=tuple(replace(source, reach=0) for source in answer.sources))
 
 
 def mute(address: str) -> Edit:
-    return lambda own: replace(own, reach={**own.reach, address: False})
+    return lambda answer: replace(answer, reach={**answer.reach, address: False})
 
 
 def added(*resources: Resource, told: ClusterPolicy | None = None, **changes: Any) -> Edit:
     """The cluster with these resources, too, and this configuration."""
 
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        whole = view(resources=(*own.cluster.resources, *resources), **changes)(own)
-        return replace(whole, configuration=told or own.configuration)
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        whole = view(resources=(*answer.cluster.resources, *resources), **changes)(answer)
+        return replace(whole, configuration=told or answer.configuration)
 
     return edit
 
@@ -132,11 +140,11 @@ def primitive(name: str, *nodes: str, **changes: Any) -> Resource:
 
 
 def pcsd_says(answer: str) -> Edit:
-    return lambda own: replace(own, pcsd={**own.pcsd, "node2.example.com": answer})
+    return lambda facts: replace(facts, pcsd={**facts.pcsd, "node2.example.com": answer})
 
 
 def bmcs_say(answer: str) -> Edit:
-    return lambda own: replace(own, power=dict.fromkeys(own.power, answer))
+    return lambda facts: replace(facts, power=dict.fromkeys(facts.power, answer))
 
 
 def test_a_healthy_lab_passes_every_check(lab: LabSpec) -> None:
@@ -153,31 +161,33 @@ NODES = ("node1", "node2", "node3", "node4")
 BAN = LocationScore("cli-ban-vip-on-node3.example.com", "vip", N3, -1_000_000)
 SERVES = added(primitive("web", N3, agent="ocf:heartbeat:apache"))
 BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
-    ("node.units", "node2", lambda own: replace(own, failed_units=("httpd.service",)), ("node2",)),
+    ("node.units", "node2", lambda answer: replace(answer, failed_units=("httpd.service",)), ("node2",)),
     ("daemons", "node2", with_unit(Unit("pcsd", "inactive", "enabled")), ("node2",)),
     ("daemons", "node2", with_unit(Unit("pacemaker", "active", "disabled")), ("node2",)),
-    ("daemons", "node2", lambda own: replace(own, units={}), ("node2",)),
+    ("daemons", "node2", lambda answer: replace(answer, units={}), ("node2",)),
     ("daemons", "node2", with_device("inactive"), ("node2",)),
-    ("names.hostname", "node1", lambda own: replace(own, hostname="localhost"), ("node1",)),
+    ("names.hostname", "node1", lambda answer: replace(answer, hostname="localhost"), ("node1",)),
     ("names.hostname", "node1", lambda facts: replace(facts, hostname=N3), ("node1",)),
-    ("names.resolve", "node1", lambda own: replace(own, names={**own.names, "cli": ()}), ("node1",)),
-    ("names.resolve", "node1", lambda own: replace(own, names={**own.names, N3: ("10.0.0.1",)}), ("node1",)),
-    ("time.source", "node1", lambda own: replace(own, sources=()), ("node1",)),
+    ("names.resolve", "node1", lambda answer: replace(answer, names={**answer.names, "cli": ()}), ("node1",)),
+    ("names.resolve", "node1", lambda answer: replace(answer, names={**answer.names, N3: ("10.0.0.1",)}),
+     ("node1",)),
+    ("time.source", "node1", lambda answer: replace(answer, sources=()), ("node1",)),
     ("time.source", "node1", unheard, ("node1",)),
-    ("time.source", "node4", lambda own: replace(own, stratum=None), ("node4",)),
+    ("time.source", "node4", lambda answer: replace(answer, stratum=None), ("node4",)),
     ("time.source", "node4", with_stratum(0), ("node4",)),
-    ("time.agree", "node2", lambda own: replace(own, clock=(7.0, 7.1)), ("node2",)),
-    ("time.agree", "node2", lambda own: replace(own, clock=(-7.1, -7.0)), ("node2",)),
-    ("disk.room", "node3", lambda own: replace(own, disk_free=100_000_000), ("node3",)),
-    ("disk.room", "node3", lambda own: replace(own, full=("/var",)), ("node3",)),
-    ("network.addresses", "node3", lambda own: replace(own, nics={}), ("node3",)),
+    ("time.agree", "node2", lambda answer: replace(answer, clock=(7.0, 7.1)), ("node2",)),
+    ("time.agree", "node2", lambda answer: replace(answer, clock=(-7.1, -7.0)), ("node2",)),
+    ("disk.room", "node3", lambda answer: replace(answer, disk_free=100_000_000), ("node3",)),
+    ("disk.room", "node3", lambda answer: replace(answer, full=("/var",)), ("node3",)),
+    ("network.addresses", "node3", lambda answer: replace(answer, nics={}), ("node3",)),
     ("network.addresses", "node3", with_leg(addresses=()), ("node3",)),
     ("network.addresses", "node3", with_leg(up=False), ("node3",)),
     ("network.reachable", "node3", mute("192.168.90.110"), ("node3",)),
     ("corosync.links", "node1", corosync(links=()), ("node1",)),
     ("corosync.members", "node1", corosync(members={1: "node1.example.com"}), ("node1",)),
     ("corosync.internal-only", "node1", rebound, ("node1",)),
-    ("corosync.conf", "node3", lambda own: replace(own, conf=f"token: {int(own.hostname == N3)}"), NODES),
+    ("corosync.conf", "node3", lambda answer: replace(answer, conf=f"token: {int(answer.hostname == N3)}"),
+     NODES),
     (
         "cluster.properties",
         None,
@@ -185,14 +195,14 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
         NODES,
     ),
     ("cluster.properties", None, part("configuration", properties={"stonith-timeout": "1day"}), NODES),
-    ("pcs.hosts", "node4", lambda own: replace(own, pcs_hosts=None), ("node4",)),
-    ("pcs.hosts", "node4", lambda own: replace(own, pcs_hosts=("node1.example.com",)), ("node4",)),
+    ("pcs.hosts", "node4", lambda answer: replace(answer, pcs_hosts=None), ("node4",)),
+    ("pcs.hosts", "node4", lambda answer: replace(answer, pcs_hosts=("node1.example.com",)), ("node4",)),
     ("quorum", None, corosync(quorate=False), ("node1",)),
-    ("quorum", None, lambda own: replace(own, corosync=None), ()),
+    ("quorum", None, lambda answer: replace(answer, corosync=None), ()),
     ("dc", None, view(dc=""), ("node1",)),
     ("dc", None, view(dc="node4.example.com"), ("node4",)),
-    ("dc", None, lambda own: replace(own, cluster=None), ()),
-    ("dc", None, lambda own: replace(own, cluster=None), ("node3",)),
+    ("dc", None, lambda answer: replace(answer, cluster=None), ()),
+    ("dc", None, lambda answer: replace(answer, cluster=None), ("node3",)),
     ("nodes.online", None, member(N3, online=False), ()),
     ("nodes.online", None, member(N3, unclean=True), ()),
     ("nodes.online", None, member(N3, pending=True), ()),
@@ -205,13 +215,13 @@ BROKEN: list[tuple[str, str | None, Edit, tuple[str, ...]]] = [
     ("resources.running", None, added(primitive("vip", N3, managed=False)), ()),
     ("resources.running", None, added(primitive("r0", N3, role="Unpromoted")), ()),
     ("resources.moved", None, added(told=ClusterPolicy(locations=(BAN,))), ()),
-    ("resources.boot", None, lambda own: replace(SERVES(own), at_boot=frozenset({"httpd"})), ()),
+    ("resources.boot", None, lambda answer: replace(SERVES(answer), at_boot=frozenset({"httpd"})), ()),
     ("pcs.reach", "node1", pcsd_says("token"), ("node1",)),
     ("pcs.reach", "node1", pcsd_says("address"), ("node1",)),
     ("pcs.reach", "node1", pcsd_says("no answer within 3 s"), ("node1",)),
     ("fencing.enabled", None, cib(enabled=False), ()),
     ("fencing.enabled", None, cib(enabled=False, switch="fencing-enabled"), ()),
-    ("fencing.enabled", None, lambda own: replace(own, fencing=None), ()),
+    ("fencing.enabled", None, lambda answer: replace(answer, fencing=None), ()),
     ("fencing.devices", "node1", cib(devices=()), ()),
     ("fencing.devices", "node1", cib(topology={}), ()),
     ("fencing.devices", "node1", cib(topology={"node1.example.com": (("none",),)}), ()),
@@ -246,14 +256,14 @@ def test_no_check_is_left_out_of_the_failing_ones(lab: LabSpec) -> None:
 
 
 def test_nodes_in_standby_run_no_fence_devices_and_still_fence(lab: LabSpec) -> None:
-    def rest(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        nodes = tuple(replace(node, standby=True) for node in own.cluster.nodes)
+    def rest(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        nodes = tuple(replace(node, standby=True) for node in answer.cluster.nodes)
         stopped = tuple(
-            replace(one, role="Stopped", nodes=(), active=False) if one.fences else one
-            for one in own.cluster.resources
+            replace(instance, role="Stopped", nodes=(), active=False) if instance.fences else instance
+            for instance in answer.cluster.resources
         )
-        return view(nodes=nodes, resources=stopped)(own)
+        return view(nodes=nodes, resources=stopped)(answer)
 
     assert failing(validate(lab, edited(rest), no_outside=NO_WAY)) == {("nodes.online", None)}
 
@@ -261,15 +271,17 @@ def test_nodes_in_standby_run_no_fence_devices_and_still_fence(lab: LabSpec) -> 
 @pytest.mark.parametrize(("name", "repaired"), [("fence-node1", True), ("web", False)])
 def test_up_cleans_up_after_fence_devices_alone(lab: LabSpec, name: str, repaired: bool) -> None:
     facts = edited(view(failures=(ActionFailure(name, "monitor", N3, "error", ""),)))
-    [found] = [one for one in validate(lab, facts, no_outside=NO_WAY) if one.id == "resources.failed"]
+    [found] = [
+        result for result in validate(lab, facts, no_outside=NO_WAY) if result.id == "resources.failed"
+    ]
     assert found.failed
     assert (found.fix is not None) is repaired
 
 
 def test_a_value_of_the_labs_file_is_no_fault_of_the_cluster(lab: LabSpec) -> None:
-    own = {"stonith-timeout": "1day"}
-    asked = lab.model_copy(update={"cluster": lab.cluster.model_copy(update={"properties": own})})
-    facts = edited(part("configuration", properties=own))
+    properties = {"stonith-timeout": "1day"}
+    asked = lab.model_copy(update={"cluster": lab.cluster.model_copy(update={"properties": properties})})
+    facts = edited(part("configuration", properties=properties))
     assert ("cluster.properties", None) in failing(validate(lab, facts, no_outside=NO_WAY))
     assert ("cluster.properties", None) not in failing(validate(asked, facts, no_outside=NO_WAY))
 
@@ -277,8 +289,8 @@ def test_a_value_of_the_labs_file_is_no_fault_of_the_cluster(lab: LabSpec) -> No
 def test_what_ran_on_a_lost_node_does_not_count_as_running(lab: LabSpec) -> None:
     """Pacemaker calls it started there until the node is fenced (crm_mon: "Started node3 (UNCLEAN)")."""
 
-    def lose(own: NodeFacts) -> NodeFacts:
-        return member(N3, online=False, unclean=True)(added(primitive("vip", N3))(own))
+    def lose(answer: NodeFacts) -> NodeFacts:
+        return member(N3, online=False, unclean=True)(added(primitive("vip", N3))(answer))
 
     results = validate(lab, edited(lose), no_outside=NO_WAY)
     assert ("resources.running", None) in failing(results)
@@ -287,8 +299,8 @@ def test_what_ran_on_a_lost_node_does_not_count_as_running(lab: LabSpec) -> None
 
 
 def test_what_maintenance_leaves_alone_is_told_once(lab: LabSpec) -> None:
-    def rest(own: NodeFacts) -> NodeFacts:
-        return member(N3, maintenance=True)(added(primitive("vip", N3, managed=False))(own))
+    def rest(answer: NodeFacts) -> NodeFacts:
+        return member(N3, maintenance=True)(added(primitive("vip", N3, managed=False))(answer))
 
     assert failing(validate(lab, edited(rest), no_outside=NO_WAY)) == {("nodes.online", None)}
 
@@ -300,8 +312,8 @@ def test_a_fence_device_that_may_run_nowhere_fences_nobody(lab: LabSpec) -> None
         LocationScore(f"cli-ban-fence-node1-on-{host}", "fence-node1", host, -1_000_000) for host in hosts[1:]
     )
 
-    def ban(own: NodeFacts) -> NodeFacts:
-        stopped = resource("fence-node1", role="Stopped", nodes=(), active=False)(own)
+    def ban(answer: NodeFacts) -> NodeFacts:
+        stopped = resource("fence-node1", role="Stopped", nodes=(), active=False)(answer)
         return device("fence-node1", banned=tuple(hosts))(added(told=ClusterPolicy(locations=bans))(stopped))
 
     found = {result.id: result for result in validate(lab, edited(ban), no_outside=NO_WAY) if result.failed}
@@ -332,8 +344,12 @@ def test_a_unit_of_the_cluster_is_not_started_besides_it(lab: LabSpec) -> None:
     def fixes(*units: str) -> list[tuple[str, ...]]:
         served = added(primitive("db", N3, agent="systemd:mariadb"))
         table = edited(served)
-        table["node2"] = edited(lambda own: replace(served(own), failed_units=units), "node2")["node2"]
-        return [one.fix.argv for one in validate(lab, table, no_outside=NO_WAY) if one.failed and one.fix]
+        table["node2"] = edited(lambda answer: replace(served(answer), failed_units=units), "node2")["node2"]
+        return [
+            result.fix.argv
+            for result in validate(lab, table, no_outside=NO_WAY)
+            if result.failed and result.fix
+        ]
 
     assert fixes("mariadb.service") == [("systemctl", "reset-failed", "mariadb.service")]
     assert fixes("mariadb.service", "cron.service") == [("systemctl", "restart", "cron.service")]
@@ -343,7 +359,7 @@ def test_a_tolerated_unit_is_no_failure_unless_the_cluster_starts_it(lab: LabSpe
     def fixes(*units: str) -> list[tuple[str, ...]]:
         served = added(primitive("db", N3, agent="systemd:db"))
         table = edited(served)
-        table["node2"] = edited(lambda own: replace(served(own), failed_units=units), "node2")["node2"]
+        table["node2"] = edited(lambda answer: replace(served(answer), failed_units=units), "node2")["node2"]
         results = validate(lab, table, no_outside=NO_WAY, tolerated_units={"odd.service", "db.service"})
         return [result.fix.argv for result in results if result.failed]
 
@@ -359,11 +375,11 @@ def test_a_cluster_that_names_no_node_yet_keeps_no_device_away(lab: LabSpec) -> 
 def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: LabSpec) -> None:
     """`pcs stonith cleanup`, which `up` would run, starts none of them."""
 
-    def opt_in(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        stopped = tuple(replace(one, role="Stopped", nodes=()) for one in own.cluster.resources)
+    def opt_in(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        stopped = tuple(replace(instance, role="Stopped", nodes=()) for instance in answer.cluster.resources)
         told = ClusterPolicy(properties={"symmetric-cluster": "false"})
-        return replace(view(resources=stopped)(own), configuration=told)
+        return replace(view(resources=stopped)(answer), configuration=told)
 
     wrong, levels = [result for result in validate(lab, edited(opt_in), no_outside=NO_WAY) if result.failed]
     assert (levels.id, levels.cause) == ("fencing.levels", wrong)
@@ -396,12 +412,16 @@ def test_the_daemon_of_a_quorum_device_that_is_gone_is_not_started_again(lab: La
     """`pcs quorum device remove` can leave it failed, and without a device it does not start."""
 
     def commands(device: bool) -> list[tuple[str, ...]]:
-        def change(own: NodeFacts) -> NodeFacts:
-            own = with_device("active")(own) if device else own
-            return replace(own, failed_units=("corosync-qdevice.service",))
+        def change(answer: NodeFacts) -> NodeFacts:
+            answer = with_device("active")(answer) if device else answer
+            return replace(answer, failed_units=("corosync-qdevice.service",))
 
         table = edited(change, "node2")
-        return [one.fix.argv for one in validate(lab, table, no_outside=NO_WAY) if one.failed and one.fix]
+        return [
+            result.fix.argv
+            for result in validate(lab, table, no_outside=NO_WAY)
+            if result.failed and result.fix
+        ]
 
     assert ("systemctl", "reset-failed", "corosync-qdevice.service") in commands(device=False)
     assert ("systemctl", "restart", "corosync-qdevice.service") in commands(device=True)
@@ -411,10 +431,10 @@ def test_up_waits_for_a_cluster_at_work(lab: LabSpec) -> None:
     table = edited(added(primitive("db", role="Stopped")))
     assert failing(validate(lab, table, no_outside=NO_WAY)) == {("resources.running", None)}
 
-    def busy(own: NodeFacts) -> NodeFacts:
-        own = added(primitive("db", role="Stopped"))(own)
-        assert own.cluster is not None
-        return replace(own, cluster=replace(own.cluster, busy=True))
+    def busy(answer: NodeFacts) -> NodeFacts:
+        answer = added(primitive("db", role="Stopped"))(answer)
+        assert answer.cluster is not None
+        return replace(answer, cluster=replace(answer.cluster, busy=True))
 
     [wrong] = [result for result in validate(lab, edited(busy), no_outside=NO_WAY) if result.failed]
     assert wrong.fix is not None
@@ -423,7 +443,7 @@ def test_up_waits_for_a_cluster_at_work(lab: LabSpec) -> None:
 
 @pytest.mark.parametrize("check", ["names.resolve", "disk.room", "pcs.hosts"])
 def test_a_fault_of_one_node_is_told_of_that_node_alone(lab: LabSpec, check: str) -> None:
-    table = edited(lambda own: replace(own, names={}, disk_free=0, pcs_hosts=()), "node2")
+    table = edited(lambda answer: replace(answer, names={}, disk_free=0, pcs_hosts=()), "node2")
     found = failing(validate(lab, table))
     assert {node for name, node in found if name == check} == {"node2"}
 
@@ -471,9 +491,9 @@ def test_with_all_nodes_off_everything_is_judged(lab: LabSpec) -> None:
 
 
 def test_a_lab_of_nodes_only_skips_the_cluster_with_the_reason(lab: LabSpec) -> None:
-    def without_cluster(own: NodeFacts) -> NodeFacts:
-        units = {name: unit for name, unit in own.units.items() if name in {"ssh", "chrony"}}
-        return replace(own, corosync=None, cluster=None, fencing=None, pcs_hosts=None, units=units)
+    def without_cluster(answer: NodeFacts) -> NodeFacts:
+        units = {name: unit for name, unit in answer.units.items() if name in {"ssh", "chrony"}}
+        return replace(answer, corosync=None, cluster=None, fencing=None, pcs_hosts=None, units=units)
 
     results = validate(lab, edited(without_cluster), stage="nodes", no_outside=NO_WAY)
     assert failing(results) == set()
@@ -487,7 +507,7 @@ def test_a_lab_of_nodes_only_skips_the_cluster_with_the_reason(lab: LabSpec) -> 
 
 def test_chrony_that_has_just_started_is_not_judged_yet(lab: LabSpec) -> None:
     young = with_unit(Unit("chrony", "active", "enabled", age=3.0))
-    table = edited(lambda own: young(replace(own, sources=())), "node1")
+    table = edited(lambda answer: young(replace(answer, sources=())), "node1")
     (result,) = [r for r in validate(lab, table) if (r.id, r.node) == ("time.source", "node1")]
     assert result.status is CheckStatus.SKIPPED
     assert "3 s" in result.message
@@ -503,7 +523,7 @@ def test_chrony_that_has_just_started_is_not_judged_yet(lab: LabSpec) -> None:
     ],
 )
 def test_the_way_outside(lab: LabSpec, gateway: str, answered: bool | None, status: CheckStatus) -> None:
-    table = edited(lambda own: replace(own, gateway=gateway, outside=answered))
+    table = edited(lambda answer: replace(answer, gateway=gateway, outside=answered))
     results = validate(lab, table, no_outside="")
     assert {result.status for result in results if result.id == "network.outside"} == {status}
 

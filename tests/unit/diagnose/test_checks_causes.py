@@ -35,7 +35,9 @@ HOSTS = [node.hostname for node in LAB.nodes]
 
 def roots(table, **options):
     return {
-        (one.id, one.node): one for one in validate(LAB, table, **options) if one.failed and not one.cause
+        (result.id, result.node): result
+        for result in validate(LAB, table, **options)
+        if result.failed and not result.cause
     }
 
 
@@ -51,9 +53,9 @@ def roots(table, **options):
 )
 def test_recorded_failures_have_these_roots(recording, expected):
     results = validate(LAB, recorded.facts(recording))
-    assert sum(one.failed for one in results) > len(expected)
+    assert sum(result.failed for result in results) > len(expected)
     assert roots(recorded.facts(recording)).keys() == expected
-    assert {(one.cause.id, one.cause.node) for one in results if one.cause} <= expected
+    assert {(result.cause.id, result.cause.node) for result in results if result.cause} <= expected
 
 
 def test_a_second_cause_is_not_hidden_under_the_first():
@@ -88,10 +90,10 @@ def test_a_failed_resource_explains_those_that_depend_on_it():
 
 
 def test_a_cluster_that_was_stopped_everywhere_is_one_cause():
-    def stop(own):
+    def stop(answer):
         for name in ("corosync", "pacemaker"):
-            own = with_unit(Unit(name, "inactive", "enabled"))(own)
-        return replace(own, corosync=None, cluster=None, fencing=None, configuration=None)
+            answer = with_unit(Unit(name, "inactive", "enabled"))(answer)
+        return replace(answer, corosync=None, cluster=None, fencing=None, configuration=None)
 
     [root] = roots(edited(stop)).values()
     assert root.hint.endswith("pcs cluster start --all")
@@ -99,23 +101,25 @@ def test_a_cluster_that_was_stopped_everywhere_is_one_cause():
 
 def test_a_node_that_a_fault_keeps_off_is_one_cause_although_its_bmc_is_switched_on():
     table = recorded.facts("node4-off")
-    table |= {name: bmcs_say("on")(own) for name, own in table.items() if not isinstance(own, ProbeFailure)}
+    table |= {
+        name: bmcs_say("on")(answer) for name, answer in table.items() if not isinstance(answer, ProbeFailure)
+    }
     results = validate(
         LAB,
         table,
         faults=[Injected("clock-node1", "clock", ("node1",)), Injected("f1", "power-off", ("node4",))],
     )
-    assert [(one.id, one.hint) for one in results if one.failed and not one.cause] == [
+    assert [(result.id, result.hint) for result in results if result.failed and not result.cause] == [
         ("node.running", "labctl fault heal f1")
     ]
-    assert not any(one.failed for one in results if one.id == "bmc.answers")
+    assert not any(result.failed for result in results if result.id == "bmc.answers")
 
 
 def test_a_bmc_that_is_gone_explains_its_fence_device():
-    def gone(own):
-        own = view(failures=(ActionFailure("fence-node1", "start", N3, "error", ""),))(own)
-        own = resource("fence-node1", role="Stopped", nodes=())(own)
-        return bmcs_say("no answer: timeout")(own) if "node1" in own.power else own
+    def gone(answer):
+        answer = view(failures=(ActionFailure("fence-node1", "start", N3, "error", ""),))(answer)
+        answer = resource("fence-node1", role="Stopped", nodes=())(answer)
+        return bmcs_say("no answer: timeout")(answer) if "node1" in answer.power else answer
 
     assert roots(edited(gone)).keys() == {("bmc.answers", "node1")}
     for nodes, healed in ((("node1",), True), (("node2",), False)):
@@ -124,15 +128,15 @@ def test_a_bmc_that_is_gone_explains_its_fence_device():
 
 
 def test_the_tables_name_existing_checks_and_every_lasting_fault():
-    ids = {one.id for one in validate(LAB, recorded.facts("healthy"))} | {"qnetd.answers"}
+    ids = {result.id for result in validate(LAB, recorded.facts("healthy"))} | {"qnetd.answers"}
     assert {*ORDER, *(check for checks in FAILED_BY.values() for check in checks)} <= ids
     assert FAILED_BY.keys() == {name for name, kind in KINDS.items() if kind.lasts}
 
 
 def test_up_advises_neither_itself_nor_what_it_has_tried():
     for _, _, edit, nodes in {case[0]: case for case in BROKEN}.values():
-        wrong = [one for one in validate(LAB, edited(edit, *nodes)) if one.failed]
-        assert any(one.cause is None for one in wrong)
+        wrong = [result for result in validate(LAB, edited(edit, *nodes)) if result.failed]
+        assert any(result.cause is None for result in wrong)
         for before, after in zip(wrong, unrepaired(wrong, repairs(wrong)), strict=True):
             assert after.hint.startswith("labctl ")
             assert "labctl up" not in after.hint
@@ -140,7 +144,7 @@ def test_up_advises_neither_itself_nor_what_it_has_tried():
 
 
 def test_consequences_are_printed_under_their_root(capsys):
-    checks = [Check.of(one) for one in validate(LAB, recorded.facts("node4-off")) if one.failed]
+    checks = [Check.of(result) for result in validate(LAB, recorded.facts("node4-off")) if result.failed]
     console.checks(checks)
     printed = capsys.readouterr().out
     assert (printed.count("✘"), printed.count("→")) == (1, 1)

@@ -32,7 +32,10 @@ LOSS = [
 
 def phases(events, now=1000):
     found = failovers(events, now, ignored={"fence-node3"})
-    return [(one.done, [(each.kind, each.start, each.end) for each in one.phases]) for one in found]
+    return [
+        (failover.done, [(phase.kind, phase.start, phase.end) for phase in failover.phases])
+        for failover in found
+    ]
 
 
 def test_the_phases_of_a_lost_node():
@@ -102,7 +105,7 @@ def sides(**members):
         for name, ids in members.items()
     }
     lab = load_lab("x", nodes=3, environment={})
-    return [one.machines for one in partitions(rosters_from(lab, known)[0], known)]
+    return [side.machines for side in partitions(rosters_from(lab, known)[0], known)]
 
 
 def test_the_side_with_quorum_comes_first():
@@ -126,7 +129,7 @@ def test_each_site_has_its_own_view_although_node_ids_repeat():
     clusters = tuple((roster, partitions(roster, known)) for roster in rosters_from(lab, known))
     resolved = ResolvedLab(options=LabOptions(), described=lab, lab=lab)
     state = live_state("x", WatchedLab(running=True, known=resolved, reports=reports, clusters=clusters))
-    found = [(one.name, side.observers, side.dc) for one in state.clusters for side in one.sides]
+    found = [(cluster.name, side.observers, side.dc) for cluster in state.clusters for side in cluster.sides]
     assert len(found) == 2
     assert found == [
         (site.cluster.name, [node.name for node in site.nodes], site.nodes[1].name) for site in lab.clusters

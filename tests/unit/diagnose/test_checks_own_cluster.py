@@ -42,24 +42,24 @@ def own_cluster(*edits, links=lambda text: text):
             text = re.sub(r"(node\d)\.example\.com", lambda found: NAMES[found[1]], text)
             text = re.sub(r"<(rsc_location|fencing-level) .*/>", "", text.replace("fence-node", "bmc"))
             document["commands"][command]["out"] = links(text) if command == "links" else text
-        own = replace(
+        answer = replace(
             parse_node(document), pcs_hosts=tuple(NAMES.values()), pcsd=dict.fromkeys(NAMES.values(), "")
         )
         for edit in (with_unit(Unit("corosync", "active", "disabled")), *edits):
-            own = edit(own)
-        table[name] = own
+            answer = edit(answer)
+        table[name] = answer
     return table
 
 
 def wrong(table, **options):
-    return [one for one in validate(LAB, table, **options) if one.failed]
+    return [result for result in validate(LAB, table, **options) if result.failed]
 
 
 @pytest.mark.parametrize("stage", ["nodes", "all"])
 def test_a_healthy_cluster_passes_whatever_its_names(stage):
     results = validate(LAB, own_cluster(), stage=stage)
     assert failing(results) == set()
-    judged = {one.id for one in results if one.status == "passed"}
+    judged = {result.id for result in results if result.status == "passed"}
     assert {"quorum", "nodes.online", "corosync.members", "fencing.devices", "pcs.reach"} <= judged
 
 
@@ -83,7 +83,7 @@ def test_a_cluster_on_bare_nodes_is_judged_but_not_repaired():
     found = wrong(
         own_cluster(cib(enabled=False), with_unit(Unit("pacemaker", "inactive", ""))), stage="nodes"
     )
-    assert {"fencing.enabled", "daemons"} <= {one.id for one in found}
+    assert {"fencing.enabled", "daemons"} <= {result.id for result in found}
     assert repairs(found, Until.NODES) == []
 
 
@@ -103,25 +103,25 @@ def test_votes_count_and_not_nodes():
     assert found.fix.argv == ("corosync-quorumtool", "-e", "7")
 
 
-def without_node4(own):
+def without_node4(answer):
     """As `pcs cluster node remove` leaves the other nodes."""
-    link = own.corosync.links[0]
+    link = answer.corosync.links[0]
     three = {
-        field: {k: v for k, v in getattr(own.corosync, field).items() if k != 4}
+        field: {k: v for k, v in getattr(answer.corosync, field).items() if k != 4}
         for field in ("nodelist", "members")
     }
-    own = corosync(**three, links=(replace(link, peers=dict.fromkeys((1, 2, 3), "connected")),))(own)
-    resources = tuple(replace(one, nodes=("Alice",)) for one in own.cluster.resources)
-    return view(nodes=own.cluster.nodes[:3], resources=resources)(own)
+    answer = corosync(**three, links=(replace(link, peers=dict.fromkeys((1, 2, 3), "connected")),))(answer)
+    resources = tuple(replace(instance, nodes=("Alice",)) for instance in answer.cluster.resources)
+    return view(nodes=answer.cluster.nodes[:3], resources=resources)(answer)
 
 
 def outside(table, *units):
-    own = replace(
+    answer = replace(
         table["node4"], corosync=None, cluster=None, fencing=None, corosync_conf=False, connections=()
     )
     for unit in (Unit("corosync", "inactive", "disabled"), Unit("pacemaker", "inactive", "disabled"), *units):
-        own = with_unit(unit)(own)
-    return {**table, "node4": own}
+        answer = with_unit(unit)(answer)
+    return {**table, "node4": answer}
 
 
 def test_a_removed_node_is_no_fault_and_its_device_is_not_needed():
@@ -133,17 +133,17 @@ def test_a_removed_node_is_no_fault_and_its_device_is_not_needed():
 
 
 def test_a_listed_node_without_its_configuration_is_sent_to_up():
-    [root] = [one for one in wrong(outside(own_cluster())) if not one.cause]
+    [root] = [result for result in wrong(outside(own_cluster())) if not result.cause]
     assert (root.id, root.node, root.hint) == ("daemons", "node4", "labctl up")
 
 
 def with_remote(*, online):
-    def edit(own):
+    def edit(answer):
         node = ClusterNode("node4", online, False, False, False, False, id="node4", remote=True)
         connection = primitive("node4", *(["Alice"] if online else []), agent="ocf:pacemaker:remote")
         failures = () if online else (ActionFailure("node4", "monitor", "Alice", "error", ""),)
-        own = added(connection, nodes=(*own.cluster.nodes, node), failures=failures)(own)
-        return replace(own, connections=(RemoteConnection("node4", "192.168.90.140"),))
+        answer = added(connection, nodes=(*answer.cluster.nodes, node), failures=failures)(answer)
+        return replace(answer, connections=(RemoteConnection("node4", "192.168.90.140"),))
 
     return edit
 
@@ -155,9 +155,9 @@ def test_a_member_that_became_a_remote_node():
     node = status_document(LAB, ON, table)["nodes"][3]
     assert (node["cluster"], node["member_kind"]) == ("online", "remote")
     lost = own_cluster(without_node4, with_remote(online=False))
-    [root] = [one for one in wrong(outside(lost, replace(daemon, active="failed"))) if not one.cause]
+    [root] = [result for result in wrong(outside(lost, replace(daemon, active="failed"))) if not result.cause]
     assert (root.fix.node, root.fix.argv) == ("node4", ("systemctl", "start", "pacemaker_remote"))
-    [root] = [one for one in wrong(outside(lost, daemon)) if not one.cause]
+    [root] = [result for result in wrong(outside(lost, daemon)) if not result.cause]
     assert root.fix.argv == ("pcs", "resource", "cleanup", "node4")
     assert status_document(LAB, ON, outside(lost, daemon))["state"] == "degraded"
 
@@ -185,8 +185,8 @@ def device(name, *hosts):
 )
 def test_up_adds_a_fence_device_only_where_it_would_be_the_one_in_use(changes, unfenced, written):
     table = own_cluster(cib(**changes))
-    found = [one for one in wrong(table) if one.id == "fencing.devices"]
-    assert {one.node for one in found} == unfenced
+    found = [result for result in wrong(table) if result.id == "fencing.devices"]
+    assert {result.node for result in found} == unfenced
     assert to_write(rosters(LAB, table)[0], table["node1"].fencing) == {name: NAMES[name] for name in written}
     assert any(action.do is Do.RESTORE_FENCING for action in repairs(found)) is bool(written)
 
@@ -218,7 +218,7 @@ def test_fencing_as_people_configure_it():
 
 def test_a_node_that_only_pacemaker_still_lists():
     [found] = wrong(
-        outside(own_cluster(without_node4, lambda own: view(nodes=(*own.cluster.nodes, GHOST))(own)))
+        outside(own_cluster(without_node4, lambda answer: view(nodes=(*answer.cluster.nodes, GHOST))(answer)))
     )
     assert found.hint.endswith("crm_node --force --remove ghost")
 

@@ -134,9 +134,9 @@ def test_the_state_in_one_word(lab: LabSpec, states: tuple[State, ...], facts: F
 
 def test_a_lab_whose_pacemaker_is_mute_on_one_node_is_not_up(lab: LabSpec) -> None:
     table = recorded.facts("healthy")
-    own = table["node2"]
-    assert isinstance(own, NodeFacts)
-    table["node2"] = replace(own, cluster=None)
+    answer = table["node2"]
+    assert isinstance(answer, NodeFacts)
+    table["node2"] = replace(answer, cluster=None)
     assert status_document(lab, machines(*ON), table)["state"] == "degraded"
 
 
@@ -157,9 +157,9 @@ def test_running_nodes_without_a_cluster_are_called_nodes(lab: LabSpec) -> None:
 
 def test_planned_addresses_are_told_from_those_that_are_set(lab: LabSpec) -> None:
     table = recorded.facts("node4-off")
-    own = table["node2"]
-    assert isinstance(own, NodeFacts)
-    table["node2"] = replace(own, nics={name: leg for name, leg in own.nics.items() if name != "eth1"})
+    answer = table["node2"]
+    assert isinstance(answer, NodeFacts)
+    table["node2"] = replace(answer, nics={name: leg for name, leg in answer.nics.items() if name != "eth1"})
     table["node3"] = ProbeFailure("node3", "on", "a test")
     document = status_document(lab, machines(State.ON, State.ON, State.ON, State.OFF), table)
     told = [node["addresses_set"] for node in document["nodes"]]
@@ -179,20 +179,20 @@ def test_what_ran_on_a_machine_that_is_off_does_not_run(lab: LabSpec) -> None:
     states = machines(State.OFF, State.ON, State.ON, State.ON)
     cluster = status_document(lab, states, recorded.facts("healthy"))["cluster"]
     assert "node1.example.com" in cluster["offline"]
-    [lost] = [each for each in cluster["resources"] if each["role"] != "Started"]
+    [lost] = [resource for resource in cluster["resources"] if resource["role"] != "Started"]
     assert (lost["id"], lost["role"], lost["nodes"]) == ("fence-node2", "Stopped", [])
 
 
 def test_status_says_what_pcs_status_says(lab: LabSpec) -> None:
-    def edit(own: NodeFacts) -> NodeFacts:
-        assert own.cluster is not None
-        nodes, resources = own.cluster.nodes, own.cluster.resources
+    def edit(answer: NodeFacts) -> NodeFacts:
+        assert answer.cluster is not None
+        nodes, resources = answer.cluster.nodes, answer.cluster.resources
         changed = replace(
-            own.cluster,
+            answer.cluster,
             nodes=(replace(nodes[0], standby=True), replace(nodes[1], maintenance=True), *nodes[2:]),
             resources=(replace(resources[0], blocked=True, managed=False), *resources[1:]),
         )
-        return replace(own, cluster=changed)
+        return replace(answer, cluster=changed)
 
     document = status_document(lab, machines(*ON), recorded.edited(edit))
     assert [node["cluster"] for node in document["nodes"]] == ["standby", "maintenance", "online", "online"]
@@ -204,10 +204,10 @@ def test_status_says_what_pcs_status_says(lab: LabSpec) -> None:
 
 def test_a_cluster_is_named_as_the_nodes_name_it(lab: LabSpec) -> None:
     table = recorded.facts("healthy")
-    for name, own in table.items():
-        assert isinstance(own, NodeFacts)
-        assert own.corosync
-        table[name] = replace(own, corosync=replace(own.corosync, cluster_name="mine"))
+    for name, answer in table.items():
+        assert isinstance(answer, NodeFacts)
+        assert answer.corosync
+        table[name] = replace(answer, corosync=replace(answer.corosync, cluster_name="mine"))
     document = status_document(lab, machines(*ON), table)
     assert (document["cluster"]["name"], document["cluster"]["found"]) == ("ha_cluster_lab", "mine")
     assert "cluster mine" in headline(as_status(document))
@@ -218,7 +218,7 @@ def test_a_cluster_that_does_not_run_is_not_named(lab: LabSpec) -> None:
     assert "ha_cluster_lab" not in headline(as_status(document))
     assert "no node is responding" in headline(as_status(document))
     table = recorded.facts("healthy")
-    for name, own in table.items():
-        assert isinstance(own, NodeFacts)
-        table[name] = replace(own, corosync=None, cluster=None)
+    for name, answer in table.items():
+        assert isinstance(answer, NodeFacts)
+        table[name] = replace(answer, corosync=None, cluster=None)
     assert "not running" in headline(as_status(status_document(lab, machines(*ON), table)))

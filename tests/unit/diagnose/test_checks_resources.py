@@ -57,7 +57,7 @@ def test_a_cluster_at_work_may_be_about_to_start_it(view, told) -> None:
     """crm_mon(8) calls a resource stopped while the nodes are asked whether it runs already."""
 
     def codes(name: str, **changes: object) -> set[str]:
-        return {one.code for one in why_stopped(replace(view, **changes), told, find(view, name)[0])}
+        return {reason.code for reason in why_stopped(replace(view, **changes), told, find(view, name)[0])}
 
     nodes = tuple(replace(node, standby=False) for node in view.nodes)
     assert codes("web", busy=True) == {"failed", "standby"}
@@ -67,7 +67,7 @@ def test_a_cluster_at_work_may_be_about_to_start_it(view, told) -> None:
 
 
 def test_what_runs_somewhere_is_not_stopped(view) -> None:
-    assert [one.id for one in stopped(view)] == ["web", "vip", "badvip", "off", "d1", "d2"]
+    assert [instance.id for instance in stopped(view)] == ["web", "vip", "badvip", "off", "d1", "d2"]
 
 
 def test_reasons_that_hold_everywhere(view, told) -> None:
@@ -106,7 +106,7 @@ def test_a_ticket_that_another_site_has(view) -> None:
 def test_a_node_without_room(view) -> None:
     """Only where placement-strategy counts it, and less what runs there already."""
     [resource], host = find(view, "d1"), N1
-    running = next(one.id for one in view.resources if one.runs and host in one.nodes)
+    running = next(instance.id for instance in view.resources if instance.runs and host in instance.nodes)
     xml = """<configuration><crm_config><cluster_property_set>
     <nvpair name="placement-strategy" value="{}"/></cluster_property_set></crm_config>
     <nodes><node uname="node1.example.com"><utilization><nvpair name="memory" value="8"/></utilization></node>
@@ -134,7 +134,7 @@ def test_constraints_between_resources(view) -> None:
     }
     for tie, expected in rules.items():
         for code, host in expected.items():
-            found = {one.code for one in on_node(view, ClusterPolicy(together=(tie,)), resource, host)}
+            found = {reason.code for reason in on_node(view, ClusterPolicy(together=(tie,)), resource, host)}
             assert found - {"standby"} == ({code} if code else set())
     after = ClusterPolicy(orders=(Dependency("o", "d1", "web", 1_000_000),))
     assert [reason.code for reason in anywhere(view, after, resource)] == ["after"]
@@ -166,7 +166,7 @@ def test_what_needs_the_promoted_instance_waits_for_its_promotion() -> None:
         [waiting] = find(view, "fs")
         assert [reason.code for reason in anywhere(view, told, waiting)] == codes
         assert [reason.code for reason in on_node(view, told, waiting, "node2")] == there
-        assert [one.id for one in unpromoted(view, told)] == ([] if role == "Promoted" else ["r0"])
+        assert [instance.id for instance in unpromoted(view, told)] == ([] if role == "Promoted" else ["r0"])
         assert list(anywhere(view, told, find(view, "r0")[0])) == [], "only its promotion depends on fs"
 
 
@@ -205,7 +205,7 @@ def test_what_the_cluster_s_properties_keep_away(view) -> None:
         nodes = tuple(replace(node, health=health) for node in view.nodes)
         allowed = (LocationScore("a", "g", N1, 0),)
         told = ClusterPolicy({name.replace("_", "-"): value for name, value in properties.items()}, allowed)
-        return [one.code for one in on_node(replace(view, nodes=nodes), told, resource, host)]
+        return [reason.code for reason in on_node(replace(view, nodes=nodes), told, resource, host)]
 
     assert (codes(), codes("yellow"), codes("red")) == ([], [], ["health"])
     assert codes("yellow", node_health_strategy="only-green") == ["health"]

@@ -28,7 +28,11 @@ def lab() -> LabSpec:
 def facts() -> dict[str, NodeFacts]:
     disks = {name: DiskFacts(name, GIB2, f"wwn-0x{name}") for name in NAMES}
     healthy = recorded.facts("healthy")
-    return {name: replace(own, disks=disks) for name, own in healthy.items() if isinstance(own, NodeFacts)}
+    return {
+        name: replace(answer, disks=disks)
+        for name, answer in healthy.items()
+        if isinstance(answer, NodeFacts)
+    }
 
 
 def storage(lab: LabSpec) -> StorageFacts:

@@ -47,12 +47,12 @@ from tests.rig.errors import raises_code
 def view_of(root, **running):
     """A status for the CIB. running: the node of each resource that runs."""
     nodes = tuple(
-        ClusterNode(one.get("uname"), one.get("crmd") == "online", False, False, False, False)
-        for one in root.iter("node_state")
+        ClusterNode(state.get("uname"), state.get("crmd") == "online", False, False, False, False)
+        for state in root.iter("node_state")
     )
     resources = []
     for top in root.find("configuration/resources"):
-        for name in (one.get("id") for one in top.iter("primitive")):
+        for name in (member.get("id") for member in top.iter("primitive")):
             role, where = ("Started", (running[name],)) if name in running else ("Stopped", ())
             parents = () if top.tag == "primitive" else (top.get("id"),)
             resources.append(
@@ -78,7 +78,7 @@ def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
     root, runner = cib(group("g", primitive("a"), primitive("b")), location("g", "n2")), Unreachable()
     account = of_live(root, view_of(root, a="n1", b="n1"), {"a": {"n1": 0, "n2": -INFINITY}}, "g", runner)
     assert (account.runs, account.findings, runner.calls) == (("n1",), (), 0)
-    assert [one.codes for one in account.places] == [[], ["constraint"]]
+    assert [place.codes for place in account.places] == [[], ["constraint"]]
 
 
 def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluster():
@@ -86,7 +86,7 @@ def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluste
     fields = account_fields(of_live(root, view_of(root), {}, "a", Unreachable()))
     [cause] = fields["causes"]
     assert (cause.code, "late" in cause.message) == ("not-examined", True)
-    assert [one.message for one in fields["reasons"][1:]] == [cause.message]
+    assert [reason.message for reason in fields["reasons"][1:]] == [cause.message]
     assert "scheduler" not in fields["nodes"][0].message
     assert fields["nodes"][1].codes == ["constraint"]
 
@@ -146,7 +146,7 @@ def story(root, view, name):
 
 def test_what_is_about_to_start_is_waited_for():
     root = cib(primitive("db"))
-    assert [one.argv for one in story(root, view_of(root), "db").lines if one.argv] == [
+    assert [line.argv for line in story(root, view_of(root), "db").lines if line.argv] == [
         ("crm_resource", "--wait")
     ]
 
@@ -158,7 +158,7 @@ def test_nobody_knows_what_runs_on_a_lost_node():
     failed = FenceEvent("n1", "reboot", "failed", reason="No such device")
     account = story(root, replace(view, nodes=nodes, fencings=(failed,)), "vip")
     assert account.runs == ()
-    assert any("No such device" in one.text for one in account.lines)
+    assert any("No such device" in line.text for line in account.lines)
 
 
 @pytest.mark.parametrize(
@@ -250,11 +250,11 @@ def search(count, needed):
 
     def scheduler(trials):
         rounds.append(len(trials))
-        works = (needed <= {one.resources[0] for one in trial} for trial in trials)
-        return [Placement({names[-1]: {"n1": [(names[-1], False)]}} if each else {}) for each in works]
+        works = (needed <= {suspect.resources[0] for suspect in trial} for trial in trials)
+        return [Placement({names[-1]: {"n1": [(names[-1], False)]}} if runs else {}) for runs in works]
 
     made = Search(Suspects(cluster_of(group("g", *map(disabled, names)))), Goal((names[-1],)), scheduler, {})
-    return {one.resource for one in made.causes()}, made.is_complete, rounds
+    return {cause.resource for cause in made.causes()}, made.is_complete, rounds
 
 
 @pytest.mark.parametrize("seed", range(20))
@@ -285,7 +285,7 @@ def graph(*actions):
     for task, host, *inputs in map(str.split, actions):
         action = element("rsc_op", element("primitive", id="a"), id=task, operation=task)
         action.set("on_node", host)
-        triggers = (section("trigger", element("rsc_op", id=one)) for one in inputs)
+        triggers = (section("trigger", element("rsc_op", id=name)) for name in inputs)
         root.append(section("synapse", section("action_set", action), section("inputs", *triggers)))
     return root
 

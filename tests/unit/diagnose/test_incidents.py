@@ -50,24 +50,29 @@ def incidents(tmp_path):
 
 
 def causes(incidents):
-    return [(own.cause.code, own.cause.resource, own.cause.node.partition(".")[0]) for own in incidents]
+    return [
+        (incident.cause.code, incident.cause.resource, incident.cause.node.partition(".")[0])
+        for incident in incidents
+    ]
 
 
 def downtime(incident):
-    return {(own.resource, own.promoted): own.seconds for own in incident.downtime}
+    return {(outage.resource, outage.promoted): outage.seconds for outage in incident.downtime}
 
 
 def kinds(incident):
-    return [own.kind for own in incident.consequences]
+    return [consequence.kind for consequence in incident.consequences]
 
 
 def test_a_recorded_stop_timeout_leads_to_a_fencing(tmp_path):
     text = recording("stop-timeout")
-    [incident] = [own for own in overview_of(tmp_path, text).incidents if "fenced" in kinds(own)]
+    [incident] = [
+        candidate for candidate in overview_of(tmp_path, text).incidents if "fenced" in kinds(candidate)
+    ]
     assert causes([incident]) == [("operation-timeout", "shop", "node2")]
     assert (incident.time[5:19], downtime(incident)[("shop", False)]) == ("12-26T17:59:24", 14)
-    assert [text.splitlines()[own.line - 1] for own in incident.evidence] == [
-        own.text for own in incident.evidence
+    assert [text.splitlines()[line.line - 1] for line in incident.evidence] == [
+        line.text for line in incident.evidence
     ]
     assert not incident.confirmed
 
@@ -75,7 +80,7 @@ def test_a_recorded_stop_timeout_leads_to_a_fencing(tmp_path):
 @pytest.mark.parametrize("node", NODES)
 def test_the_log_of_any_one_node_names_the_failed_stop(tmp_path, node):
     found = causes(overview_of(tmp_path, recording("stop-timeout", node)).incidents)
-    assert [own[1:] for own in found if own[0].startswith("operation")] == [("shop", "node2")]
+    assert [entry[1:] for entry in found if entry[0].startswith("operation")] == [("shop", "node2")]
     assert not {"node-lost", "split", "fence-requested"} & {code for code, _, _ in found}
 
 
@@ -84,23 +89,35 @@ def test_a_skewed_clock_is_reported_and_changes_nothing(tmp_path):
     expected = overview_of(tmp_path, *texts)
     texts[1] = texts[1].replace("Dec 26 17:", "Dec 26 15:").replace("Dec 26 18:", "Dec 26 16:")
     skewed = overview_of(tmp_path, *texts)
-    assert [own.skew for own in skewed.logs] == [0, -7200, 0, 0]
-    assert [own.summary for own in skewed.incidents] == [own.summary for own in expected.incidents]
+    assert [log.skew for log in skewed.logs] == [0, -7200, 0, 0]
+    assert [candidate.summary for candidate in skewed.incidents] == [
+        candidate.summary for candidate in expected.incidents
+    ]
 
 
 def test_a_split_is_told_from_a_lost_node_only_with_both_logs(tmp_path):
-    both = [own for own in overview_of(tmp_path, recording("split")).incidents if "fenced" in kinds(own)]
+    both = [
+        candidate
+        for candidate in overview_of(tmp_path, recording("split")).incidents
+        if "fenced" in kinds(candidate)
+    ]
     assert causes(both) == [("split", "", node) for node in ("node1", "node2", "node1")]
     alone = [
-        own for own in overview_of(tmp_path, recording("split", "node2")).incidents if "fenced" in kinds(own)
+        candidate
+        for candidate in overview_of(tmp_path, recording("split", "node2")).incidents
+        if "fenced" in kinds(candidate)
     ]
     assert causes(alone) == [("node-lost", "", "node1")] * 2
-    assert all("node1" in own.unknown[0] for own in alone)
+    assert all("node1" in candidate.unknown[0] for candidate in alone)
 
 
 @pytest.mark.parametrize(("name", "code"), [("quorum", "quorum-lost"), ("unfencing", "unfencing-failed")])
 def test_a_recorded_fault_of_all_nodes_is_one_incident(tmp_path, name, code):
-    [incident] = [own for own in overview_of(tmp_path, recording(name)).incidents if own.cause.code == code]
+    [incident] = [
+        candidate
+        for candidate in overview_of(tmp_path, recording(name)).incidents
+        if candidate.cause.code == code
+    ]
     assert len(incident.nodes) == 4
 
 
@@ -131,7 +148,9 @@ KILLED = "systemd: corosync.service: Main process exited, code=killed, status=9/
 )
 def test_why_a_node_was_lost(incidents, more, code):
     [incident] = [
-        own for own in incidents(*running("a", "b"), *more, *LOSS, *RECOVERY) if "fenced" in kinds(own)
+        candidate
+        for candidate in incidents(*running("a", "b"), *more, *LOSS, *RECOVERY)
+        if "fenced" in kinds(candidate)
     ]
     assert causes([incident]) == [(code, "", "a")]
     # A node that is cut off keeps its resources until it is fenced.
@@ -164,7 +183,10 @@ def test_failed_fencing_is_a_consequence_and_is_counted(incidents):
 def test_a_fence_loop_is_one_incident(incidents):
     revenge = [(200, "a", BOOT), (230, "a", to_fence("b", "peer has not been seen by the cluster"))]
     [incident] = incidents(*running("a", "b"), *LOSS, *RECOVERY, *revenge, (235, "a", fenced("b", "a")))
-    assert [own.node for own in incident.consequences if own.kind == "fenced"] == ["a", "b"]
+    assert [consequence.node for consequence in incident.consequences if consequence.kind == "fenced"] == [
+        "a",
+        "b",
+    ]
     assert any("wait_for_all" in text for text in incident.prevention)
 
 
@@ -252,7 +274,7 @@ def test_a_lab_reads_the_same_incidents_from_its_journals(tmp_path):
     )
     live = review(live_files([read_journal(node, "node1", 60)], {}, None, None)).incidents
     saved = overview_of(tmp_path, recording("stop-timeout")).incidents
-    assert [own.summary for own in live] == [own.summary for own in saved] != []
+    assert [incident.summary for incident in live] == [incident.summary for incident in saved] != []
 
 
 def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, tmp_path):

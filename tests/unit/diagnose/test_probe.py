@@ -201,7 +201,7 @@ def test_whose_action_has_failed(task: str) -> None:
         "</failures></pacemaker-result>"
     )
     assert view is not None
-    assert [(one.resource, one.task) for one in view.failures] == [("my_vm", task)]
+    assert [(failure.resource, failure.task) for failure in view.failures] == [("my_vm", task)]
 
 
 def test_the_property_that_disables_fencing_has_two_names() -> None:

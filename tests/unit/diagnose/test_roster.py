@@ -30,7 +30,7 @@ def conf(*nodes, name="shop"):
 
 
 def listing(*machines, name="shop"):
-    return conf(*({"ring0_addr": AT[one], "name": one.upper()} for one in machines), name=name)
+    return conf(*({"ring0_addr": AT[machine], "name": machine.upper()} for machine in machines), name=name)
 
 
 def view(dc, *nodes, quorate=True):
@@ -39,7 +39,7 @@ def view(dc, *nodes, quorate=True):
 
 
 def pairs(roster):
-    return [(one.machine, one.name) for one in roster.entries]
+    return [(entry.machine, entry.name) for entry in roster.entries]
 
 
 def test_the_labs_own_cluster():
@@ -122,7 +122,7 @@ def test_a_node_that_was_removed_while_it_was_off_is_in_no_cluster():
 def test_two_clusters_on_the_machines_of_one():
     east, west = listing("node1", "node3", name="east"), listing("node2", "node4", name="west")
     clusters = rosters_from(LAB, {"node4": Membership(west), "node3": Membership(east)})
-    assert [(one.name, one.machines) for one in clusters] == [
+    assert [(roster.name, roster.machines) for roster in clusters] == [
         ("east", ("node1", "node3")),
         ("west", ("node2", "node4")),
     ]
@@ -139,9 +139,11 @@ RESOURCES = """<resources>
 
 
 def test_remote_and_guest_nodes():
-    own = Membership(listing("node1", "node2"), view=view("NODE1"), connections=parse_connections(RESOURCES))
-    [roster] = rosters_from(LAB, {"node1": own})
-    assert [(one.machine, one.name, one.kind) for one in roster.entries[2:]] == [
+    membership = Membership(
+        listing("node1", "node2"), view=view("NODE1"), connections=parse_connections(RESOURCES)
+    )
+    [roster] = rosters_from(LAB, {"node1": membership})
+    assert [(entry.machine, entry.name, entry.kind) for entry in roster.entries[2:]] == [
         ("node3", "node3", "remote"),
         ("node4", "edge", "remote"),
         ("", "guest1", "guest"),
@@ -153,6 +155,6 @@ def test_the_short_query_has_the_same_knowledge():
     xml = '<pacemaker-result><summary><current_dc present="true" name="a"/></summary></pacemaker-result>'
     document = json.loads(recorded.answer(crm_mon=xml).stdout)
     document["commands"]["crm_mon"]["cib"] = RESOURCES
-    own = parse_node(document | {"conf": "totem {\n", "hosts": "10.0.0.1 A"}).membership
-    assert (own.conf, own.hosts, own.view.dc) == ("totem {\n", {"a": "10.0.0.1"}, "a")
-    assert own.connections[1] == RemoteConnection("edge", "192.168.90.140")
+    membership = parse_node(document | {"conf": "totem {\n", "hosts": "10.0.0.1 A"}).membership
+    assert (membership.conf, membership.hosts, membership.view.dc) == ("totem {\n", {"a": "10.0.0.1"}, "a")
+    assert membership.connections[1] == RemoteConnection("edge", "192.168.90.140")

@@ -112,11 +112,11 @@ def test_a_clone_has_the_final_scores_of_its_best_instance() -> None:
 
 
 def test_nobody_knows_what_runs_on_a_lost_node(lab) -> None:
-    own = recorded.facts("healthy")["node1"]
+    answer = recorded.facts("healthy")["node1"]
     nodes = tuple(
-        replace(node, online=node.name != N3, unclean=node.name == N3) for node in own.cluster.nodes
+        replace(node, online=node.name != N3, unclean=node.name == N3) for node in answer.cluster.nodes
     )
-    vip = replace(own.cluster.resources[0], id="vip", agent="ocf:heartbeat:IPaddr2", nodes=(N3,))
+    vip = replace(answer.cluster.resources[0], id="vip", agent="ocf:heartbeat:IPaddr2", nodes=(N3,))
     assert of_node(lab, edited(view(nodes=nodes, resources=(vip,))), lab.node("node3"), (), ()).runs_on == ()
 
 
@@ -127,13 +127,13 @@ def test_times_name_their_zone(
     with monkeypatch.context() as changed:
         changed.setenv("TZ", "KST-9")
         time.tzset()
-        print_events([ClusterEvent.of(each) for each in events])
+        print_events([ClusterEvent.of(event) for event in events])
     time.tzset()
     assert "KST" in capsys.readouterr().out
 
 
 def test_a_node_is_explained_by_what_fails_on_it(lab, events) -> None:
-    table = edited(lambda own: replace(own, disk_free=0), "node3")
+    table = edited(lambda answer: replace(answer, disk_free=0), "node3")
     answer = of_node(lab, table, lab.node("node3"), validate(lab, table), events)
     assert "disk.room" in {r.id for r in validate(lab, table) if (r.message, r.hint) in answer.lines}
     assert len(answer.lines) == 3  # its state, the disk, the fencing
@@ -143,19 +143,21 @@ def test_a_node_is_explained_by_what_fails_on_it(lab, events) -> None:
 
 def test_a_node_is_explained_by_what_the_cluster_says_of_it(lab) -> None:
     """Messages of the whole cluster call it node3, or its device fence-node3."""
-    own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    assert own.cluster is not None
+    answer = recorded.facts("healthy")["node1"]
+    assert isinstance(answer, NodeFacts)
+    assert answer.cluster is not None
     off = tuple(
-        replace(one, role="Stopped", nodes=(), disabled=True) if one.id == "fence-node3" else one
-        for one in own.cluster.resources
+        replace(instance, role="Stopped", nodes=(), disabled=True)
+        if instance.id == "fence-node3"
+        else instance
+        for instance in answer.cluster.resources
     )
     table = edited(view(resources=off))
     table["node3"] = edited(part("corosync", quorate=False), "node3")["node3"]
     results = validate(lab, table)
     answers = {name: of_node(lab, table, lab.node(name), results, ()).lines for name in ("node2", "node3")}
     told = {
-        name: {one.id for one in results if (one.message, one.hint) in lines}
+        name: {result.id for result in results if (result.message, result.hint) in lines}
         for name, lines in answers.items()
     }
     assert told == {"node2": set(), "node3": {"quorum", "fencing.running"}}
@@ -166,10 +168,10 @@ def test_a_node_that_is_off_or_in_standby_is_explained(lab) -> None:
     table["node3"] = ProbeFailure("node3", "off", "it is switched off")
     [first, *_] = of_node(lab, table, lab.node("node3"), (), ()).lines
     assert "switched off" in first[0]
-    own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    assert own.cluster is not None
-    resting = tuple(replace(node, standby=node.name == N2) for node in own.cluster.nodes)
+    node1 = recorded.facts("healthy")["node1"]
+    assert isinstance(node1, NodeFacts)
+    assert node1.cluster is not None
+    resting = tuple(replace(node, standby=node.name == N2) for node in node1.cluster.nodes)
     table = edited(view(nodes=resting))
     answer = of_node(lab, table, lab.node("node2"), validate(lab, table), ())
     assert any(f"unstandby {N2}" in hint for _, hint in answer.lines)

@@ -77,9 +77,9 @@ def test_a_second_path_to_a_disk_has_a_name_of_its_own(kept: Path) -> None:
 
 def test_the_lab_s_own_disks_keep_their_names(kept: Path) -> None:
     """With the driver lio the host's initiator has them; what a learner logs in to comes after them."""
-    own = kept / "run" / "sessions" / f"{state.LIO}.json"
-    own.parent.mkdir(parents=True)
-    own.write_text('{"disks": [{"name": "sdb"}, {"name": "sdc"}]}')
+    session_file = kept / "run" / "sessions" / f"{state.LIO}.json"
+    session_file.parent.mkdir(parents=True)
+    session_file.write_text('{"disks": [{"name": "sdb"}, {"name": "sdc"}]}')
     assert [state.name_for("t 1"), state.name_for("t 2")] == ["sdd", "sde"]
 
 

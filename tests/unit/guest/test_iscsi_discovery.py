@@ -124,7 +124,7 @@ def test_targets_come_in_pieces() -> None:
     ):
         found = targets(connection)
     assert [name for name, _ in found] == list(portals)
-    assert {where for _, each in found for where in each} == {("fe80::1", 3260, 1)}
+    assert {where for _, portals in found for where in portals} == {("fe80::1", 3260, 1)}
 
 
 def test_a_silent_portal_is_a_timeout():

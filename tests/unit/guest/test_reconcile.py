@@ -246,7 +246,7 @@ def test_show(tgtd: FakeTgtd, config: dict[str, Any]) -> None:
     reconcile.apply(wanted(config), NOTHING)
     tgtd.log_in(BLOCKS, NODE1)
     shown = target.describe(tgtadm.targets(), tgtadm.portals(), config)["targets"]
-    [blocks] = [each for each in shown if each["iqn"] == BLOCKS]
+    [blocks] = [target for target in shown if target["iqn"] == BLOCKS]
     assert blocks["portals"] == ["192.168.100.100:3260"]
     assert [(lun["lun"], lun["name"], lun["size"], lun["online"]) for lun in blocks["luns"]] == [
         (1, "sdb", 2 * 1024**3, True),

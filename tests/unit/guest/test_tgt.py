@@ -81,10 +81,10 @@ def test_polling_sees_the_same_connections_as_proc(family: socket.AddressFamily,
     ) as listener:
         reader = socket.create_connection(("127.0.0.1", listener.getsockname()[1]))
         writer, _ = listener.accept()
-        own = {listener.fileno(), reader.fileno(), writer.fileno()}
+        descriptors = {listener.fileno(), reader.fileno(), writer.fileno()}
 
         def seen(read) -> dict[int, tuple[str, int, bool, bool]]:
-            found = [peer for peer in read(os.getpid()) if peer.fd in own]
+            found = [peer for peer in read(os.getpid()) if peer.fd in descriptors]
             return {peer.fd: (peer.address, peer.port, peer.established, peer.unsent > 0) for peer in found}
 
         with reader, writer:

@@ -60,7 +60,7 @@ def test_another_processor_is_told_before_anything_is_installed_or_built(
     monkeypatch.setattr(platform, "machine", lambda: "aarch64")
     with raises_code("vm.unsupported", HostLacks, naming="aarch64") as caught:
         vm_needs.require()
-    assert [(each.id, each.ok, each.fix) for each in noted(tmp_path).values()] == [
+    assert [(finding.id, finding.ok, finding.fix) for finding in noted(tmp_path).values()] == [
         ("vm-programs", None, caught.value.fix)
     ]
 

@@ -24,7 +24,9 @@ def distribution(tmp_path, monkeypatch):
 
 
 def advice(state, images=None, general=()):
-    return {each.id: each for each in wsl_needs.advise(general, state, images or data_file("images"))}
+    return {
+        finding.id: finding for finding in wsl_needs.advise(general, state, images or data_file("images"))
+    }
 
 
 def test_a_container_on_the_kernel_of_wsl_is_an_ordinary_host(distribution, tmp_path):
@@ -37,7 +39,7 @@ def test_doctor_begins_with_wsl(distribution, tmp_path, monkeypatch):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)  # skips the kernel's trials
     first, *others = doctor.examine(tmp_path / "state")
     assert (first.id, first.ok) == ("wsl-version", True)
-    assert [each.id for each in others if each.id.startswith("wsl-") and each.blocks] == []
+    assert [finding.id for finding in others if finding.id.startswith("wsl-") and finding.blocks] == []
 
 
 @pytest.mark.parametrize("problem", ["version", "state"])
@@ -60,7 +62,7 @@ def test_a_clone_on_a_windows_drive_blocks_only_with_its_line_endings(distributi
     (images / "common" / "install").write_bytes(b"#!/bin/sh" + line_end)
     findings = advice(tmp_path, images)
     assert findings["wsl-clone"].ok is None
-    assert any(each.blocks for each in findings.values()) == (line_end == b"\r\n")
+    assert any(finding.blocks for finding in findings.values()) == (line_end == b"\r\n")
     assert "wsl-clone" not in advice(tmp_path)
 
 

@@ -95,8 +95,8 @@ def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None
 
 
 def test_what_no_lab_needs_is_removed_with_its_steps(store, tmp_path) -> None:
-    own = "localhost/labctl/own:"
-    listed = {"base": None, "step": None, "gone": [f"{own}1"], "kept": [f"{own}2"], "node": [BASE.tag]}
+    prefix = "localhost/labctl/own:"
+    listed = {"base": None, "step": None, "gone": [f"{prefix}1"], "kept": [f"{prefix}2"], "node": [BASE.tag]}
     (tmp_path / "overlay-images").mkdir()
     (tmp_path / "overlay-images/images.json").write_text(
         json.dumps([{"id": name, "names": names} for name, names in listed.items()])

@@ -55,8 +55,15 @@ def test_prune_keeps_ancestors_and_kernels_of_kept_images_and_removes_children_f
              "ad": "cache", "ade": "outdated", "adek": "vm", "z": "base"}  # fmt: skip
     images = [
         ImageInfo(
-            id=one, names=[], family="debian", kind=kind, size=0, created="", used_by=[], layers=tuple(one)
+            id=image_id,
+            names=[],
+            family="debian",
+            kind=kind,
+            size=0,
+            created="",
+            used_by=[],
+            layers=tuple(image_id),
         )
-        for one, kind in kinds.items()
+        for image_id, kind in kinds.items()
     ]
-    assert [one.id for one in removable(images, everything=False)] == ["abcx", "adek", "ade", "ad", "z"]
+    assert [image.id for image in removable(images, everything=False)] == ["abcx", "adek", "ade", "ad", "z"]

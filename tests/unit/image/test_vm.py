@@ -329,10 +329,10 @@ class Pacemakerd:
 
 @pytest.fixture
 def pacemakerd(tmp_path: Path) -> Iterator[Pacemakerd]:
-    one = Pacemakerd(tmp_path)
-    yield one
-    one.process.kill()
-    one.process.wait(10)
+    daemon = Pacemakerd(tmp_path)
+    yield daemon
+    daemon.process.kill()
+    daemon.process.wait(10)
 
 
 def test_pacemakerd_is_held_until_all_its_daemons_listen(pacemakerd: Pacemakerd) -> None:

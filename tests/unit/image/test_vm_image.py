@@ -268,8 +268,8 @@ def test_a_machine_that_ends_early_is_told(tmp_path: Path) -> None:
 def test_nothing_of_the_host_is_opened_to_the_guest() -> None:
     words = command(Path("/usr/bin/qemu"), "tcg", cloud.Work(Path("/a,b")))
     assert words[:3] == ["setpriv", "--pdeathsig", "KILL"]
-    assert not [each for each in words if "hostfwd" in each or "vnc" in each or "/a,b" in each]
-    assert all("format=raw" in each for each in words if each.startswith("if=none"))
+    assert not [word for word in words if "hostfwd" in word or "vnc" in word or "/a,b" in word]
+    assert all("format=raw" in word for word in words if word.startswith("if=none"))
 
 
 # -- what is kept -------------------------------------------------------------------------
@@ -321,15 +321,15 @@ def test_the_command_line_finds_the_images_root_and_labctls_init() -> None:
     words = cloud.cmdline(TOLD).split()
     assert words[:2] == [f"root=UUID={TOLD['uuid']}", "rootflags=noinit_itable"]
     assert set(CMDLINE.split()) - set(words) == {"root=LABEL=root"}
-    assert not [each for each in cloud.cmdline({**TOLD, "type": "xfs"}).split() if "rootflags" in each]
+    assert not [word for word in cloud.cmdline({**TOLD, "type": "xfs"}).split() if "rootflags" in word]
 
 
 def test_a_preparation_is_known_by_the_images_content_and_the_payload() -> None:
-    one = CloudFile(PATH, "qcow2", 1, "d1")
+    original = CloudFile(PATH, "qcow2", 1, "d1")
     moved = CloudFile(Path("/elsewhere"), "qcow2", 1, "d1")
-    assert cloud.identity(one, b"p") == cloud.identity(moved, b"p")
-    others = {cloud.identity(CloudFile(PATH, "qcow2", 1, "d2"), b"p"), cloud.identity(one, b"q")}
-    assert len({cloud.identity(one, b"p"), *others}) == 3
+    assert cloud.identity(original, b"p") == cloud.identity(moved, b"p")
+    others = {cloud.identity(CloudFile(PATH, "qcow2", 1, "d2"), b"p"), cloud.identity(original, b"q")}
+    assert len({cloud.identity(original, b"p"), *others}) == 3
 
 
 def test_a_prepared_disk_is_finished_and_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -187,5 +187,5 @@ def test_listeners_follow_the_forwards() -> None:
     assert new.getsockname()[1] != late[1]
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(late, timeout=5)
-    for each in (new, same):
-        each.close()
+    for listener in (new, same):
+        listener.close()

@@ -37,7 +37,7 @@ def lab_of(scenario: str | None, nodes: int | None = None) -> LabSpec:
 
 
 def shape(lab: LabSpec) -> dict[str, list[str]]:
-    return {each.cluster.name: [node.name for node in each.nodes] for each in lab.clusters}
+    return {cluster.cluster.name: [node.name for node in cluster.nodes] for cluster in lab.clusters}
 
 
 def test_the_scenarios_bring_what_they_are_for() -> None:
@@ -61,15 +61,15 @@ def test_a_lab_of_one_cluster_is_its_own_view() -> None:
 
 def test_each_cluster_has_its_own_members_keys_and_fence_devices(tmp_path: Path) -> None:
     lab, made = lab_of("booth"), secrets.load_or_make(tmp_path, "x")
-    confs = [corosync_conf(each, cluster_uuid="", logfile="/log") for each in lab.clusters]
+    confs = [corosync_conf(cluster, cluster_uuid="", logfile="/log") for cluster in lab.clusters]
     assert ["cluster_name: siteA" in conf for conf in confs] == [True, False]
     assert ["node4.example.com" in conf for conf in confs] == [False, True]
     assert all("two_node: 1" in conf for conf in confs)
     assert "arbitrator" not in "".join(confs)
     second = first_cib(lab.clusters[1], EMPTY)
     assert ("fence-node3" in second, "fence-node1" in second) == (True, False)
-    own, other = made.of_cluster(""), made.of_cluster("siteB")
-    assert own is made
+    first, other = made.of_cluster(""), made.of_cluster("siteB")
+    assert first is made
     assert other == made.of_cluster("siteB")
     assert len(other.corosync_key) == len(made.corosync_key)
     for key in ("corosync_key", "pacemaker_key", "cluster_uuid"):
@@ -129,10 +129,10 @@ def test_mistakes(tmp_path: Path, services: str, code: str, key: str) -> None:
 def seen(lab: LabSpec, **changed: NodeFacts) -> ObservedLab:
     """A lab that is as it should be, but for some machines."""
     members = {}
-    for each in lab.clusters:
-        conf = corosync_conf(each, cluster_uuid="u", logfile="/l")
+    for cluster in lab.clusters:
+        conf = corosync_conf(cluster, cluster_uuid="u", logfile="/l")
         well = recorded.running("corosync", "pacemaker", "pcsd", conf=conf)
-        members |= {node.name: well for node in each.nodes}
+        members |= {node.name: well for node in cluster.nodes}
     members |= {
         node.name: recorded.running("pcsd", *["corosync-qnetd"] * (node.role == "qnetd"))
         for node in lab.others
@@ -159,7 +159,7 @@ def test_a_host_for_qnetd_is_healed_and_joins_no_cluster() -> None:
     assert does(plan(lab, stopped, Until.ALL)) == [(Do.START_QNETD, "qdevice", ClusterSetup.NONE)]
     assert plan(lab, stopped, Until.NODES) == []
     gone = replace(
-        stopped, machines={name: one for name, one in stopped.machines.items() if name != "qdevice"}
+        stopped, machines={name: machine for name, machine in stopped.machines.items() if name != "qdevice"}
     )
     assert does(plan(lab, gone, Until.ALL))[-1] == (Do.CREATE_NODE, "qdevice", ClusterSetup.NONE)
 
@@ -183,9 +183,9 @@ def test_a_lost_node_joins_its_own_cluster() -> None:
 def with_host(**answers: str) -> Table:
     """The healthy lab of four nodes, and what they heard from the corosync-qnetd of a fifth machine."""
     table: Table = {}
-    for name, own in recorded.facts("healthy").items():
-        assert isinstance(own, NodeFacts)
-        table[name] = replace(own, qnetd={"192.168.90.150": answers.get(name, "")})
+    for name, answer in recorded.facts("healthy").items():
+        assert isinstance(answer, NodeFacts)
+        table[name] = replace(answer, qnetd={"192.168.90.150": answers.get(name, "")})
     first = table["node1"]
     assert isinstance(first, NodeFacts)
     daemon = {"corosync-qnetd": Unit("corosync-qnetd", "active", "enabled")}
@@ -201,7 +201,7 @@ def formed(lab: LabSpec) -> Table:
     for cluster in lab.clusters:
         ids = {node.index for node in cluster.nodes}
         for node in cluster.nodes:
-            nodelist = {id_: one for id_, one in table[node.name].corosync.nodelist.items() if id_ in ids}
+            nodelist = {id_: entry for id_, entry in table[node.name].corosync.nodelist.items() if id_ in ids}
             edit = recorded.part("corosync", nodelist=nodelist, cluster_name=cluster.cluster.name)
             table[node.name] = edit(table[node.name])
     return table
@@ -240,11 +240,11 @@ def test_nobody_asks_a_machine_outside_of_the_cluster_for_it() -> None:
 def test_status_has_more_keys_only_where_there_is_more() -> None:
     plain, dr = lab_of(None), lab_of("dr")
     machines = {node.name: ObservedMachine(node.name, State.ON) for node in plain.nodes}
-    one, two = (status_document(lab, machines, formed(lab)) for lab in (plain, dr))
-    assert set(two) - set(one) == {"clusters"}
-    assert set(two["nodes"][0]) - set(one["nodes"][0]) == {"role", "cluster_name"}
-    assert two["cluster"] == two["clusters"][0]
-    assert [each["name"] for each in two["clusters"]] == ["ha_cluster_lab", "DRsite"]
+    single, several = (status_document(lab, machines, formed(lab)) for lab in (plain, dr))
+    assert set(several) - set(single) == {"clusters"}
+    assert set(several["nodes"][0]) - set(single["nodes"][0]) == {"role", "cluster_name"}
+    assert several["cluster"] == several["clusters"][0]
+    assert [cluster["name"] for cluster in several["clusters"]] == ["ha_cluster_lab", "DRsite"]
 
 
 def test_status_tells_a_person_of_each_cluster() -> None:

@@ -29,18 +29,20 @@ def lab() -> LabSpec:
 @pytest.mark.parametrize(
     ("edit", "expected"),
     [
-        (lambda own: own, set()),
+        (lambda answer: answer, set()),
         (part("fencing", devices=()), {(Do.RESTORE_FENCING, "")}),
         (part("fencing", enabled=False), {(Do.REPAIR, "node1")}),
-        (lambda own: replace(own, names={}), {(Do.RESTORE_NAMES, f"node{n}") for n in (1, 2, 3, 4)}),
-        (lambda own: replace(own, pcs_hosts=()), {(Do.AUTHORISE_PCS, "")}),
+        (lambda answer: replace(answer, names={}), {(Do.RESTORE_NAMES, f"node{n}") for n in (1, 2, 3, 4)}),
+        (lambda answer: replace(answer, pcs_hosts=()), {(Do.AUTHORISE_PCS, "")}),
         (
-            lambda own: replace(own, units={**own.units, "pcsd": Unit("pcsd", "failed", "disabled")}),
+            lambda answer: replace(
+                answer, units={**answer.units, "pcsd": Unit("pcsd", "failed", "disabled")}
+            ),
             {(Do.REPAIR, f"node{n}") for n in (1, 2, 3, 4)},
         ),
         # What somebody wants is not undone.
         (view(maintenance=True), set()),
-        (lambda own: replace(own, configuration=ClusterPolicy(locations=(BAN,))), set()),
+        (lambda answer: replace(answer, configuration=ClusterPolicy(locations=(BAN,))), set()),
     ],
 )
 def test_what_is_repaired(lab: LabSpec, edit: Edit, expected: set[tuple[Do, str]]) -> None:
@@ -66,11 +68,11 @@ def test_names_are_restored_and_those_of_others_stay(lab: LabSpec) -> None:
 
 
 def test_a_node_is_planned_for_by_its_facts() -> None:
-    own = recorded.facts("healthy")["node1"]
-    assert isinstance(own, NodeFacts)
-    member = replace(own, boot="running")
+    answer = recorded.facts("healthy")["node1"]
+    assert isinstance(answer, NodeFacts)
+    member = replace(answer, boot="running")
     assert all((member.booted, member.runs("corosync"), member.runs("pacemaker"), member.has_pcsd))
-    starting = replace(own, boot="starting", jobs=("pcsd.service",), units={})
+    starting = replace(answer, boot="starting", jobs=("pcsd.service",), units={})
     assert (starting.booted, starting.has_pcsd, starting.runs("corosync")) == (
         True,
         True,

@@ -88,9 +88,9 @@ def test_a_timeout_factor_does_not_lower_the_load_threshold_of_containers() -> N
 def test_what_the_labs_file_says_stays() -> None:
     lab = load_lab("x", nodes=2).with_mode("vm")
     properties = {"stonith-timeout": "9s", "load-threshold": "5%"}
-    own = {"token_ms": 5000, "op_timeout": "7s", "properties": properties}
+    settings = {"token_ms": 5000, "op_timeout": "7s", "properties": properties}
     fencing = lab.fencing.model_copy(update={"monitor": "5min"})
-    lab = lab.model_copy(update={"cluster": lab.cluster.model_copy(update=own), "fencing": fencing})
+    lab = lab.model_copy(update={"cluster": lab.cluster.model_copy(update=settings), "fencing": fencing})
     cluster = machines.fitted(lab, HARDWARE.pace, SIZES).cluster
     assert machines.fitted(lab, HARDWARE.pace, SIZES).fencing == fencing
     assert (cluster.token_ms, cluster.op_timeout) == (5000, "7s")

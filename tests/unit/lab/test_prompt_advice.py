@@ -99,8 +99,8 @@ def test_other_commands_get_no_advice_and_keep_their_exit_code(advice):
         "ssh node2 x",
     ]
     _, *shown = advice(*lines)
-    assert ["labctl" in one for one in shown] == [False] * len(shown)
-    assert [one.partition(">")[0] for one in shown[-3:]] == ["<2", "<127", "<127"]
+    assert ["labctl" in line for line in shown] == [False] * len(shown)
+    assert [line.partition(">")[0] for line in shown[-3:]] == ["<2", "<127", "<127"]
 
 
 def test_in_korean(advice):

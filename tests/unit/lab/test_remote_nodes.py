@@ -39,7 +39,7 @@ def lab(tmp_path_factory) -> LabSpec:
 
 def test_each_cluster_has_its_own_remote_nodes(lab):
     assert [node.name for node in lab.remotes] == ["far", "beyond"]
-    assert [[node.name for node in each.remotes] for each in lab.clusters] == [["far"], ["beyond"]]
+    assert [[node.name for node in cluster.remotes] for cluster in lab.clusters] == [["far"], ["beyond"]]
     assert [node.name for node in lab.cluster_of(lab.node("beyond")).nodes] == ["b1", "b2"]
     assert "remotes_of_view" not in lab.clusters[0].model_dump()
 
@@ -64,9 +64,9 @@ def test_the_connection_comes_with_a_fence_device(lab):
 
 
 def test_no_second_device_and_none_without_fencing(lab):
-    own = """<resources><primitive id="mine" class="stonith"><instance_attributes>
+    resources = """<resources><primitive id="mine" class="stonith"><instance_attributes>
     <nvpair name="pcmk_host_map" value="FAR.example.com:3"/></instance_attributes></primitive></resources>"""
-    assert parse_cib(added(lab, own)).devices == ()
+    assert parse_cib(added(lab, resources)).devices == ()
     unfenced = lab.model_copy(update={"fencing": lab.fencing.model_copy(update={"enabled": False})})
     assert parse_cib(added(unfenced)).devices == ()
 
@@ -75,7 +75,7 @@ def test_an_opt_in_cluster_allows_the_connection_and_the_device(lab):
     pair = '<nvpair name="symmetric-cluster" value="false"/>'
     opt_in = f"<crm_config><cluster_property_set>{pair}</cluster_property_set></crm_config>"
     allowed = ET.fromstring(added(lab, opt_in)).iterfind("constraints/rsc_location[rule]")
-    assert {each.get("rsc") for each in allowed} == {"far.example.com", "fence-far"}
+    assert {location.get("rsc") for location in allowed} == {"far.example.com", "fence-far"}
 
 
 WORKING = RemoteDaemonState("key", installed=True, enabled=True, running=True, connected=True)
@@ -97,4 +97,4 @@ def test_the_plan_for_a_remote_node(lab, daemon, is_configured, failures, expect
     view = ClusterView(dc="a1", quorate=True, stonith=True, maintenance=False, failures=failures)
     entries = (ClusterMember("edge", "far", "remote"),) if is_configured else ()
     roster = Roster(lab.clusters[0], "mine", entries, found=True, reference="a1", view=view)
-    assert [each.do for each in plan(Remote(lab.node("far"), roster, "a1", "key", daemon))] == expected
+    assert [action.do for action in plan(Remote(lab.node("far"), roster, "a1", "key", daemon))] == expected

@@ -53,11 +53,11 @@ def test_scripts_and_lists_are_appended_and_other_files_replaced(define):
         "extends: a",
         {"finish.sh": "echo b", "packages/learner.txt": "jq", "root/etc/default/chrony": "b"},
     )
-    own, parent = (family_files(sources(), load_family(name), ".") for name in ("b", "debian"))
-    assert own["finish.sh"] == parent["finish.sh"] + b"echo a\necho b\n"
-    before, after = (set(files["packages/learner.txt"].splitlines()) for files in (parent, own))
+    child, parent = (family_files(sources(), load_family(name), ".") for name in ("b", "debian"))
+    assert child["finish.sh"] == parent["finish.sh"] + b"echo a\necho b\n"
+    before, after = (set(files["packages/learner.txt"].splitlines()) for files in (parent, child))
     assert (before - after, after - before) == ({b"nano"}, {b"mc"})
-    assert own["root/etc/default/chrony"] == b"b"
+    assert child["root/etc/default/chrony"] == b"b"
 
 
 def test_removing_a_package_that_the_list_lacks_is_a_mistake(define):

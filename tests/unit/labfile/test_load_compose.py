@@ -96,7 +96,7 @@ def test_what_a_node_gets_beyond_its_image(write, tmp_path) -> None:
     (tmp_path / "image" / "Dockerfile").write_text("FROM localhost/labctl/node:debian\n")
     lab = load_lab("x", overrides=[write(EXTRAS)], environment={"HOST_WORD": "2"}, say=said.append)
     extras, other = lab.nodes[0].extras, lab.nodes[1].extras
-    assert [(one.type, one.source, one.read_only) for one in extras.volumes] == [
+    assert [(volume.type, volume.source, volume.read_only) for volume in extras.volumes] == [
         ("bind", str(tmp_path / "agents"), True), ("volume", "data", False), ("volume", "", False),
     ]  # fmt: skip
     assert (extras.environment, extras.sysctls) == (
@@ -147,12 +147,12 @@ def test_variables_from_files(write, tmp_path) -> None:
 def test_what_a_node_cannot_get(write, extra, place) -> None:
     override = write(f"services: {{node1: {{{extra}}}}}")
     mistakes = read_files([data_file("compose.yaml"), override], {}).mistakes
-    assert [".".join(map(str, one.path)) for one in mistakes] == [f"services.node1.{place}"]
+    assert [".".join(map(str, mistake.path)) for mistake in mistakes] == [f"services.node1.{place}"]
 
 
 def test_left_open_labctls_own_lab_is_what_it_was(write) -> None:
     """So an override that moves a network, or a link, needs no addresses."""
-    own, text = load_lab("x"), data_file("compose.yaml").read_text(encoding="utf-8")
+    built_in, text = load_lab("x"), data_file("compose.yaml").read_text(encoding="utf-8")
     head, sections = text.split("\nx-lab:\n")
     short = "".join(line for line in head.splitlines(True) if "hostname" not in line)
     for node in ("110", "120", "130", "140"):
@@ -161,7 +161,7 @@ def test_left_open_labctls_own_lab_is_what_it_was(write) -> None:
     assert sections
     assert "ipv4_address" not in short
     lab, _ = load(write(f"{short}\nx-lab: {{cluster: {{dc_deadtime: 1s}}}}\n"))
-    assert lab.model_copy(update={"source": own.source}) == own
+    assert lab.model_copy(update={"source": built_in.source}) == built_in
 
 
 def test_a_network_or_link_that_an_override_moves_takes_its_addresses_along(write) -> None:
@@ -350,7 +350,7 @@ def test_no_mistake_speaks_a_librarys_words(write) -> None:
                 below = {part: below} if isinstance(part, str) else [below]
             if isinstance(below, dict):
                 mistakes = read_files([data_file("compose.yaml"), write(yaml.safe_dump(below))], {}).mistakes
-                assert [one for one in mistakes if not isinstance(one.text, Text)] == []
+                assert [mistake for mistake in mistakes if not isinstance(mistake.text, Text)] == []
 
 
 @pytest.mark.parametrize("time", ["60", "60s", " 1.5 min", "5 minutes", "PT5M", "250MS", "-1", "2hr"])

@@ -95,7 +95,7 @@ def test_the_hash_follows_what_makes_a_machine_and_nothing_else(lab: LabSpec) ->
     node = lab.nodes[0]
     before = node.spec_hash(lab)
     assert before == load_lab("other", environment={}).nodes[0].spec_hash(lab)
-    assert len({each.spec_hash(lab) for each in lab.nodes}) == 4
+    assert len({node.spec_hash(lab) for node in lab.nodes}) == 4
     secret = lab.credentials.model_copy(update={"root_password": "other"})
     assert node.spec_hash(lab.model_copy(update={"credentials": secret})) == before
     assert node.model_copy(update={"memory_mib": 1}).spec_hash(lab) == before

@@ -106,8 +106,12 @@ def test_promotion_scores_of_pacemaker_1_lose_their_instance_numbers():
 )
 def test_attributes_that_rules_need_and_the_twin_lacks_are_named(old, new, named):
     twin = twin_of(re.sub(old, new, (EXAMPLE / "cib.xml").read_text()))
-    found = [each.message.values for each in twin.report.warnings if each.code == "import.missing_attribute"]
-    assert [(one["name"], one["nodes"]) for one in found] == named
+    found = [
+        warning.message.values
+        for warning in twin.report.warnings
+        if warning.code == "import.missing_attribute"
+    ]
+    assert [(device["name"], device["nodes"]) for device in found] == named
 
 
 def test_no_secret_or_recipient_is_written_or_listed():
@@ -178,7 +182,7 @@ def test_templates_are_replaced_too():
     templates = f'<template id="t" class="stonith" type="fence_x">{secret}</template>'
     templates += '<template id="u" class="lsb" type="app"/>'
     twin = twin_of(cib(f'{templates}<primitive id="f" template="t"/><primitive id="r" template="u"/>'))
-    assert [one.get("type") for one in twin.cib.iter("template")] == [FENCE_AGENT.type, "app"]
+    assert [template.get("type") for template in twin.cib.iter("template")] == [FENCE_AGENT.type, "app"]
     assert twin.cib.find(".//template[@id='u']").get("provider") == "stub"
     assert parameters(twin, "f") == {"pcmk_host_list": "a", "device": "f"}
 
@@ -205,7 +209,7 @@ def test_templates_are_replaced_too():
 def test_a_fence_device_keeps_its_wait_and_its_way_of_failing(agent, given, expected, warned):
     twin = twin_of(cib(primitive("f", f"stonith:{agent}", **given)), corosync_conf="totem {\n}\n")
     assert parameters(twin, "f") == {"pcmk_host_list": "a b", "device": "f", **expected}
-    assert [(own.code, own.affects[0]) for own in twin.report.warnings] == [(warned, "fencing")]
+    assert [(warning.code, warning.affects[0]) for warning in twin.report.warnings] == [(warned, "fencing")]
 
 
 @pytest.mark.parametrize(
@@ -230,9 +234,9 @@ def test_the_watchdog_stays_in_its_fencing_level(is_configured):
         f'<fencing-level id="l{index}" target-pattern="^a" index="{index}" devices="{name}"/>'
         for index, name in ((1, "pdu"), (2, "watchdog"))
     )
-    own = primitive("watchdog", "stonith:fence_watchdog", pcmk_host_list="a") * is_configured
+    watchdog = primitive("watchdog", "stonith:fence_watchdog", pcmk_host_list="a") * is_configured
     text = cib(
-        primitive("pdu", "stonith:fence_apc") + own,
+        primitive("pdu", "stonith:fence_apc") + watchdog,
         constraints='<rsc_location id="l" rsc="watchdog" node="b" score="1"/>' * is_configured,
         properties={"stonith-watchdog-timeout": "20"},
         more=f"<fencing-topology>{levels}</fencing-topology>",
@@ -240,7 +244,9 @@ def test_the_watchdog_stays_in_its_fencing_level(is_configured):
     twin = twin_of(text)
     assert [level.get("devices") for level in twin.cib.iter("fencing-level")] == ["pdu", "fence-lab"]
     assert parameters(twin, "fence-lab").items() >= {"pcmk_host_list": "a", "wait": "20"}.items()
-    assert [own.get("rsc") for own in twin.cib.iter("rsc_location")] == ["fence-lab"] * is_configured
+    assert [location.get("rsc") for location in twin.cib.iter("rsc_location")] == [
+        "fence-lab"
+    ] * is_configured
 
 
 def depending_on(attribute, resource):
@@ -273,7 +279,7 @@ def test_stubs_maintain_the_attributes_of_common_agents(agent, given, attribute,
     lists = [
         parameters(twin, "db").get(f"labctl_{state}", "") for state in ("started", "promoted", "stopped")
     ]
-    assert [dict(word.split("=") for word in own.split()).get(attribute) for own in lists] == values
+    assert [dict(word.split("=") for word in text.split()).get(attribute) for text in lists] == values
     assert own_cib.initial_state(twin.cib)["a"].attributes == {attribute: "now"}
     assert warnings(twin) == (set() if agent == "SAPInstance" else {"import.replication"})
 
@@ -316,15 +322,15 @@ def test_a_rule_selects_the_same_resources_by_their_stubs():
     rule = '<rule id="r" score="0"><rsc_expression id="e" class="ocf"/></rule>'
     defaults = f'<rsc_defaults><meta_attributes id="m">{rule}</meta_attributes></rsc_defaults>'
     twin = twin_of(cib(primitive("a", "ocf:x:web") + primitive("b", "systemd:web"), more=defaults))
-    stub = {one.get("id"): one.get("type") for one in twin.cib.iter("primitive")}
+    stub = {resource.get("id"): resource.get("type") for resource in twin.cib.iter("primitive")}
     assert stub["a"] != stub["b"]
-    assert [one.get("type") for one in twin.cib.iter("rsc_expression")] == [stub["a"]]
+    assert [expression.get("type") for expression in twin.cib.iter("rsc_expression")] == [stub["a"]]
 
 
 @pytest.mark.parametrize("name", ["IPaddr2", "ocf:heartbeat:IPaddr2"])
 def test_keep_agent(name):
     twin = example(keep=[name])
-    providers = {one.get("id"): one.get("provider") for one in twin.cib.iter("primitive")}
+    providers = {resource.get("id"): resource.get("provider") for resource in twin.cib.iter("primitive")}
     assert (providers["address"], providers["files"]) == ("heartbeat", "stub")
     assert warnings(twin) == {"import.agent_kept", "import.frozen_attribute", "import.replication"}
 
@@ -343,7 +349,7 @@ def test_ids_that_corosync_cannot_have_are_renumbered_everywhere():
     location = f'<rsc_location id="l" rsc="x">{rule}</rsc_location>'
     conf = "totem {\n}\nquorum {\nauto_tie_breaker_node: 3232235777\n}\n"
     twin = twin_of(cib(primitive("x"), listed, location), corosync_conf=conf)
-    assert {one.get("uname"): one.get("id") for one in twin.cib.iter("node")} == {
+    assert {node.get("uname"): node.get("id") for node in twin.cib.iter("node")} == {
         "a": "3",
         "b": "1",
         "c": "2",
@@ -360,11 +366,11 @@ def test_the_nodelist_decides_who_is_a_member(tmp_path):
     device = "device {\nmodel: net\nnet {\nhost: 192.0.2.7\nalgorithm: lms\n}\n}"
     conf = f"totem {{\nconsensus: 9000\n}}\nnodelist {{\n{entries}}}\nquorum {{\n{device}\n}}\n"
     lab = lab_of(twin_of(cib(listed=nodes("a", "gone")), corosync_conf=conf), tmp_path)
-    assert [(one.member_name, one.corosync_id, one.votes) for one in lab.members] == [
+    assert [(node.member_name, node.corosync_id, node.votes) for node in lab.members] == [
         ("a", 1, 1),
         ("new", 5, 5),
     ]
-    assert ([one.role for one in lab.others], lab.cluster.quorum_device.algorithm) == (["qnetd"], "lms")
+    assert ([node.role for node in lab.others], lab.cluster.quorum_device.algorithm) == (["qnetd"], "lms")
     assert (len(lab.cluster.links), lab.cluster.totem, lab.cluster.quorum) == (
         2,
         {"consensus": 9000},
@@ -416,7 +422,10 @@ def test_names_stay_text_in_agents_and_on_the_terminal(tmp_path):
     assert stubs.PLAIN.fullmatch(stub.path.removeprefix(f"{stubs.PROVIDER}/"))
     assert stub.content.decode().splitlines()[2] == "PARAMETERS='fine note'"
     assert lab.cluster.name == "__HOME__x"
-    assert all(str(vars(one)).isprintable() and one.before.isprintable() for one in twin.report.substitutions)
+    assert all(
+        str(vars(change)).isprintable() and change.before.isprintable()
+        for change in twin.report.substitutions
+    )
 
 
 def test_the_lab_file_takes_precedence_over_the_cib_and_that_over_the_defaults(tmp_path):

@@ -124,10 +124,10 @@ def test_the_hosts_load_slows_down_no_recovery_of_containers(lab: LabSpec) -> No
         return None if found is None else found.get("value")
 
     machines = tuple(node.model_copy(update={"mode": "vm"}) for node in lab.nodes)
-    own = lab.cluster.model_copy(update={"properties": {"load-threshold": "80%"}})
+    cluster = lab.cluster.model_copy(update={"properties": {"load-threshold": "80%"}})
     assert threshold(lab) == "10000%"
     assert threshold(lab.model_copy(update={"nodes": machines})) is None, "they have a load of their own"
-    assert threshold(lab.model_copy(update={"cluster": own})) == "80%"
+    assert threshold(lab.model_copy(update={"cluster": cluster})) == "80%"
 
 
 def test_the_first_cib_fences_every_node_from_elsewhere(lab: LabSpec) -> None:
@@ -236,7 +236,7 @@ def test_a_member_is_read_from_one_answer() -> None:
     member = recorded.member(units=units, boot="degraded", conf=conf, crm_mon=xml)
     assert (member.runs("corosync"), member.has_pcsd, member.booted) == (True, False, True)
     assert member.membership.cluster_name == "ha"
-    assert [one.name for one in member.membership.nodelist] == ["node1.example.com"]
+    assert [entry.name for entry in member.membership.nodelist] == ["node1.example.com"]
     view = member.cluster
     assert view is not None
     assert view.healthy == {"node1.example.com"}

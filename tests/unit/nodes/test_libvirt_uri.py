@@ -310,7 +310,11 @@ def test_only_what_bears_the_labs_folder_is_ended(paths: LabPaths, there: list[D
     assert not hypervisor_of(paths).end()
     there.append(of_lab(paths.root))
     assert hypervisor_of(paths).end()
-    assert [(each.ended, each.gone) for each in there] == [(False, False), (False, False), (True, True)]
+    assert [(machine.ended, machine.gone) for machine in there] == [
+        (False, False),
+        (False, False),
+        (True, True),
+    ]
 
 
 def test_a_libvirtd_that_ends_meanwhile_is_not_one_without_our_machines(
@@ -340,9 +344,9 @@ def test_a_foreign_domain_with_our_name_is_reported(paths: LabPaths, there: list
 
 
 def test_the_labs_note_says_where_its_machines_are(paths: LabPaths) -> None:
-    own = hypervisor_of(paths)
-    assert (own.uri, own.title("node1")) == ("", "node1")
-    assert own.address.endswith("libvirt-sock")
+    local = hypervisor_of(paths)
+    assert (local.uri, local.title("node1")) == ("", "node1")
+    assert local.address.endswith("libvirt-sock")
     HostHypervisor(paths, SOCKET).keep()
     host = hypervisor_of(paths)
     assert isinstance(host, HostHypervisor)
@@ -423,8 +427,8 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     folder = tmp_path / "vm/debian/f00"
     folder.mkdir(parents=True)
-    for each in (folder, *folder.parents[:2]):
-        each.chmod(0o700)
+    for directory in (folder, *folder.parents[:2]):
+        directory.chmod(0o700)
 
     def gone() -> None:
         raise LibvirtError(NO_DOMAIN, -1)
@@ -438,7 +442,7 @@ def test_a_trials_guest_that_ended_is_no_error_of_libvirts(
     trial = trial_domain.LibvirtRunner(there, QemuAccount(os.getuid(), os.getgid(), ()), trial_domain.here)
     image = VmImage("f00", "debian", folder / "disk.img", folder / "vmlinuz", folder / "initramfs")
     assert trial.attempt("kvm", image, 5.0) == Trial(None, "the test VM exited unexpectedly")
-    assert [each.stat().st_mode & 0o777 for each in (folder, *folder.parents[:2])] == [0o755] * 3
+    assert [parent.stat().st_mode & 0o777 for parent in (folder, *folder.parents[:2])] == [0o755] * 3
 
 
 def test_libvirts_own_log_of_a_machine_goes_with_the_lab(
@@ -590,5 +594,5 @@ def test_a_forwarded_socket_without_a_vm_is_retried_less_often(
         relay.step()
     assert len(calls) == tried
     relay.close()
-    for each in ends:
-        each.close()
+    for socket_end in ends:
+        socket_end.close()

@@ -47,7 +47,7 @@ def test_disks_luns_and_initiators(lab: LabSpec) -> None:
 
 def test_nodes_cannot_reach_the_check_target_under_their_own_names(lab: LabSpec) -> None:
     target, check = saveconfig.document(lab)["targets"]
-    names = [{acl["node_wwn"] for acl in each["tpgs"][0]["node_acls"]} for each in (target, check)]
+    names = [{acl["node_wwn"] for acl in config["tpgs"][0]["node_acls"]} for config in (target, check)]
     assert names[0].isdisjoint(names[1])
     assert saveconfig.check_initiator(lab.nodes[0].initiator) in names[1]
 

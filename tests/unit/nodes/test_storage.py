@@ -49,9 +49,9 @@ def paths(tmp_path: Path) -> LabPaths:
 def test_a_disk_is_known_by_its_lasting_name_whatever_a_nodes_kernel_calls_it(lab: LabSpec) -> None:
     wwns = {disk.name: Path(saveconfig.stable_path(lab, disk.name)).name for disk in lab.storage.disks}
     swapped = {"sdb": "sdd", "sdc": "sdc", "sdd": "sdb"}
-    own = {name: DiskFacts(name, 2048 * MIB, wwns[other]) for name, other in swapped.items()}
-    less = {name: seen for name, seen in own.items() if name != "sdb"}
-    facts = {"node1": NodeFacts("node1", 1.0, disks=own), "node2": NodeFacts("node2", 1.0, disks=less)}
+    disks = {name: DiskFacts(name, 2048 * MIB, wwns[other]) for name, other in swapped.items()}
+    less = {name: seen for name, seen in disks.items() if name != "sdb"}
+    facts = {"node1": NodeFacts("node1", 1.0, disks=disks), "node2": NodeFacts("node2", 1.0, disks=less)}
     told = storage_status(lab, StorageFacts("lio"), facts).document()["disks"]
     assert {disk["name"]: disk["wwn"] for disk in told} == wwns
     assert {disk["name"]: disk["nodes"] for disk in told} == {
@@ -162,7 +162,7 @@ def test_a_labctl_that_is_killed_leaves_a_disk_whole_or_none(
     (paths.disks / ".sdb.img.new").write_bytes(b"half")  # what kill -9 leaves
     disks.prepare(lab, paths, on_host=True)
     assert disks.current(lab, paths, on_host=True)
-    assert [each.name for each in paths.disks.iterdir() if each.name.startswith(".")] == []
+    assert [path.name for path in paths.disks.iterdir() if path.name.startswith(".")] == []
 
 
 def test_what_is_on_a_disk_stays(lab: LabSpec, paths: LabPaths) -> None:

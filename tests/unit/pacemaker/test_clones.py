@@ -82,7 +82,7 @@ def test_the_state_of_a_promotable_clone(own):
 
 def test_an_instance_on_a_dead_node_or_a_failed_one_is_not_promoted(own):
     assert status_of(own, {"node2.example.com"}).promoted == []
-    failed = tuple(replace(each, failed=each.is_promoted) for each in own.cluster.resources)
+    failed = tuple(replace(instance, failed=instance.is_promoted) for instance in own.cluster.resources)
     clone = status_of(replace(own, cluster=replace(own.cluster, resources=failed)))
     assert (clone.promoted, clone.running) == ([], ["node1.example.com"])
 

@@ -56,7 +56,7 @@ def test_a_section_in_a_comment_does_not_exist():
 def test_what_is_written_is_read(values, children):
     conf = parse_corosync_conf(section("top", values.items(), [section(n, v.items()) for n, v in children]))
     assert conf.is_complete
-    assert conf.sections == (*((f"top.{name}", own) for name, own in children), ("top", values))
+    assert conf.sections == (*((f"top.{name}", content) for name, content in children), ("top", values))
 
 
 def test_the_layout_is_that_of_running_labs():

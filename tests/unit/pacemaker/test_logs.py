@@ -188,7 +188,7 @@ def test_years_follow_the_order_of_the_lines_and_end_at_the_date_of_the_file():
 def test_year_and_zone_come_from_another_log_and_copies_are_merged():
     local = parsed(ring("Mar  3 21:00:00", "a", 1) + ring("Mar  3 21:05:00", "a", 2), "local", START + 1e8)
     merged = merge_logs([local, parsed(ring("2026-03-03T21:00:00.5+09:00", "a", 1), "exact")])
-    assert [(utc(own), own.file) for own in merged.records] == [
+    assert [(utc(record), record.file) for record in merged.records] == [
         ("2026-03-03 12:00:00", "exact"),
         ("2026-03-03 12:05:00", "local"),
     ]
@@ -198,22 +198,26 @@ def test_the_zone_comes_from_a_scheduler_input_or_from_the_node():
     text = "Mar  3 21:00:00 a pengine[7]: notice: Calculated transition 1, saving inputs in /pe-input-1.bz2"
     assert not merge_logs([parsed(text)]).has_zone
     for source in ({"input_time": lambda *_: START}, {"zones": {"a": ZoneInfo("Asia/Seoul")}}):
-        assert [utc(own) for own in merge_logs([parsed(text)], **source).records] == ["2026-03-03 12:00:00"]
+        assert [utc(record) for record in merge_logs([parsed(text)], **source).records] == [
+            "2026-03-03 12:00:00"
+        ]
 
 
 def test_a_skew_is_corrected_only_while_it_lasts():
     minutes = {"a": (0, 10, 20, 30), "b": (3, 13, 20, 30), "c": (0, 10, 20, 30)}
     logs = [
-        parsed("".join(ring(f"Mar  3 12:{minute:02}:00", host, n) for n, minute in enumerate(own)), host)
-        for host, own in minutes.items()
+        parsed(
+            "".join(ring(f"Mar  3 12:{minute:02}:00", host, n) for n, minute in enumerate(host_minutes)), host
+        )
+        for host, host_minutes in minutes.items()
     ]
     merged = merge_logs(logs)
     assert merged.skews == {"b": 180}
-    assert [utc(own)[14:16] for own in merged.records if own.host == "b"] == ["00", "10", "20", "30"]
+    assert [utc(record)[14:16] for record in merged.records if record.host == "b"] == ["00", "10", "20", "30"]
 
 
 def test_only_the_newest_records_are_kept(monkeypatch):
     monkeypatch.setattr(merge, "MAX_RECORDS", 2)
     monkeypatch.setattr(merge, "MAX_SYMPTOMS", 0)
     merged = merge_logs([parsed(ring(f"Mar  3 12:0{n}:00", "a", n), str(n)) for n in (3, 1, 2)])
-    assert ([own.file for own in merged.records], merged.is_cut) == (["2", "3"], True)
+    assert ([record.file for record in merged.records], merged.is_cut) == (["2", "3"], True)

@@ -125,13 +125,13 @@ def test_a_crm_report_in_each_form(save, tmp_path, form):
 def test_crmshs_report_shares_files_at_its_top_and_has_the_local_time(save):
     members = {"r/corosync.conf": CONF, "r/ha-log.txt": log("east"), "r/events.txt": log("east", "excerpt")}
     for host in ("east", "west"):
-        own = {
+        files = {
             "cib.xml": LIVE,
             "ha-log.txt": log(host),
             "messages": log(host),
             "corosync.conf": "../corosync.conf",
         }
-        members |= under(f"r/{host}", own | {"time.txt": b"Time: Mon Jul  1 21:00:01 2024\n"})
+        members |= under(f"r/{host}", files | {"time.txt": b"Time: Mon Jul  1 21:00:01 2024\n"})
     with open_report([save(tar(members, modified=SUMMER.replace(tzinfo=UTC).timestamp()))]) as report:
         assert [texts(node) for node in report.nodes] == [[log("east")], [log("west")]]
         assert report.node("WEST.example.org").corosync_conf.read_text() == CONF.decode()

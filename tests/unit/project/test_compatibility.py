@@ -26,7 +26,7 @@ JSON_KEYS = yaml.safe_load((RECORDED / "json-keys.yaml").read_text())
 
 def released_ids(kind):
     lines = (line.split(" ", 1) for line in (RECORDED / "ids.txt").read_text().splitlines())
-    found = {name for own, name in lines if own == kind}
+    found = {name for line_kind, name in lines if line_kind == kind}
     assert found
     return found
 
@@ -36,7 +36,7 @@ def key_paths(keys):
     if isinstance(keys, str):
         return [(keys,)]
     if isinstance(keys, list):
-        return [path for each in keys for path in key_paths(each)]
+        return [path for child in keys for path in key_paths(child)]
     return [(key, *path) for key, below in keys.items() for path in key_paths(below)]
 
 
@@ -47,7 +47,9 @@ def describes(schema, path, definitions):
         return False
     if "$ref" in schema:
         return describes(definitions[schema["$ref"].rpartition("/")[2]], path, definitions)
-    if any(describes(each, path, definitions) for each in (*schema.get("anyOf", ()), schema.get("items"))):
+    if any(
+        describes(variant, path, definitions) for variant in (*schema.get("anyOf", ()), schema.get("items"))
+    ):
         return True
     below = schema.get("properties", {}).get(path[0], schema.get("additionalProperties"))
     return isinstance(below, dict) and describes(below, path[1:], definitions)
@@ -77,8 +79,8 @@ def test_exit_codes():
         errors.Busy,
         errors.NotPermitted,
     )
-    failures = [*(each("") for each in classes), ValueError(), KeyboardInterrupt()]
-    assert [errors.exit_code(each) for each in failures] == [1, 2, 65, 69, 75, 77, 70, 130]
+    failures = [*(error_class("") for error_class in classes), ValueError(), KeyboardInterrupt()]
+    assert [errors.exit_code(failure) for failure in failures] == [1, 2, 65, 69, 75, 77, 70, 130]
 
 
 def test_check_ids():
@@ -92,8 +94,8 @@ def test_fault_kinds():
 
 def test_ids_of_exercises_and_their_checks():
     exercises = catalog.load().exercises
-    assert released_ids("exercise") - {each.id for each in exercises} == set()
-    checks = {f"{each.id} {check.id}" for each in exercises for check in each.checks}
+    assert released_ids("exercise") - {exercise.id for exercise in exercises} == set()
+    checks = {f"{exercise.id} {check.id}" for exercise in exercises for check in exercise.checks}
     assert released_ids("exercise-check") - checks == set()
 
 

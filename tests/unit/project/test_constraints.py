@@ -23,8 +23,12 @@ LINES = [line for line in (ROOT / "constraints.txt").read_text().splitlines() if
 def applying(lines, python):
     """The requirements among these lines that hold for a version of Python, by name."""
     environment = {"python_full_version": python, "python_version": python.rpartition(".")[0], "extra": ""}
-    found = [one for one in map(Requirement, lines) if not one.marker or one.marker.evaluate(environment)]
-    return {canonicalize_name(one.name): one for one in found}
+    found = [
+        requirement
+        for requirement in map(Requirement, lines)
+        if not requirement.marker or requirement.marker.evaluate(environment)
+    ]
+    return {canonicalize_name(requirement.name): requirement for requirement in found}
 
 
 def test_every_line_is_one_version_without_an_address():

@@ -98,13 +98,13 @@ def unknown(words: list[str]) -> str:
     if name == "labctl exercise":  # the default command
         name += " start"
     command = COMMANDS[name]
-    takes_words = any(isinstance(one, TyperArgument) for one in command.params)
+    takes_words = any(isinstance(parameter, TyperArgument) for parameter in command.params)
     if words and not takes_words and re.match(r"[a-z]", words[0]):
         return f"{name} {words[0]}"
     known = {"--help", "-h"}
-    for one in command.params:
-        known |= {*one.opts, *one.secondary_opts} if isinstance(one, TyperOption) else set()
-        known |= set(re.findall(r"--[a-z]+", one.metavar or ""))  # exec's NODE|--all
+    for declared in command.params:
+        known |= {*declared.opts, *declared.secondary_opts} if isinstance(declared, TyperOption) else set()
+        known |= set(re.findall(r"--[a-z]+", declared.metavar or ""))  # exec's NODE|--all
     for word in words:
         if word == "--":
             break
@@ -121,7 +121,7 @@ def test_commands_are_those_of_the_program(page: Path) -> None:
         for words in calls(page.read_text(encoding="utf-8"))
         if words[0] not in {"test", "messages"}
     ]  # ./lab does these itself
-    assert [one for one in found if one] == []
+    assert [command for command in found if command] == []
 
 
 def test_the_examples_of_code_are_the_sources() -> None:

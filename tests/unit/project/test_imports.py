@@ -141,9 +141,9 @@ def test_a_use_case_does_not_import_what_it_rarely_needs(use_case, unused):
 
 @pytest.mark.parametrize("name", ["errors", "events"])
 def test_a_public_path_exports_every_class_of_its_module(name):
-    public, own = (importlib.import_module(f"{package}.{name}") for package in ("labctl", "labctl.base"))
-    classes = [value for value in vars(own).values() if isinstance(value, type)]
-    defined = [value for value in classes if value.__module__ == own.__name__]
+    public, internal = (importlib.import_module(f"{package}.{name}") for package in ("labctl", "labctl.base"))
+    classes = [value for value in vars(internal).values() if isinstance(value, type)]
+    defined = [value for value in classes if value.__module__ == internal.__name__]
     assert defined
     assert [getattr(public, value.__name__) for value in defined] == defined
 

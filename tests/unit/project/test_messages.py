@@ -19,25 +19,27 @@ VALUE = re.compile(r"{(\w*)([^{}]*)}")
 
 
 def test_every_template_has_korean():
-    missing = [one.id for one in CATALOGUE if one.id and not one.string]
+    missing = [message.id for message in CATALOGUE if message.id and not message.string]
     assert missing == [], "`./lab messages` puts them into labctl.po, for you to translate"
 
 
 def test_korean_has_the_same_values():
-    for one in CATALOGUE:
-        assert set(VALUE.findall(one.id)) == set(VALUE.findall(one.string)) or not one.id, one.id
+    for message in CATALOGUE:
+        assert set(VALUE.findall(message.id)) == set(VALUE.findall(message.string)) or not message.id, (
+            message.id
+        )
 
 
 def test_the_source_holds_what_is_said_and_nothing_else():
     with messages.SOURCE.open("rb") as file:
-        known = {one.id for one in read_po(file, locale="ko")}
-    assert known == {one.id for one in CATALOGUE}, "run ./lab messages"
+        known = {message.id for message in read_po(file, locale="ko")}
+    assert known == {message.id for message in CATALOGUE}, "run ./lab messages"
 
 
 def test_the_compiled_catalogue_fits_its_source():
-    assert [one.id for one in CATALOGUE if one.id and KOREAN.translate(one.id) != one.string] == [], (
-        "./lab messages"
-    )
+    assert [
+        message.id for message in CATALOGUE if message.id and KOREAN.translate(message.id) != message.string
+    ] == [], "./lab messages"
 
 
 def calls():
@@ -116,5 +118,7 @@ def test_a_particle_in_a_value_is_the_users_text():
 
 def test_korean_is_korean():
     """But for what is nothing but values and names."""
-    alike = [VALUE.sub("", one.id) for one in CATALOGUE if one.id and not HANGUL.search(one.string)]
-    assert [one for one in alike if len(re.findall(r"[a-z]{4,}", one)) > 3] == []
+    alike = [
+        VALUE.sub("", message.id) for message in CATALOGUE if message.id and not HANGUL.search(message.string)
+    ]
+    assert [text for text in alike if len(re.findall(r"[a-z]{4,}", text)) > 3] == []

@@ -60,8 +60,8 @@ def samples(words):
     """Values for an unknown part: none, a word, a number, a subcommand, or a choice of the command."""
     known = list(itertools.takewhile(lambda word: VALUE not in word and word[0] != "-", words))
     command = next(filter(None, (named(known[:count]) for count in range(len(known), -1, -1))))
-    shown = [one.display_type(typer.Context(command)).strip("<>") for one in command.params]
-    choices = [one.partition("|")[0] for one in shown if "|" in one]
+    shown = [parameter.display_type(typer.Context(command)).strip("<>") for parameter in command.params]
+    choices = [choices.partition("|")[0] for choices in shown if "|" in choices]
     return ["x", "1", "", "debian", *choices, *getattr(command, "commands", ())]
 
 
@@ -154,7 +154,7 @@ def strings(value, key=""):
     if isinstance(value, str):
         yield key, value
     elif isinstance(value, dict | list):
-        for name, item in value.items() if isinstance(value, dict) else ((key, one) for one in value):
+        for name, item in value.items() if isinstance(value, dict) else ((key, item) for item in value):
             yield from strings(item, name)
 
 

@@ -268,7 +268,7 @@ def test_runs_share_a_record_and_none_clears_it_meanwhile(tmp_path):
     second.add(entry | {"test": "second"})
     with pytest.raises(pytest.UsageError, match="another run"):
         Record(path, clear=True)
-    assert [each["test"] for each in first.read()] == ["old", "first", "second"]
+    assert [entry["test"] for entry in first.read()] == ["old", "first", "second"]
     first.close()
     second.close()
 

@@ -48,7 +48,9 @@ def test_the_longest_timeout_counts_and_a_renamed_parameter_is_required_once():
     ],
 )
 def test_the_modes_that_are_offered(metadata, meta, mode, modes):
-    assert [each.mode for each in AgentTestRequest.checked({}, meta, mode).candidates(metadata, 3)] == modes
+    assert [
+        candidate.mode for candidate in AgentTestRequest.checked({}, meta, mode).candidates(metadata, 3)
+    ] == modes
 
 
 def test_an_unknown_mode():
@@ -69,13 +71,15 @@ def test_the_xml_keeps_values_and_uses_the_agents_timeouts():
     timeouts = {(op.get("name"), op.get("role")): op.get("timeout") for op in clone.iter("op")}
     assert timeouts["start", None] == "90000ms"
     assert timeouts["monitor", "Promoted"] == timeouts["monitor", "Unpromoted"] == "30000ms"
-    ids = [each.get("id") for each in clone.iter() if each.get("id")]
+    ids = [element.get("id") for element in clone.iter() if element.get("id")]
     assert len(ids) == len(set(ids))
 
 
 def test_nodes_without_the_agent_are_not_even_probed():
     constraints = placement_xml("it", ["a", "remote"], ["a"])
-    assert [(each.get("score"), each.get("resource-discovery")) for each in constraints] == [
+    assert [
+        (constraint.get("score"), constraint.get("resource-discovery")) for constraint in constraints
+    ] == [
         ("0", "always"),
         ("-INFINITY", "never"),
     ]

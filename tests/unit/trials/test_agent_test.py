@@ -123,15 +123,17 @@ def test_an_agent_finds_the_library_that_is_installed_beside_it(tmp_path, is_ins
         (tmp_path / provider).mkdir()
         for name, text in files.items():
             (tmp_path / provider / name).write_text(text)
-    own = tmp_path / "labctl"
+    provider_directory = tmp_path / "labctl"
     if not is_installed_one:
-        own.mkdir()
-        (own / "flag").write_text(f"{script} copy")
-    program(["sh", "-c", LINK_INSTALLED, "sh", own, "flag", "acme" * is_installed_one], timeout=60)
-    assert program(["sh", own / "flag"], timeout=60).stdout == (
+        provider_directory.mkdir()
+        (provider_directory / "flag").write_text(f"{script} copy")
+    program(
+        ["sh", "-c", LINK_INSTALLED, "sh", provider_directory, "flag", "acme" * is_installed_one], timeout=60
+    )
+    assert program(["sh", provider_directory / "flag"], timeout=60).stdout == (
         "acme\n" if is_installed_one else "acme copy\n"
     )
-    assert sorted(path.name for path in own.iterdir()) == [".functions", "flag"]
+    assert sorted(path.name for path in provider_directory.iterdir()) == [".functions", "flag"]
 
 
 @pytest.mark.usefixtures("engine")

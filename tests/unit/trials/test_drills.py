@@ -48,13 +48,13 @@ def test_acknowledged_writes_missing_from_the_disk_are_lost() -> None:
 
 
 def test_two_writers_at_a_time_leave_their_traces() -> None:
-    one, other = Run("a", "node1", 0, 9), Run("b", "node2", 10, 12)
-    assert ledger.interleaved([one, other]) == []
+    first, other = Run("a", "node1", 0, 9), Run("b", "node2", 10, 12)
+    assert ledger.interleaved([first, other]) == []
     assert (
-        ledger.interleaved([one, replace(one, first=11, last=20), other]) == []
+        ledger.interleaved([first, replace(first, first=11, last=20), other]) == []
     )  # it only missed a question
     back = Run("a", "node1", 13, 20)
-    assert ledger.interleaved([one, other, back]) == [back]
+    assert ledger.interleaved([first, other, back]) == [back]
 
 
 def test_the_longest_gap_counts_from_the_fault_to_the_end() -> None:
@@ -378,7 +378,7 @@ def test_the_json_and_junit_reports(tmp_path) -> None:
 
 
 def test_the_table_has_a_cell_for_each_column() -> None:
-    plain = [DrillFault.of(each) for each in (GOOD, Round(FAILOVER, 100.0))]
+    plain = [DrillFault.of(result) for result in (GOOD, Round(FAILOVER, 100.0))]
     promoted = DrillFault.of(
         replace(GOOD, promoted=15.0, promotions=(Promotion(clone="db", node="node2", seconds=15.0),))
     )

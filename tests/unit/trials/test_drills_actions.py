@@ -180,8 +180,8 @@ def drilled(
     )
     monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(testbed))
     monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)
-    one = drill.DrillRun(made.members, made.paths, None, lambda _: None)
-    return one.run(lambda _: [DrillStep(number, "failover") for number in range(1, faults_brought + 1)])
+    drill_run = drill.DrillRun(made.members, made.paths, None, lambda _: None)
+    return drill_run.run(lambda _: [DrillStep(number, "failover") for number in range(1, faults_brought + 1)])
 
 
 def failures(end: DrillOutcome) -> set[str]:
@@ -197,7 +197,7 @@ def test_figures_outlive_a_lab_that_breaks_between_two_faults(made: ClusterActio
             raise ActionFailed("The machine node2 is off.")
 
     end = drilled(made, monkeypatch, faults_brought=3, begin=begin)
-    assert [(each.healthy_after is None, each.error) for each in end.rounds] == [
+    assert [(result.healthy_after is None, result.error) for result in end.rounds] == [
         (False, ""),
         (True, "The machine node2 is off."),
     ]

@@ -35,7 +35,7 @@ def disk(tmp_path) -> str:
 
 
 def written(disk: str) -> list[Run]:
-    return [Run(*each) for each in drill_log.summary("drill", disk)]
+    return [Run(*entry) for entry in drill_log.summary("drill", disk)]
 
 
 def test_a_log_is_found_again_and_wiped(disk, monkeypatch) -> None:
@@ -80,18 +80,18 @@ def test_what_pacemaker_itself_runs_is_no_service(parent: str, runs: bool) -> No
 
 def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
     """As in a split without fencing: each believes that the log is its own."""
-    one = drill_log.DrillLog(disk, "drill")
+    log = drill_log.DrillLog(disk, "drill")
     for position in range(10):
-        one.write(position, position, "a", "node1")
+        log.write(position, position, "a", "node1")
     other = drill_log.DrillLog(disk, "drill")
     begin = other.end()
     for number in range(10):
         other.write(begin + number, 100 + number, "b", "node2")
     for position in range(10, 13):
-        one.write(position, position, "a", "node1")
+        log.write(position, position, "a", "node1")
     answers = [ServiceReply(number, 0.0) for number in (*range(13), *range(100, 110))]
     assert ledger.lost(answers, written(disk)) == [100, 101, 102]
-    one.write(15, 13, "a", "node1")
+    log.write(15, 13, "a", "node1")
     assert {run.node for run in ledger.interleaved(written(disk))} == {"node1", "node2"}
 
 

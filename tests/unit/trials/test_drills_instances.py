@@ -111,7 +111,11 @@ def test_both_roles_of_a_clone_count_as_running():
 def detected(*periods, views=()):
     return [
         NodeTrace(
-            node, 200.0, 200.0, tuple(ActivePeriod(KEY, *one) for one in periods if one[0] == node), views
+            node,
+            200.0,
+            200.0,
+            tuple(ActivePeriod(KEY, *period) for period in periods if period[0] == node),
+            views,
         )
         for node in NODES
     ]
@@ -142,7 +146,9 @@ def test_the_excess_lasts_as_long_as_counting_each_second_says():
         periods = [(node, *sorted(rng.sample(range(30), 2))) for node in NODES]
         allowed = rng.randint(0, 2)
         counted = sum(sum(begin <= at < end for _, begin, end in periods) > allowed for at in range(30))
-        assert sum(each.seconds for each in excesses(detected(*periods), most_promoted=allowed)) == counted
+        assert (
+            sum(excess.seconds for excess in excesses(detected(*periods), most_promoted=allowed)) == counted
+        )
 
 
 def test_the_time_to_promotion():
@@ -191,9 +197,9 @@ def test_each_side_of_a_split_is_believed_about_itself():
     split = [reported("a", (90, ours), (121, theirs)), reported("b", (90, ours), (110, theirs))]
     assert split[0].views[0].healthy == {"a"}
     assert excesses(split) == [PromotionExcess(clone="db-clone", nodes=["a", "b"], allowed=1, seconds=10.0)]
-    assert [(one.resource, one.seconds) for one in instances.duplicates(split, WATCHED, clock_skew=0)] == [
-        ("web", 10)
-    ]
+    assert [
+        (overlap.resource, overlap.seconds) for overlap in instances.duplicates(split, WATCHED, clock_skew=0)
+    ] == [("web", 10)]
 
 
 def test_a_late_sample_or_a_live_migration_is_no_violation():

@@ -129,7 +129,7 @@ def test_tracers_follow_the_timeout_factor(engine: FakeEngine, members: Members,
     engine.script(["cat"], slowly)
     monkeypatch.setattr(trace_reader, "ANSWER_SECONDS", 0.4)
     seen = trace_reader.TraceReader(members)
-    assert all(each.updated for each in seen.look())
+    assert all(trace.updated for trace in seen.look())
     seen.close()
 
 

@@ -391,7 +391,9 @@ def test_markup_in_a_guide_stays_text(client):
         "<script>a</script> [b](javascript:c) ![d](https://example.test/e) [f](https://example.test) `<g>`"
     )
     [paragraph] = guide.tree(source)
-    elements = [(one["tag"], one["children"]) for one in paragraph["children"] if not isinstance(one, str)]
+    elements = [
+        (child["tag"], child["children"]) for child in paragraph["children"] if not isinstance(child, str)
+    ]
     assert elements == [("a", ["f"]), ("code", ["<g>"])]
     assert paragraph["children"][0].startswith("<script>a</script>")
     assert client.get("/api/guide/day1", lang="ko")["content"][0]["tag"] == "h1"

@@ -24,15 +24,15 @@ def applies(level, node):
 
 
 def devices(cib, node):
-    levels = [one for one in cib.iter("fencing-level") if applies(one, node)]
+    levels = [level for level in cib.iter("fencing-level") if applies(level, node)]
     if levels:
-        return {name for one in levels for name in one.get("devices").split(",")}
+        return {name for level in levels for name in level.get("devices").split(",")}
     found = set()
-    for one in cib.iterfind("configuration/resources//primitive[@class='stonith']"):
-        hosts = value(one, "instance_attributes", "pcmk_host_list")
-        enabled = value(one, "meta_attributes", "target-role").lower() != "stopped"
+    for device in cib.iterfind("configuration/resources//primitive[@class='stonith']"):
+        hosts = value(device, "instance_attributes", "pcmk_host_list")
+        enabled = value(device, "meta_attributes", "target-role").lower() != "stopped"
         if enabled and (not hosts or node.get("uname") in re.split("[ ,;]", hosts)):
-            found.add(one.get("id"))
+            found.add(device.get("id"))
     return found
 
 

@@ -11,7 +11,7 @@ AUTOMATIC = {"cluster-infrastructure", "cluster-name", "dc-version", "have-watch
 
 def normalised(element):
     """Attributes and children, without white space. Order counts only in groups and resource sets."""
-    children = [normalised(one) for one in element if one.get("name") not in AUTOMATIC]
+    children = [normalised(child) for child in element if child.get("name") not in AUTOMATIC]
     ordered = element.tag in ("group", "resource_set")
     return element.tag, sorted(element.attrib.items()), children if ordered else sorted(children)
 

@@ -11,8 +11,11 @@ FILES = ("/etc/target/saveconfig.json", "/etc/rtslib-fb-target/saveconfig.json")
 
 
 def lines(saved, name):
-    stores = {f"/backstores/{one['plugin']}/{one['name']}": one for one in saved["storage_objects"]}
-    for group in (group for one in saved["targets"] if one["wwn"] == name for group in one["tpgs"]):
+    stores = {
+        f"/backstores/{backstore['plugin']}/{backstore['name']}": backstore
+        for backstore in saved["storage_objects"]
+    }
+    for group in (group for target in saved["targets"] if target["wwn"] == name for group in target["tpgs"]):
         for key in ("authentication", "generate_node_acls"):
             yield f"attribute {key}={group.get('attributes', {}).get(key, 0)}"
         for lun in group.get("luns", ()):

@@ -12,9 +12,9 @@ try:
         told = json.load(file)
     nodes = ask("crm_mon", "-1", "--output-as=xml").findall("./nodes/node[@online='true']")
     right = bool(nodes) and told["username"] == "hacluster"
-    right &= {one.get("name") for one in nodes} == set(told["pacemaker_online"])
-    right &= {one.get("id") for one in ask("cibadmin", "-Q", "-o", "resources")} == {
-        one["id"] for one in told["resource_list"]
+    right &= {node.get("name") for node in nodes} == set(told["pacemaker_online"])
+    right &= {element.get("id") for element in ask("cibadmin", "-Q", "-o", "resources")} == {
+        resource["id"] for resource in told["resource_list"]
     }
 except (OSError, ValueError, LookupError, TypeError, ET.ParseError):
     right = False

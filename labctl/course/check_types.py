@@ -29,6 +29,8 @@ def _as_list(value: object) -> object:
 
 On = Annotated[Nodes, BeforeValidator(_as_list)]
 Names = Annotated[tuple[str, ...], BeforeValidator(_as_list)]
+# Pacemaker 2.1.5 sends a line break as a backslash and an n (crm_xml_escape), and then matches nothing.
+ON_ONE_LINE: Final = AfterValidator(lambda xpath: re.sub(r"[\t\r\n]", " ", xpath).strip())
 Seconds = Annotated[int, Field(strict=True, ge=1, le=600)]
 
 
@@ -154,7 +156,7 @@ class CibCheck(BaseCheck):
     """
 
     type: Literal["cib"]
-    xpath: NonEmpty
+    xpath: Annotated[NonEmpty, ON_ONE_LINE]
     count: Annotated[int, Field(strict=True, ge=0)] | None = None
     found: Bilingual | None = None
 

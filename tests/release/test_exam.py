@@ -114,7 +114,7 @@ def test_each_mistake_costs_one_part_and_a_repair_after_the_submission_does_not_
     lab.up()
     lab.on("node3", "systemctl", "enable", "firewalld")
     result = exam(lab, "submit")[1]
-    assert_losses(lab, result, {"devices": 15, "firewalld": 0, "closed": 5, "page": 10})
+    assert_losses(lab, result, {"devices": 15, "fenceable": 0, "firewalld": 0, "closed": 5, "page": 10})
     [found] = next(task for task in result["tasks"] if task["id"] == "fencing")["lost"][0]["found"]
     assert found.startswith("node2: ")
     assert "7751" in found

@@ -240,7 +240,14 @@ tasks:
           en: Corosync has link 0 in the internal network and link 1 in the storage network
           ko: Corosync의 링크 0은 internal 네트워크에, 링크 1은 storage 네트워크에 있습니다
         look: labctl exec {node} -- corosync-cfgtool -s
-      - &corosync-intact {id: corosync-intact, type: intact, strict: true, only: [configuration, links]}
+      - &corosync-intact
+        id: corosync-intact
+        type: intact
+        strict: true
+        only: [configuration, links]
+        point:
+          en: Corosync's links are connected, and its configuration is valid on all nodes
+          ko: Corosync의 링크가 연결되어 있고, 모든 노드에서 설정이 올바릅니다
     points: {links: 20}
     counts_for: {corosync-intact: links}
 
@@ -304,9 +311,28 @@ tasks:
       - {use: "day2/fence-ipmi:apart", replace: *member-names, requires: [fencing-begun]}
       - {use: "day2/fence-ipmi:started", requires: [fencing-begun]}
       - {use: "day2/fence-ipmi:enabled", requires: [fencing-begun]}
-      - {id: protections, type: intact, strict: true, only: [startup, protected]}
-      - {id: fenceable, type: intact, strict: true, only: [fenceable], requires: [enabled]}
-      - {id: fence-agents, type: intact, strict: true, only: [fence_ipmilan, ipmitool]}
+      - id: protections
+        type: intact
+        strict: true
+        only: [startup, protected]
+        point:
+          en: The cluster recovers a lost node's resources only after it has fenced that node
+          ko: 클러스터가 응답 없는 노드를 펜싱한 뒤에만 그 노드의 리소스를 복구합니다
+      - id: fenceable
+        type: intact
+        strict: true
+        only: [fenceable]
+        requires: [enabled]
+        point:
+          en: The cluster can fence each node
+          ko: 클러스터가 모든 노드를 펜싱할 수 있습니다
+      - id: fence-agents
+        type: intact
+        strict: true
+        only: [fence_ipmilan, ipmitool]
+        point:
+          en: Each node can run the fence agent
+          ko: 모든 노드에서 펜스 에이전트를 실행할 수 있습니다
       - id: reboots
         type: command
         on: node1
@@ -685,7 +711,14 @@ tasks:
           ko: 클러스터가 {actual.extra} 리소스를 시작하고 관리합니다
         look: *resources
       - {use: "day2/first-resource:answers", requires: [address-begun]}
-      - {id: address-recovers, type: intact, strict: true, only: ["{actual.extra}"], ignore: *judged-elsewhere}
+      - id: address-recovers
+        type: intact
+        strict: true
+        only: ["{actual.extra}"]
+        ignore: *judged-elsewhere
+        point:
+          en: The cluster monitors {actual.extra}, and recovers it after a failure
+          ko: 클러스터가 {actual.extra} 리소스를 감시하고, 실패하면 복구합니다
       - id: interval
         type: scheduler
         every: {"{actual.extra}": 20}

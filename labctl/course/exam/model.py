@@ -11,7 +11,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from labctl.base.text import Text
 from labctl.course.bilingual import Bilingual, NonEmpty
-from labctl.course.check_types import Check, CheckId, Nodes
+from labctl.course.check_types import ON_ONE_LINE, Check, CheckId, Nodes
 from labctl.course.exam_record import MAX_MINUTES, MAX_TASKS
 from labctl.course.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, Start
 from labctl.course.variables import fill
@@ -67,7 +67,7 @@ class ActualValue(Frozen):
 
     expected: Option
     run: str = ""
-    xpath: str = ""
+    xpath: Annotated[str, ON_ONE_LINE] = ""
     attribute: NonEmpty = "id"
 
     @model_validator(mode="after")

@@ -624,6 +624,13 @@ def test_the_cib_is_asked_by_xpath(
     assert (result.status is CheckStatus.PASSED) is (told == "")
 
 
+def test_an_xpath_of_several_lines_is_sent_as_one(engine: FakeEngine) -> None:
+    engine.script(["cibadmin"], answer("<a/>"))
+    ask(env(engine), observed(), check("cib", xpath="//a[@id='x y'\n\tor @b]\n"))
+    [call] = [call for call in engine.calls if call.method == "run"]
+    assert call.arguments[0][-1] == "//a[@id='x y'  or @b]"
+
+
 def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
     here = env(engine)
     definition = check("restored", snapshot="before")

@@ -6,6 +6,8 @@ holds="($2)/*[not(rule)]/nvpair[
     and contains(' true on yes y 1 ', $value)
   or @name='is-managed' and contains(' false off no n 0 ', $value)
   or @name='target-role' and $value=' stopped ']"
+# Pacemaker 2.1.5 sends a line break as a backslash and an n (crm_xml_escape), which no XPath allows.
+holds=${holds//$'\n'/ }
 [ "$1" = report ] || exec cibadmin --delete-all --force --xpath "$holds"
 first() { cibadmin --query --xpath "($holds)[1]$2" 2>/dev/null | sed -n "1s/.* $1=\"\([^\"]*\)\".*/\1/p"; }
 name=$(first name)

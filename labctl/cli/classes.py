@@ -188,7 +188,7 @@ def exam(
     ] = None,
     minutes: MinutesOption = None,
     again: Annotated[
-        bool, typer.Option("--again", help="Also start it anew for students who have already had it.")
+        bool, typer.Option("--again", help="Also restart it for students who have already had it.")
     ] = False,
     submit: Annotated[bool, typer.Option("--submit", help="End and grade the open exams instead.")] = False,
     students: StudentOption = None,

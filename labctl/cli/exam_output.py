@@ -64,7 +64,7 @@ def status(exam: ExamStatus) -> None:
             )
         )
     else:
-        console.prose(Text("The exam's lab was removed before grading. `{start}` starts anew.", start=start))
+        console.prose(Text("The exam's lab was removed before grading. `{start}` restarts it.", start=start))
 
 
 def _paper(exam: ExamStatus, sitting: Sitting) -> None:

@@ -55,7 +55,7 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
         assert "labctl exercise day1/snapshot --reset" in told.stderr
         lab("exercise", "day1/snapshot", "--reset")
         assert lab.on("node1", "ls", "/root").stdout.split() == ["notes.txt"]
-        # And where the start has no snapshot any more, so that the lab is made anew.
+        # And where the start has no snapshot any more, so that the lab is recreated.
         lab.snapshot("delete", "fresh-nodes")
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
         lab("exercise", "day1/snapshot", "--reset")
@@ -97,7 +97,7 @@ def test_one_exercise_after_another_without_finishing(lab: Driver) -> None:
     assert lab.on("node1", "systemctl", "is-active", "firewalld", check=False).stdout.strip() == "inactive"
     assert set(wrong(graded(lab))) == {"hostname", "table"}
     again = lab("exercise", "day1/names").stdout
-    assert "--reset" in again, "it goes on where it was, and says how to begin anew"
+    assert "--reset" in again, "it goes on where it was, and says how to start over"
 
 
 @pytest.mark.timeout(600)

@@ -25,7 +25,7 @@ TPG = f"iscsi/{BLOCKS}/tpg1"
 ADDRESS = "192.168.100.110"
 NODES = ("node2", "node3")
 RECORD = f"-m node -T {BLOCKS} -p {ADDRESS}"
-# Numbered records, each acknowledged by a line once the write has returned. After an error it opens anew.
+# Numbered records, each acknowledged by a line once the write has returned. After an error it reopens.
 WRITER = """\
 import os, sys
 disk, told = sys.argv[1], open(sys.argv[2], "w", buffering=1)

@@ -177,7 +177,7 @@ def test_a_bad_image_is_named_and_the_others_serve(lab: Driver) -> None:
     assert done.rc == 1
     assert f"sdb: its image {IMAGE} does not exist" in done.stderr
     assert f"sdc: its image {DISKS}/sdc.img has 1048576 bytes, 2147483648 are needed" in done.stderr
-    assert not lab.on("node1", "test", "-e", IMAGE, check=False).ok, "it is not made anew, empty"
+    assert not lab.on("node1", "test", "-e", IMAGE, check=False).ok, "it is not recreated, empty"
 
 
 def test_two_at_once_lose_nothing(lab: Driver) -> None:
@@ -214,7 +214,7 @@ def test_after_a_cut_nothing_of_that_address_reaches_the_disk(lab: Driver, how: 
     assert done.ok, done.describe()
     assert sessions(lab) == []
     if how == "STOP":
-        # It could log in anew when it went on; a fenced node is dead.
+        # It could log in again when it resumed; a fenced node is dead.
         lab.on("node2", "systemctl", "kill", "--signal=KILL", "t-writer", check=False)
         wait_until("the writer to be gone", lambda: not writer.alive(), timeout=TIMEOUT)
     assert changed(lab) == after

@@ -318,7 +318,7 @@ def test_many_machines_that_start_at_once_are_all_served(served: LabPaths) -> No
 def test_two_who_start_a_machine_at_once_leave_it_its_disks(
     served: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its BMC and `up` may both find it off; the later one must not serve its disks anew."""
+    """Its BMC and `up` may both find it off; the later one must not serve its disks again."""
     machine = _Machine(at(served, exports.SYSTEM))
     hypervisor = RemoteHypervisor(served, "qemu+ssh://far/system", "token")
     monkeypatch.setattr(hypervisor, "add_to_console", lambda *_: sleep(0.2))  # by ssh

@@ -119,7 +119,7 @@ class Driver:
         return Begun([*LABCTL, verb, "--lab", self.name, *words], self.log / f"{self.name}.log", env)
 
     def snapshot(self, verb: str, *words: str, timeout: float = 0, check: bool = True) -> RunResult:
-        """labctl snapshot VERB WORDS. A restore starts the lab's podman and libvirt anew."""
+        """labctl snapshot VERB WORDS. A restore restarts the lab's podman and libvirt."""
         if verb == "restore":
             self.disconnect()
         words = ("snapshot", verb, *words, "--lab", self.name)

@@ -53,7 +53,7 @@ class Warm:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env={**os.environ, **CLEAN_LOCALE},
-            bufsize=0,  # or a line read ahead would be waited for in vain
+            bufsize=0,  # or a line read ahead would never reach select()
             cwd=ROOT,
             start_new_session=True,
         )

@@ -119,16 +119,16 @@ def sessions(tid: int, *, timeout: float = 5.0) -> None:
 class Watch:
     """Finds peers that block tgtd and closes their connections; look() must be called regularly."""
 
-    def __init__(self, patience: float) -> None:
-        self._patience = patience
+    def __init__(self, timeout: float) -> None:
+        self._timeout = timeout
         self._seen: dict[Peer, float] = {}
 
     def look(self, pid: int) -> list[str]:
-        """The addresses disconnected: they accepted no data for `patience` s, and tgtd does not answer."""
+        """The addresses disconnected: they accepted no data for `timeout` s, and tgtd does not answer."""
         now = time.monotonic()
         waiting = [peer for peer in connected_peers(pid) if peer.unsent]
         self._seen = {peer: self._seen.get(peer, now) for peer in waiting}
-        due = [peer for peer, since in self._seen.items() if now - since >= self._patience]
+        due = [peer for peer, since in self._seen.items() if now - since >= self._timeout]
         if not due or tgtadm.answers():
             return []
         return [peer.address for peer in due if shut(pid, peer.fd)]

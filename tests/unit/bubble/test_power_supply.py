@@ -123,7 +123,7 @@ def test_a_recreated_node_reports_its_own_power_state(supply: PowerSupply, engin
     engine.remove("node1")
     supply.power_on("node1")
     assert supply.is_on("node1")
-    engine.create(lab, lab.node("node1"), "image", [])  # `labctl up` makes it anew; it switches itself off
+    engine.create(lab, lab.node("node1"), "image", [])  # `labctl up` recreates it; it switches itself off
     assert not supply.is_on("node1")
 
 

@@ -117,7 +117,7 @@ def test_a_bad_image_is_named_and_the_others_serve(
     assert words in problem
     assert list(tgtd.target(BLOCKS).luns) == [1, 3]
     if damage == "missing":
-        assert not image.exists(), "the image must not be made anew"
+        assert not image.exists(), "the image must not be recreated"
 
 
 def test_what_is_in_use_stays_unless_forced(tgtd: FakeTgtd, config: dict[str, Any]) -> None:

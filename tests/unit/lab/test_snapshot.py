@@ -473,7 +473,7 @@ def test_only_a_lab_that_was_off_must_find_memory_for_a_restore(paths, monkeypat
     assert [request.replaces for request in asked] == [ran]
 
 
-# -- made anew, because no snapshot of the start can be used ------------------------------------
+# -- recreated, because no snapshot of the start can be used ------------------------------------
 
 
 @pytest.fixture
@@ -570,7 +570,7 @@ def test_a_full_disk_during_recreation_is_reported(paths: LabPaths, monkeypatch:
 def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: LabSpec, paths: LabPaths) -> None:
     assert swap.last(paths) == ("", 0.0)
     take(paths)
-    for name in ("one", ""):  # "": made anew
+    for name in ("one", ""):  # "": recreated
         tree = swap.prepare(paths)
         copying.copy_all(snapshot.folder(paths, "one") / TREE, ["lab.json"], tree)
         swap.commit(paths, ["lab.json"], name)

@@ -45,7 +45,11 @@ export function DrillView() {
 function services() {
   const resources = state.live.clusters[0]?.sides[0]?.resources ?? [];
   return [
-    ...new Set(resources.filter((one) => !one.fence_device).map((one) => one.clone || one.group || one.id)),
+    ...new Set(
+      resources
+        .filter((resource) => !resource.fence_device)
+        .map((resource) => resource.clone || resource.group || resource.id),
+    ),
   ];
 }
 

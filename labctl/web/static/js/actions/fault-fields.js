@@ -37,22 +37,22 @@ export function faultAction(kind, form) {
 }
 
 function Choices({ legend, name, all, chosen, onChange }) {
-  const toggle = (one) => onChange(all.filter((each) => (each === one) !== chosen.includes(each)));
+  const toggle = (option) => onChange(all.filter((other) => (other === option) !== chosen.includes(other)));
   return html`
     <fieldset>
       <legend>${legend}</legend>
       <div class="row wrap">
         ${all.map(
-          (one) => html`
+          (option) => html`
             <label class="choice">
               <input
                 type="checkbox"
                 name=${name}
-                value=${one}
-                checked=${chosen.includes(one)}
-                onChange=${() => toggle(one)}
+                value=${option}
+                checked=${chosen.includes(option)}
+                onChange=${() => toggle(option)}
               />
-              ${one}
+              ${option}
             </label>
           `,
         )}

@@ -73,7 +73,7 @@ function ActiveFaults({ faults }) {
 
 function FaultForm({ kinds }) {
   const [form, setForm] = useState({ ...blankFault(), kind: kinds[0].kind });
-  const kind = kinds.find((one) => one.kind === form.kind);
+  const kind = kinds.find((candidate) => candidate.kind === form.kind);
   const action = faultAction(kind, form);
   const change = (changes) => setForm({ ...form, ...changes });
 
@@ -92,8 +92,8 @@ function FaultForm({ kinds }) {
             onChange=${(event) => change({ kind: event.target.value, amount: "" })}
           >
             ${kinds.map(
-              (one) => html`
-                <option value=${one.kind}>${one.kind}</option>
+              (offered) => html`
+                <option value=${offered.kind}>${offered.kind}</option>
               `,
             )}
           </select>

@@ -29,7 +29,7 @@ export function Debrief({ exercise, listing }) {
     <${Revealed} cause=${`pass of ${state.course.started}`} block="end">
       <${Notice} tone="good" role="status" data-grade="passed"><b>${t("Passed. Well done!")}</b><//>
     <//>
-    ${listing.data?.beginners_path.some((one) => one.id === exercise.id) &&
+    ${listing.data?.beginners_path.some((entry) => entry.id === exercise.id) &&
     html`
       <${PathPassed} listing=${listing.data} />
     `}

@@ -10,7 +10,7 @@ import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
 import { STARTING, nextOf, startExercise } from "./start.js";
 
-const passed = (exercises) => exercises.filter((one) => one.state === "done").length;
+const passed = (exercises) => exercises.filter((exercise) => exercise.state === "done").length;
 const canStart = () => labRuns() && !runningOperation(...STARTING);
 
 export function CourseView({ listing }) {
@@ -60,7 +60,7 @@ export function PathPassed({ listing: { stages } }) {
 }
 
 export function NextUp({ listing }) {
-  const active = listing.exercises.find((one) => one.id === listing.active);
+  const active = listing.exercises.find((exercise) => exercise.id === listing.active);
   const next = [nextOf(listing, "path"), ...listing.days.map((day) => nextOf(listing, day.id))].find(Boolean);
   if (active) {
     return html`
@@ -126,8 +126,8 @@ function Group({ id, title, exercises, open }) {
       </summary>
       <ol>
         ${exercises.map(
-          (one) => html`
-            <li key=${one.id}><${Entry} exercise=${one} /></li>
+          (entry) => html`
+            <li key=${entry.id}><${Entry} exercise=${entry} /></li>
           `,
         )}
       </ol>

@@ -92,8 +92,8 @@ export const finishExercise = ({ title }) =>
 export function nextOf(listing, target) {
   const all =
     target === "path" ? listing.path_ahead : listing.days.find((day) => day.id === target)?.exercises;
-  const open = (all ?? []).filter((one) => one.state !== "done");
-  const next = open.find((one) => !one.needs) ?? open[0];
+  const open = (all ?? []).filter((exercise) => exercise.state !== "done");
+  const next = open.find((exercise) => !exercise.needs) ?? open[0];
   // Starting it by its track makes the course suggest the same track afterwards.
   return next && { ...next, track: target };
 }

@@ -32,7 +32,7 @@ export function Tasks({ exercise, graded, checking, children }) {
   }));
   const count = { done: tasks.filter((task) => task.state === "done").length, total: tasks.length };
   const current = tasks.find((task) => task.state === "failed");
-  const unrepeated = graded?.problems.filter((one) => !live || skipped(live, one)) ?? [];
+  const unrepeated = graded?.problems.filter((problem) => !live || skipped(live, problem)) ?? [];
   const others = passed ? [] : [...(live?.problems ?? []), ...unrepeated];
   const ready = live?.ok && !current && !others.length;
   return html`
@@ -53,8 +53,8 @@ export function Tasks({ exercise, graded, checking, children }) {
         <details class="card" open=${!current}>
           <summary class="small">${t("Further requirements")}</summary>
           ${others.map(
-            (one) => html`
-              <${Finding} problem=${one} />
+            (finding) => html`
+              <${Finding} problem=${finding} />
             `,
           )}
         </details>

@@ -29,7 +29,7 @@ export function Beliefs({ cluster }) {
 
 export function SideFacts({ side }) {
   const places = new Map();
-  for (const resource of side.resources.filter((one) => !one.fence_device)) {
+  for (const resource of side.resources.filter((candidate) => !candidate.fence_device)) {
     const promoted = resourceLook(resource).state === "promoted";
     const nodes = resource.nodes.map((node) => (promoted ? `${node} (${t("promoted")})` : node));
     places.set(resource.id, [...(places.get(resource.id) ?? []), ...nodes]);

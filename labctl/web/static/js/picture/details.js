@@ -48,16 +48,17 @@ export function Details({ kind, name }) {
 
 function Node({ name, live }) {
   const [asked, setAsked] = useState(false); // an explanation takes seconds, and a healthy node rarely needs one
-  const node = live.nodes.find((one) => one.name === name);
+  const node = live.nodes.find((candidate) => candidate.name === name);
   if (!node)
     return html`
       <${Gone} />
     `;
-  const cluster = live.clusters.find((one) => one.nodes.includes(name));
-  const side = cluster?.sides.find((one) => one.observers.includes(name)) ?? cluster?.sides[0];
+  const cluster = live.clusters.find((candidate) => candidate.nodes.includes(name));
+  const side = cluster?.sides.find((candidate) => candidate.observers.includes(name)) ?? cluster?.sides[0];
   const look = nodeLook(node, side);
   const explained = asked || look.state !== "online";
-  const here = side?.resources.filter((one) => one.nodes.includes(name)).map((one) => one.id) ?? [];
+  const here =
+    side?.resources.filter((resource) => resource.nodes.includes(name)).map((resource) => resource.id) ?? [];
   const unreachable = (link) =>
     link.down
       .filter(([from]) => from === name)
@@ -124,24 +125,24 @@ function Node({ name, live }) {
 function Resource({ name, live }) {
   const instances = live.clusters
     .flatMap((cluster) => cluster.sides[0]?.resources ?? [])
-    .filter((one) => one.id === name);
+    .filter((resource) => resource.id === name);
   if (!instances.length)
     return html`
       <${Gone} />
     `;
   const [{ agent, group, clone }] = instances;
-  const placed = instances.filter((one) => one.nodes.length);
-  const lost = (node) => live.nodes.some((one) => one.name === node && one.power !== "on");
-  const lookOf = (one) => {
-    const look = resourceLook(one, one.nodes.some(lost));
-    return { ...look, text: [one.nodes.join(", "), look.text].filter(Boolean).join(": ") };
+  const placed = instances.filter((instance) => instance.nodes.length);
+  const lost = (node) => live.nodes.some((machine) => machine.name === node && machine.power !== "on");
+  const lookOf = (instance) => {
+    const look = resourceLook(instance, instance.nodes.some(lost));
+    return { ...look, text: [instance.nodes.join(", "), look.text].filter(Boolean).join(": ") };
   };
   return html`
     <div class="stack">
       <div class="row wrap">
         ${(placed.length ? placed : [instances[0]]).map(
-          (one) => html`
-            <${Look} ...${lookOf(one)} />
+          (instance) => html`
+            <${Look} ...${lookOf(instance)} />
           `,
         )}
       </div>
@@ -158,7 +159,7 @@ function Resource({ name, live }) {
 }
 
 function Cluster({ name, live }) {
-  const cluster = live.clusters.find((one) => one.name === name);
+  const cluster = live.clusters.find((candidate) => candidate.name === name);
   if (!cluster)
     return html`
       <${Gone} />
@@ -202,12 +203,15 @@ function Cluster({ name, live }) {
     />
     ${listed(
       t("Failed actions"),
-      side.failures.map((one) => `${one.resource} (${one.task}), ${one.node}: ${one.reason}`),
+      side.failures.map(
+        (failure) => `${failure.resource} (${failure.task}), ${failure.node}: ${failure.reason}`,
+      ),
     )}
     ${listed(
       t("Fencing history"),
       side.fencing.map(
-        (one) => `${one.at ? timeOfDay(one.at) : ""} ${one.target} (${one.action}): ${outcomes[one.status]}`,
+        (event) =>
+          `${event.at ? timeOfDay(event.at) : ""} ${event.target} (${event.action}): ${outcomes[event.status]}`,
       ),
     )}
   `;

@@ -49,13 +49,13 @@ function wrap(frames, size, room, rowWidth) {
   const most = Math.max(1, Math.floor((room - 2 * size.pad + size.gap) / (size.narrowest + size.gap)));
   const rows = [];
   for (const frame of frames) {
-    const each = Math.ceil(frame.cards.length / Math.ceil(frame.cards.length / most));
-    for (let at = 0; at < frame.cards.length; at += each) {
+    const perRow = Math.ceil(frame.cards.length / Math.ceil(frame.cards.length / most));
+    for (let at = 0; at < frame.cards.length; at += perRow) {
       const part = {
         ...frame,
         key: `${frame.key}#${at}`,
         continued: at > 0,
-        cards: frame.cards.slice(at, at + each),
+        cards: frame.cards.slice(at, at + perRow),
       };
       const last = rows.at(-1);
       if (last && rowWidth([...last, part], size, size.narrowest) <= room) last.push(part);

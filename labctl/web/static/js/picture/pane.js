@@ -102,10 +102,10 @@ function Summary({ live }) {
   const { course, connection, uncovered } = state;
   // An exercise whose start was killed leaves the lab concealed, but is not active.
   const concealed = live.concealed && !course?.passed && (!uncovered || Boolean(course?.active));
-  const { code, tone, text: own } = summaryOf(live, { connected: connection === "open", concealed });
+  const { code, tone, text: headline } = summaryOf(live, { connected: connection === "open", concealed });
   // The check moves resources and fences nodes, which the learner has not caused.
   const isTested = runningOperation("course.check") && ["warn", "bad"].includes(tone);
-  const text = isTested ? t("Your work is being tested. {state}", { state: own }) : own;
+  const text = isTested ? t("Your work is being tested. {state}", { state: headline }) : headline;
   const busy =
     live.busy &&
     html`

@@ -22,7 +22,7 @@ export function sceneOf(live) {
       cardOf(
         live,
         node,
-        live.clusters.find((one) => one.nodes.includes(node.name)),
+        live.clusters.find((candidate) => candidate.nodes.includes(node.name)),
       ),
     );
     frames.push({ key: "", tone: "neutral", labels: [{ text: t("others") }], cards });
@@ -100,15 +100,15 @@ function settingsOf(side) {
 
 function fencingLabel(side) {
   if (!side.fencing_enabled) return { tone: "warn", icon: "alert", text: t("fencing off") };
-  return side.resources.some((one) => one.fence_device)
+  return side.resources.some((resource) => resource.fence_device)
     ? { icon: "shield", text: t("fencing on") }
     : { icon: "info", text: t("no fence device") };
 }
 
 function cardOf(live, node, cluster) {
   const { name } = node;
-  const own = sideOf(cluster, node);
-  const side = own ?? cluster?.sides[0];
+  const nodeSide = sideOf(cluster, node);
+  const side = nodeSide ?? cluster?.sides[0];
   const look = nodeLook(node, side);
   const unconfirmed = node.power !== "on" || look.state === "unclean";
   const chips = (side?.resources ?? [])
@@ -135,7 +135,7 @@ function remarkOf(live, node, cluster, look) {
   const seen = memberLook(cluster?.sides[0] && memberState(cluster.sides[0], name));
   if (seen && seen.state !== look.state)
     return { tone: seen.tone, text: t("seen as {state}", { state: seen.text }) };
-  const fault = live.faults.find((one) => one.nodes.includes(name));
+  const fault = live.faults.find((candidate) => candidate.nodes.includes(name));
   if (fault) return { tone: "warn", icon: "bolt", text: fault.kind };
   if (node.member_kind === "remote") return { text: t("remote node") };
   if (node.member_kind === "guest") return { text: t("guest node") };
@@ -167,10 +167,12 @@ function stoppedOf(cluster, several) {
   const running = new Set(
     cluster.sides
       .flatMap((side) => side.resources)
-      .filter((one) => one.nodes.length)
-      .map((one) => one.id),
+      .filter((resource) => resource.nodes.length)
+      .map((resource) => resource.id),
   );
-  const stopped = new Map(resources.filter((one) => !running.has(one.id)).map((one) => [one.id, one]));
+  const stopped = new Map(
+    resources.filter((resource) => !running.has(resource.id)).map((resource) => [resource.id, resource]),
+  );
   return [...stopped.values()].map((resource) => ({
     ...chipOf(cluster, resource, null, false),
     ...(several && { label: `${cluster.name}: ${resource.id}` }),
@@ -208,14 +210,15 @@ function portOf(live, node, cluster, network) {
   const split = cluster && isSplit(cluster);
   if (!split && cuts.some((fault) => fault.between && smallest(fault.between).includes(name)))
     return "partial";
-  const link = cluster?.links.find((one) => one.network === network.name);
+  const link = cluster?.links.find((candidate) => candidate.network === network.name);
   const running = live.nodes.filter(
-    (one) => one.corosync && one.power === "on" && cluster?.nodes.includes(one.name),
+    (machine) => machine.corosync && machine.power === "on" && cluster?.nodes.includes(machine.name),
   );
   if (!link || !running.includes(node)) return "up";
-  const peers = (one) => running.filter((other) => other !== one);
+  const peers = (machine) => running.filter((other) => other !== machine);
   const apart = (a, b) => link.down.some((pair) => pair.includes(a.name) && pair.includes(b.name));
-  const isolated = (one) => peers(one).length > 0 && peers(one).every((other) => apart(one, other));
+  const isolated = (machine) =>
+    peers(machine).length > 0 && peers(machine).every((other) => apart(machine, other));
   if (isolated(node) && !split) return "down";
   // The picture shows an isolated peer at that peer, and a split between the sides.
   const unexplained = (other) =>
@@ -229,7 +232,7 @@ function busesOf(live) {
   return live.networks.map((network) => {
     const link = live.clusters
       .flatMap((cluster) => cluster.links)
-      .find((one) => one.network === network.name);
+      .find((candidate) => candidate.network === network.name);
     const kind = link ? "corosync" : network.name === "storage" ? "storage" : "plain";
     const cut = live.faults.some((fault) => fault.kind === "cut" && fault.between && affects(fault, network));
     return {

@@ -56,7 +56,8 @@ export function summaryOf(live, { connected = true, concealed = false } = {}) {
   const all = live.clusters.map((cluster) => ({ cluster, facts: factsOf(live, cluster) }));
   all.push({ facts: { fault: live.faults.slice(0, 1).map((fault) => fault.arguments), none: !all.length } });
   for (const code of Object.keys(states({}))) {
-    const { cluster, facts } = all.find((one) => one.facts[code] === true || one.facts[code]?.length) ?? {};
+    const { cluster, facts } =
+      all.find((candidate) => candidate.facts[code] === true || candidate.facts[code]?.length) ?? {};
     if (!facts) continue;
     const several = cluster && live.clusters.length > 1;
     if (several && code === "healthy") return said(code, "good", t("All clusters are healthy."));
@@ -79,17 +80,17 @@ function factsOf(live, cluster) {
     return silent.length ? { silent } : { stopped: cluster.configured, off, none: true };
   }
 
-  const resources = (test) => side.resources.filter(test).map((one) => one.id);
+  const resources = (test) => side.resources.filter(test).map((resource) => resource.id);
   // Of several sites, only one runs a resource.
   const running = live.clusters
-    .flatMap((one) => one.sides[0]?.resources ?? [])
-    .filter((one) => one.nodes.length)
-    .map((one) => one.id);
-  const isIdle = (one) => !one.disabled && !running.includes(one.id);
-  const hasFailed = (one) => side.failures.some((failure) => failure.resource === one.id);
+    .flatMap((site) => site.sides[0]?.resources ?? [])
+    .filter((resource) => resource.nodes.length)
+    .map((resource) => resource.id);
+  const isIdle = (resource) => !resource.disabled && !running.includes(resource.id);
+  const hasFailed = (resource) => side.failures.some((failure) => failure.resource === resource.id);
   const unclean = side.fencing_enabled && side.dc ? membersIn(side, "unclean") : [];
-  const hasDevice = side.resources.some((one) => one.fence_device);
-  const lastFencing = (name) => side.fencing.findLast((one) => one.target === name);
+  const hasDevice = side.resources.some((resource) => resource.fence_device);
+  const lastFencing = (name) => side.fencing.findLast((event) => event.target === name);
   return {
     split: isSplit(cluster),
     fencing: beingFenced(cluster),
@@ -98,9 +99,11 @@ function factsOf(live, cluster) {
     unfenced: unclean.filter((name) => lastFencing(name)?.status === "failed"),
     unclean,
     unnoticed: off.filter((name) => membersIn(side, "online", "standby", "maintenance").includes(name)),
-    failed: resources((one) => one.failed || one.blocked || (isIdle(one) && hasFailed(one))),
+    failed: resources(
+      (resource) => resource.failed || resource.blocked || (isIdle(resource) && hasFailed(resource)),
+    ),
     electing: !side.dc,
-    idle: resources((one) => isIdle(one) && !one.fence_device),
+    idle: resources((resource) => isIdle(resource) && !resource.fence_device),
     offline: membersIn(side, "offline", "unclean"),
     pending: membersIn(side, "pending"),
     joining: nodes((node) => node.corosync && node.power === "on" && !(node.name in side.nodes)),
@@ -111,7 +114,7 @@ function factsOf(live, cluster) {
     maintenance: side.maintenance,
     unmanaged: membersIn(side, "maintenance"),
     standby: membersIn(side, "standby"),
-    devices: resources((one) => isIdle(one) && one.fence_device),
+    devices: resources((resource) => isIdle(resource) && resource.fence_device),
     silent,
     healthy: true,
     count: Object.keys(side.nodes).length,

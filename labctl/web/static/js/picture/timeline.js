@@ -77,8 +77,8 @@ export function Timeline() {
             <summary class="small muted">${t("Earlier failovers")}</summary>
             <div class="stack loose">
               ${earlier.map(
-                (one) => html`
-                  <${Failover} key=${one.start} failover=${one} />
+                (earlier) => html`
+                  <${Failover} key=${earlier.start} failover=${earlier} />
                 `,
               )}
             </div>

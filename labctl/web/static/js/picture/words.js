@@ -70,7 +70,7 @@ export function quorumLook(side) {
 
 export const beingFenced = (cluster) =>
   cluster.sides.flatMap((side) =>
-    side.fencing.filter((one) => one.status === "pending").map((one) => one.target),
+    side.fencing.filter((event) => event.status === "pending").map((event) => event.target),
   );
 
 /** Whether the side's Pacemaker has just started: it has no DC, and has seen no node online. */

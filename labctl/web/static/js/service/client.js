@@ -99,52 +99,53 @@ function interrupt({ periods }) {
   if (periods.length) periods[0].ended = true;
 }
 
-async function ask(own, url, form, isRepeated) {
-  const [visit, began, started] = [own.visit, serverTime(), Date.now()];
+async function ask(visitor, url, form, isRepeated) {
+  const [visit, began, started] = [visitor.visit, serverTime(), Date.now()];
   const outcome = await follow(url, form).catch(({ problem }) => ({ problem }));
-  if (own !== client() || own.visit !== visit) return;
+  if (visitor !== client() || visitor.visit !== visit) return;
   const { answer = null, problem = null } = outcome;
-  Object.assign(own, { answer, problem });
-  if (answer) record(own.periods, answer, began);
-  else interrupt(own);
+  Object.assign(visitor, { answer, problem });
+  if (answer) record(visitor.periods, answer, began);
+  else interrupt(visitor);
   // An unchanged page must not replace the answer to a form, or what the user is typing.
-  if (answer?.status && (!isRepeated || answer.body !== repeatedBody)) own.page = outcome;
+  if (answer?.status && (!isRepeated || answer.body !== repeatedBody)) visitor.page = outcome;
   if (answer?.status && form === undefined) repeatedBody = answer.body;
   if (answer && !isRepeated && (form === undefined || outcome.url !== url)) {
-    own.url = outcome.url;
+    visitor.url = outcome.url;
     repeatedBody = answer.body;
   }
   update();
-  schedule(own, started + REPEAT_MS - Date.now());
+  schedule(visitor, started + REPEAT_MS - Date.now());
 }
 
-function schedule(own, milliseconds) {
+function schedule(visitor, milliseconds) {
   clearTimeout(timer);
   timer = setTimeout(() => {
-    if (own !== client()) return;
-    const wanted = own.repeat && !document.hidden && Date.now() < lastSeen + UNSEEN_MS;
-    if (wanted && state.connection === "open") ask(own, own.url, undefined, true);
+    if (visitor !== client()) return;
+    const wanted = visitor.repeat && !document.hidden && Date.now() < lastSeen + UNSEEN_MS;
+    if (wanted && state.connection === "open") ask(visitor, visitor.url, undefined, true);
     else {
-      interrupt(own);
-      schedule(own, REPEAT_MS);
+      interrupt(visitor);
+      schedule(visitor, REPEAT_MS);
     }
   }, milliseconds);
 }
 
 /** form: URL-encoded, to be posted once. */
 export function open(url, form, { remember = true } = {}) {
-  const own = client();
+  const visitor = client();
   clearTimeout(timer);
   if (form === undefined) {
-    if (remember && own.url && own.url !== url) own.earlier = [...own.earlier.slice(-49), own.url];
-    if (parsedUrl(url)?.host !== parsedUrl(own.url)?.host) own.periods = [];
-    Object.assign(own, { url, answer: null, problem: null, page: null });
+    if (remember && visitor.url && visitor.url !== url)
+      visitor.earlier = [...visitor.earlier.slice(-49), visitor.url];
+    if (parsedUrl(url)?.host !== parsedUrl(visitor.url)?.host) visitor.periods = [];
+    Object.assign(visitor, { url, answer: null, problem: null, page: null });
     repeatedBody = undefined;
   }
-  own.visit = ++visits;
+  visitor.visit = ++visits;
   noteSeen();
   update();
-  ask(own, url, form, false);
+  ask(visitor, url, form, false);
 }
 
 export const goBack = () => open(client().earlier.pop(), undefined, { remember: false });

@@ -74,19 +74,19 @@ async function embeddedCss(css, from, depth = 0) {
 }
 
 async function embedFiles(page, from) {
-  const each = (selector, change) => Promise.all([...page.querySelectorAll(selector)].map(change));
-  await each("style", async (style) => (style.textContent = await embeddedCss(style.textContent, from)));
+  const changeAll = (selector, change) => Promise.all([...page.querySelectorAll(selector)].map(change));
+  await changeAll("style", async (style) => (style.textContent = await embeddedCss(style.textContent, from)));
   await Promise.all([
-    each("link", async (link) => {
+    changeAll("link", async (link) => {
       const style = Object.assign(document.createElement("style"), { media: link.media });
       style.textContent = await styleSheet(absolute(link.getAttribute("href"), from));
       link.replaceWith(style);
     }),
-    each(
+    changeAll(
       "img[src], input[src]",
       async (image) => (image.src = await dataUrl(image.getAttribute("src"), from)),
     ),
-    each("[style*='url(' i]", async (element) =>
+    changeAll("[style*='url(' i]", async (element) =>
       element.setAttribute("style", await embeddedCss(element.getAttribute("style"), from)),
     ),
   ]);

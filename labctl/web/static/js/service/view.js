@@ -25,7 +25,7 @@ const failures = () => ({
 const isConcealed = () => state.live.concealed && !state.course?.passed && !state.uncovered;
 
 export function ServiceView() {
-  const own = client();
+  const visitor = client();
   const resources = state.live.clusters.flatMap((cluster) => cluster.sides[0]?.resources ?? []);
   const revision = resources.map(({ id, group, clone, nodes }) => [id, group, clone, nodes]);
   const offered = labRuns() && !isConcealed();
@@ -37,15 +37,15 @@ export function ServiceView() {
     return () => clearInterval(timer);
   }, []);
   useEffect(() => {
-    if (!own.url && services.length === 1) open(services[0].url);
+    if (!visitor.url && services.length === 1) open(services[0].url);
   }, [services.length]);
 
   const hostOf = (url) => parsedUrl(url)?.hostname;
-  const service = services.find(({ url }) => hostOf(url) === hostOf(own.url));
-  const others = services.filter((each) => each !== service);
+  const service = services.find(({ url }) => hostOf(url) === hostOf(visitor.url));
+  const others = services.filter((other) => other !== service);
   return html`
-    <${Panel} title=${t("Service")} footer=${own.url && Footer({ own, service })}>
-      <${AddressBar} own=${own} />
+    <${Panel} title=${t("Service")} footer=${visitor.url && Footer({ visitor, service })}>
+      <${AddressBar} visitor=${visitor} />
       ${others.length > 0 &&
       html`
         <div class="row wrap">
@@ -58,17 +58,17 @@ export function ServiceView() {
           )}
         </div>
       `}
-      ${own.url
+      ${visitor.url
         ? html`
-            <${Outcome} own=${own} />
+            <${Outcome} visitor=${visitor} />
           `
         : html`
             <${Introduction} query=${offered && query} />
           `}
-      <${ServiceContent} page=${own.page} visit=${own.visit} hidden=${!own.answer?.status} />
-      ${own.periods.length > 0 &&
+      <${ServiceContent} page=${visitor.page} visit=${visitor.visit} hidden=${!visitor.answer?.status} />
+      ${visitor.periods.length > 0 &&
       html`
-        <${Periods} periods=${own.periods} />
+        <${Periods} periods=${visitor.periods} />
       `}
     <//>
   `;
@@ -94,12 +94,12 @@ function Introduction({ query }) {
   `;
 }
 
-function AddressBar({ own }) {
+function AddressBar({ visitor }) {
   const [typed, setTyped] = useState(null);
-  useEffect(() => setTyped(null), [own.visit]);
+  useEffect(() => setTyped(null), [visitor.visit]);
   function submit(event) {
     event.preventDefault();
-    const text = (typed ?? own.url).trim();
+    const text = (typed ?? visitor.url).trim();
     const url = text.includes("://") ? text : `http://${text}`;
     open(parsedUrl(url)?.href ?? encodeURI(url));
   }
@@ -109,7 +109,7 @@ function AddressBar({ own }) {
         icon="forward"
         label=${t("Back")}
         data-do="back"
-        disabled=${!own.earlier.length}
+        disabled=${!visitor.earlier.length}
         onClick=${goBack}
       />
       <input
@@ -120,7 +120,7 @@ function AddressBar({ own }) {
         spellcheck=${false}
         aria-label=${t("The service's address")}
         placeholder="http://192.168.90.210/"
-        value=${typed ?? own.url}
+        value=${typed ?? visitor.url}
         onInput=${(event) => setTyped(event.target.value)}
       />
       <${Button} type="submit" data-do="open-service">${t("Open")}<//>
@@ -131,7 +131,7 @@ function AddressBar({ own }) {
 const toneOf = ({ status }) => (!status ? "bad" : status < 400 ? "good" : "warn");
 const nodeOf = ({ node }) => (isConcealed() ? null : node);
 
-function Outcome({ own: { answer, problem, repeat } }) {
+function Outcome({ visitor: { answer, problem, repeat } }) {
   if (problem)
     return html`
       <${Problem} problem=${problem} />
@@ -185,15 +185,15 @@ export function Periods({ periods }) {
   `;
 }
 
-function Footer({ own, service }) {
-  const canDrill = service && own.url.length <= 200 && new RegExp(`^${SERVICE_URL}$`).test(own.url);
-  const drill = () => showView("drill", { drillTarget: { resource: service.resource, url: own.url } });
+function Footer({ visitor, service }) {
+  const canDrill = service && visitor.url.length <= 200 && new RegExp(`^${SERVICE_URL}$`).test(visitor.url);
+  const drill = () => showView("drill", { drillTarget: { resource: service.resource, url: visitor.url } });
   return html`
     <label class="row grow small">
       <input
         type="checkbox"
         name="repeat"
-        checked=${own.repeat}
+        checked=${visitor.repeat}
         onChange=${(event) => setRepeat(event.target.checked)}
       />
       ${t("Reload every second")}

@@ -48,11 +48,12 @@ export function forgetOperations() {
 
 function matching(actions) {
   return [...state.operations.values()]
-    .filter((one) => !actions.length || actions.includes(one.action))
+    .filter((operation) => !actions.length || actions.includes(operation.action))
     .sort((a, b) => a.started - b.started);
 }
 
 /** The newest operation with one of these actions, or with any. */
 export const lastOperation = (...actions) => matching(actions).at(-1);
 
-export const runningOperation = (...actions) => matching(actions).findLast((one) => one.state === "running");
+export const runningOperation = (...actions) =>
+  matching(actions).findLast((operation) => operation.state === "running");

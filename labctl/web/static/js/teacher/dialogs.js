@@ -86,8 +86,8 @@ export function ExerciseDialog() {
               ${data.days.map(
                 (day) => html`
                   <optgroup label=${`${day.id}: ${day.title}`}>
-                    ${day.core.map((one) => option(one, ""))}
-                    ${day.optional.map((one) => option(one, ` (${t("optional")})`))}
+                    ${day.core.map((exercise) => option(exercise, ""))}
+                    ${day.optional.map((exercise) => option(exercise, ` (${t("optional")})`))}
                   </optgroup>
                 `,
               )}
@@ -104,7 +104,7 @@ export function FaultDialog() {
   const { data, problem } = useQuery("api/choices");
   const [name, setName] = useState("");
   const [node, setNode] = useState("");
-  const kind = data?.faults.find((one) => one.kind === name);
+  const kind = data?.faults.find((candidate) => candidate.kind === name);
   const nodes = kind?.options.includes("nodes") ? [node] : [];
   const action = kind &&
     nodes.every(Boolean) && { step: "fault", fault: { action: "fault.inject", kind: name, nodes } };
@@ -120,8 +120,8 @@ export function FaultDialog() {
         ? html`
             <${Select} label=${t("Fault")} name="kind" value=${name} onChange=${setName}>
               ${data.faults.map(
-                (one) => html`
-                  <option value=${one.kind}>${one.kind}</option>
+                (offered) => html`
+                  <option value=${offered.kind}>${offered.kind}</option>
                 `,
               )}
             <//>
@@ -137,8 +137,8 @@ export function FaultDialog() {
       html`
         <${Select} label=${t("Node")} name="node" value=${node} onChange=${setNode}>
           ${data.nodes.map(
-            (one) => html`
-              <option value=${one}>${one}</option>
+            (choice) => html`
+              <option value=${choice}>${choice}</option>
             `,
           )}
         <//>

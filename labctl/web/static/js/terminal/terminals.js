@@ -19,7 +19,7 @@ export const wishes = [];
 export const targetOf = (id) => id.split("~")[0];
 
 export function terminalIds() {
-  const listed = state.terminals.map((one) => one.id);
+  const listed = state.terminals.map((terminal) => terminal.id);
   for (const id of listed) added.delete(id);
   for (const id of closing) if (!listed.includes(id)) closing.delete(id);
   const further = [...listed, ...added].filter((id) => id.includes("~") && !closing.has(id)).sort();
@@ -59,7 +59,7 @@ export function addTerminal(target) {
 
 /** Ends the shell. A target's first terminal keeps its tab, and offers a new shell. */
 export function closeTerminal(id) {
-  const known = state.terminals.some((one) => one.id === id);
+  const known = state.terminals.some((terminal) => terminal.id === id);
   if (known)
     request("DELETE", ofLab(`terminals/${id}`)).catch(({ problem }) => update({ toast: { problem } }));
   if (id === targetOf(id)) return;

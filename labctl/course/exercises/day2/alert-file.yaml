@@ -160,7 +160,7 @@ checks:
         grep -q "'start' for '$proof.*$(uname -n)" /var/log/pcmkn_alert_file.log && exit 0
         sleep 0.25
       done
-      problem "a resource was started on $(uname -n), and its /var/log/pcmkn_alert_file.log does not tell" \
+      problem "a resource was started on $(uname -n), but its /var/log/pcmkn_alert_file.log has no such entry" \
         "$(uname -n)에서 리소스가 시작되었지만 그 노드의 /var/log/pcmkn_alert_file.log에 기록이 없습니다"
     undo: |
       cibadmin --delete --xpath "//clone[@id='labctl-proof-clone']" && crm_resource --wait --timeout {pace.operation}

@@ -8,7 +8,8 @@ A mistake (exam_mistakes.yaml) must cost points, and only those of its wrong par
 tasks between them. Each is solved once, and restored from a snapshot for each run.
 
 Needs root and one lab. RECORD gets a line of JSON for each run; a second call continues it. No run begins
-after --minutes. Exits with 1 if a verdict is wrong or missing.
+after --minutes. exam_verdicts.jsonl is the record of seed 2.
+Exits with 1 if a verdict is wrong or missing.
 """
 
 from __future__ import annotations

@@ -16,6 +16,7 @@ from ci.benchmarks.bench_scale import configuration
 from ci.benchmarks.bench_subject import Figures
 from ci.testing.checkouts import ROOT
 from labctl.base.run import run
+from labctl.base.threads import ThreadPool
 from labctl.lab.options import LabOptions
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -82,18 +83,28 @@ def measure(size: str, family: str, weaknesses: Sequence[str] = (), source: Path
 
 
 def proof_table(other: Path, family: str, rounds: int) -> str:
-    """The processor time with proofs, against the audit of another checkout. The two take turns."""
+    """The CPU time with proofs, against the audit of another checkout.
+
+    A shared host's speed changes from minute to minute, so the other audit runs at the same time, twice.
+    """
     rows = []
     for weaknesses in WEAKNESSES:
         ratios = []
         for _ in range(rounds):
-            new, old = (measure("small", family, weaknesses, source) for source in (ROOT, other))
-            ratios.append((new["own cpu"] + new["scheduler cpu"]) / (old["own cpu"] + old["scheduler cpu"]))
+            with ThreadPool(1) as pool:
+                running = pool.submit(measure, "small", family, weaknesses)
+                old = [_cpu_seconds(measure("small", family, weaknesses, other)) for _ in range(2)]
+                new = running.result()
+            ratios.append(_cpu_seconds(new) / median(old))
         title = (
             f"CPU time with {new['fixes']} proven fixes ({', '.join(weaknesses) or 'sound'}) / the other's"
         )
         rows.append(bench_table.goal_row(title, ratios, PROOF_GOAL))
     return bench_table.table(bench_table.GOAL_HEAD, rows)
+
+
+def _cpu_seconds(figures: Figures) -> float:
+    return figures["own cpu"] + figures["scheduler cpu"]
 
 
 def tables(sizes: Mapping[str, Sequence[Figures]], status: Sequence[float]) -> str:
@@ -107,7 +118,7 @@ def tables(sizes: Mapping[str, Sequence[Figures]], status: Sequence[float]) -> s
         ),
         bench_table.goal_row(
             "labctl's own CPU time / all of that audit",
-            [figures["own cpu"] / (figures["own cpu"] + figures["scheduler cpu"]) for figures in small],
+            [figures["own cpu"] / _cpu_seconds(figures) for figures in small],
             OWN_SHARE_GOAL,
         ),
     ]

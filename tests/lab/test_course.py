@@ -229,8 +229,11 @@ def test_results_for_a_teacher(lab: Driver, tmp_path: Path) -> None:
     lab("solve")
     assert graded(lab, "--junit", str(tmp_path / "one.xml"))["done"]
     assert "<testcase" in (tmp_path / "one.xml").read_text()
-    everything = json.loads(lab("check", "--all", "--json").stdout)
-    assert {check["id"]: check["status"] for check in everything["checks"]}["day1/ssh"] == "passed"
+    everything = lab("check", "--all", "--json", check=False)
+    statuses = {check["id"]: check["status"] for check in json.loads(everything.stdout)["checks"]}
+    assert statuses["day1/ssh"] == "passed"
+    # The earlier tests of this file leave failed exercises in the record.
+    assert everything.rc == (FAILED if "failed" in statuses.values() else 0)
     lab("progress", "export", str(tmp_path / "kim.json"), "--student", "kim")
     [student] = json.loads(lab("progress", "report", str(tmp_path), "--json").stdout)["students"]
     assert (student["student"], student["exercises"]["day1/ssh"]["state"]) == ("kim", "done")

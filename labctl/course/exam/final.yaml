@@ -829,7 +829,7 @@ tasks:
         xpath: //constraints/*[self::rsc_colocation or self::rsc_order][.//@*='{actual.extra}' or //obj_ref]
         point:
           en: "{actual.extra} has a colocation or an order constraint"
-          ko: "{actual.extra} 리소스에 코로케이션 또는 순서 제약 조건이 있습니다"
+          ko: "{actual.extra} 리소스에 공동 배치 또는 순서 제약 조건이 있습니다"
         look: *constraints
       - id: group-starts
         type: scheduler

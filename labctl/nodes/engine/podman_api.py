@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from podman.api import APIClient
 
 CALL_TIMEOUT = 60.0
+DISK_FULL = "no space left on device"  # ENOSPC in the words of Go, which has no other language
 
 
 class Api:
@@ -75,13 +76,16 @@ class Api:
             raise (late if what else internal_failures.noted(late)) from None
         status = answer.status_code
         if status >= 400 and status not in accept:
-            raise ActionFailed(
-                Text("podman refused the API request {method} {path}.", method=method, path=path),
-                details=reason_of(answer),
-                code="podman.refused",
-                fix=f"labctl down --lab {self._lab} && labctl up --lab {self._lab}",
-            )
+            raise self._refused(method, path, reason_of(answer))
         return answer
+
+    def _refused(self, method: str, path: str, reason: str) -> ActionFailed:
+        message = Text("podman refused the API request {method} {path}.", method=method, path=path)
+        fix: str = f"labctl down --lab {self._lab} && labctl up --lab {self._lab}"
+        if DISK_FULL in reason:
+            message = Text("podman cannot write to the lab's directory: no space left on device.")
+            fix = Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk")
+        return ActionFailed(message, details=reason, code="podman.refused", fix=fix)
 
     def unreachable(self, reason: str, details: str = "") -> ActionFailed:
         """The error for a service that has ended."""

@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 
 from labctl import Context
 from labctl.api.audit import audit_saved
-from labctl.web.protocol import Operation
+from labctl.web.protocol import Operation, encoded
 from tests.rig import page_states as states
 from tests.rig.audited import NODE2, AuditedLab
 from tests.rig.page import HANGUL, MARKUP, new_tab
@@ -35,14 +35,14 @@ def url(tmp_path_factory):
 
 def show(tab, url, audit, state=STATE, language="en"):
     """Returns the event socket."""
-    sockets, ended = [], OPERATION.document() | {"state": "succeeded", "result": audit.document(language)}
+    sockets, ended = [], OPERATION.model_copy(update={"state": "succeeded", "result": audit})
 
     def feed(socket):
         if "/events" in socket.url:
             sockets.append(socket)
             socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
             socket.send(json.dumps({"type": "state", "state": state.document()}))
-            socket.send(json.dumps({"type": "operation", "operation": ended}))
+            socket.send(encoded({"type": "operation", "operation": ended}, language))
 
     tab.page.route_web_socket(re.compile(""), feed)
     tab.open(url)

@@ -116,7 +116,7 @@ function Outcome({ result, at }) {
         : ["good", t("The services are predicted to survive every failure.")];
   const causes = findings
     .map((finding, index) => ({ ...finding, parts: findings.filter(({ part_of }) => part_of === index) }))
-    .filter(({ part_of }) => part_of === undefined);
+    .filter(({ part_of }) => part_of === null);
   const time = new Date(at * 1000).toLocaleTimeString(language());
   return html`
     <${Notice} tone=${tone} role="status" data-verdict=${tone}>

@@ -20,7 +20,7 @@ from tests.rig.page import chromium, new_tab
 
 pytestmark = [pytest.mark.minutes(5), pytest.mark.alone]
 
-NAME = "t-class-exam"
+NAME = "t-collect"
 QUESTION = re.compile(r"\[y/n\]", re.IGNORECASE)
 # The grading stays at this step until the test lets it go on.
 PAUSE = "touch /run/paused; until [ -e /run/go ]; do sleep 0.2; done"

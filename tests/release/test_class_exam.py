@@ -110,7 +110,7 @@ def on_terminal(directory, *arguments, answer):
 
 def test_a_lesson_runs_through_the_gateway(classroom, tab):
     assert steps(class_("exercise", "concepts/failover")) == [("exercise", None)]
-    tab.go("course")
+    tab.go("exercise")
     tab.see(resource="shop", state="started", on="node1")
     tab.see(choice=2).click()
     tab.press("predict")

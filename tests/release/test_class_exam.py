@@ -46,9 +46,15 @@ class Classroom:
     def __init__(self, directory):
         self.directory = directory
         self.file = write_class(directory, b"name\nKim\n", lab={"family": FAMILY})
+        self.labs = []
         self.up()
 
+    def disconnect(self):
+        for lab in self.labs:
+            lab.disconnect()
+
     def up(self):
+        self.disconnect()
         started = class_("up", str(self.file))
         self.labs = [Driver(student["lab"]) for student in started["students"]]
         self.urls = [student["url"] for student in started["links"]["students"]]
@@ -56,8 +62,7 @@ class Classroom:
     def start_exam(self):
         """For those who have not had it."""
         class_("exam", str(write_exam(self.directory, EXAM)))
-        for lab in self.labs:
-            lab.disconnect()
+        self.disconnect()
 
     def collect(self):
         command = [*LABCTL, "class", "exam", "--submit", "--class", NAME]
@@ -67,7 +72,9 @@ class Classroom:
 @pytest.fixture(scope="module")
 def classroom(image, tmp_path_factory):
     try:
-        yield Classroom(tmp_path_factory.mktemp("class"))
+        started = Classroom(tmp_path_factory.mktemp("class"))
+        yield started
+        started.disconnect()
     finally:
         labctl("class", "down", "--class", NAME, check=False, timeout=600)
         forget(NAME)
@@ -162,8 +169,8 @@ def test_all_are_frozen_at_once_and_a_killed_grading_continues(classroom, tab):
     lee.on("node1", "touch", "/root/b")
     tab.terminal("node1")
 
-    def status(lab):
-        return Lab(lab.name).exam().status()
+    def is_graded(lab):
+        return class_("report")["students"][labs.index(lab)]["exam"]["submitted"]
 
     def paused(candidates):
         def find():
@@ -174,7 +181,7 @@ def test_all_are_frozen_at_once_and_a_killed_grading_continues(classroom, tab):
     grading = classroom.collect()
     try:
         first = paused(labs)
-        [handed_in] = {status(lab).handed_in for lab in labs}
+        [handed_in] = {Lab(lab.name).exam().status().handed_in for lab in labs}
         assert all(any(name.startswith("exam-") for name in lab.snapshots()) for lab in labs)
         tab.see(locked="exam")
         with PageClient(classroom.urls[labs.index(first)], first.name).terminal("node1") as terminal:
@@ -183,7 +190,7 @@ def test_all_are_frozen_at_once_and_a_killed_grading_continues(classroom, tab):
         for command in (("exec", "node1", "--", "true"), ("ssh", "node1"), ("power", "off", "node1")):
             refused(first(*command, check=False), USAGE, error="exam.in_progress")
         first.on("node1", "touch", "/run/go")
-        wait_until("the first result", lambda: status(first).state == "graded", timeout=TIMEOUT)
+        wait_until("the first result", lambda: is_graded(first), timeout=TIMEOUT, every=2)
         second = paused([lab for lab in labs if lab is not first])
     finally:
         grading.kill()

@@ -104,7 +104,7 @@ def proof_table(other: Path, family: str, rounds: int) -> str:
 
 
 def _cpu_seconds(figures: Figures) -> float:
-    return figures["own cpu"] + figures["scheduler cpu"]
+    return float(figures["own cpu"] + figures["scheduler cpu"])
 
 
 def tables(sizes: Mapping[str, Sequence[Figures]], status: Sequence[float]) -> str:

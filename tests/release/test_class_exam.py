@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import re
 import shlex
+import warnings
 
 import pytest
 from playwright.sync_api import expect
@@ -89,10 +91,15 @@ def tab(classroom):
 
 def has(lab, path):
     lab.disconnect()  # a restore replaces the lab's podman
-    try:
-        return lab.on("node1", "test", "-e", path, check=False).ok
-    except LabError:
-        return False
+    # While that is down, podman-py leaves each socket that it cannot connect to the garbage collector.
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "unclosed <podman", ResourceWarning)
+        try:
+            return lab.on("node1", "test", "-e", path, check=False).ok
+        except LabError:
+            return False
+        finally:
+            gc.collect()
 
 
 def on_terminal(directory, *arguments, answer):

@@ -89,7 +89,10 @@ def test_the_role_in_a_state_file(tmp_path, text, is_promoted):
 
 def test_postgresql_is_primary_while_it_runs_without_a_standby_file(tmp_path):
     (tmp_path / "postgres").symlink_to("/bin/cat")
-    with subprocess.Popen([tmp_path / "postgres"], stdin=subprocess.PIPE) as server:
+    pipe = subprocess.PIPE
+    with subprocess.Popen([tmp_path / "postgres"], stdin=pipe, stdout=pipe, bufsize=0) as server:
+        server.stdin.write(b"\n")
+        server.stdout.readline()  # Popen returns before the kernel has renamed the process
         (tmp_path / "postmaster.pid").write_text(f"{server.pid}\n{tmp_path}\n")
         assert drill_watch.is_primary(str(tmp_path))
         (tmp_path / "standby.signal").touch()

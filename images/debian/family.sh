@@ -38,7 +38,10 @@ END
     for kind in rsa ecdsa ed25519; do
         [ -e "/etc/ssh/ssh_host_${kind}_key" ] || : > "/etc/ssh/ssh_host_${kind}_key"
     done
-    stand_in /usr/bin/py3compile "$compile_beside"
+    # The same for corosync-qnetd's certificate database.
+    [ -e /etc/corosync/qnetd ] || install -D /dev/null /etc/corosync/qnetd/nssdb/cert9.db
+    run_beside /usr/bin/py3compile --shared
+    for program in mandb mariadb-install-db pg_createcluster; do run_beside "/usr/bin/$program" --exclusive; done
     stand_in /usr/bin/deb-systemd-helper "$enable_later"
     # The ids that Red Hat's pacemaker fixes; labctl places files that must belong to them.
     getent group haclient >/dev/null || groupadd --system --gid 189 haclient
@@ -65,11 +68,24 @@ END
     rm -r /tmp/no-llvm /tmp/no-llvm.deb
 }
 
-# Every Python package compiles its modules before dpkg goes on to the next. Nothing waits for that, and there is
-# a second processor: each does so in the background, under a lock that tidy() waits for.
-compile_beside='exec 9> /run/labctl-compile
-flock --shared 9
-/usr/bin/py3compile.distrib "$@" < /dev/null > /dev/null 2>&1 &'
+# run_beside PROGRAM LOCK: dpkg waits while a package compiles its modules or creates its database, although no other
+# package needs the result. The second processor does that work, under a lock that tidy() waits for.
+# mandb runs as another user. debconf waits for every process that holds descriptor 3.
+jobs=/run/labctl-jobs
+run_beside() {
+    install -D -m 666 /dev/null "$jobs/${1##*/}"
+    stand_in "$1" "exec 9>> $jobs/${1##*/}
+flock $2 9
+$1.distrib \"\$@\" < /dev/null >&9 2>&9 3>&- &"
+}
+
+# Postfix's programs sleep while main.cf is newer than two seconds (dict_load_file_xt in its src/util/dict.c), and
+# its package changes that file a dozen times. The package fails if postconf is diverted, so this goes into the PATH.
+# shellcheck disable=SC2016  # the text of a script
+without_pause='#!/bin/sh
+age() { touch -c -d "1 minute ago" /etc/postfix/main.cf /etc/postfix/master.cf; }
+age
+/usr/sbin/postconf "$@" && age'
 
 # Packages start Perl three times for each unit. The answers are those for a first installation, and tidy() handles
 # all units in one call for each action: deb-systemd-helper(1p).
@@ -82,18 +98,16 @@ enable_later='case $* in
 esac'
 
 # Most of the time for unpacking goes to xz, which dpkg runs through `dpkg-deb --fsys-tarfile`, for one package at a
-# time. The second processor therefore decompresses the large packages in advance. A package belongs to whoever locks
-# its file first. apt passes links to the packages, under other names.
+# time. The second processor therefore decompresses the large packages as they arrive. A package belongs to whoever
+# first writes to its claim. apt passes links to the packages, under other names.
 ahead=/var/tmp/labctl-ahead
 # shellcheck disable=SC2016  # the text of a script
 use_decompressed='#!/bin/sh
 if [ "$1" = --fsys-tarfile ]; then
     package=$(readlink -f "$2")
     claim=${0%/*}/${package##*/}
-    if [ -e "$claim" ]; then
-        exec 9< "$claim" && flock 9 && rm "$claim"
-        [ ! -e "$claim.tar" ] || { exec < "$claim.tar" && rm "$claim.tar" && exec cat; }
-    fi
+    exec 9>> "$claim" && flock 9 && echo taken >&9
+    [ ! -e "$claim.tar" ] || { exec < "$claim.tar" && rm "$claim.tar" && exec cat; }
 fi
 exec /usr/bin/dpkg-deb "$@"'
 
@@ -102,21 +116,31 @@ decompress_ahead() {
     [ ! -e "$ahead" ] || return 0
     mkdir -p "$ahead"
     echo "$use_decompressed" > "$ahead/dpkg-deb"
-    chmod 755 "$ahead/dpkg-deb"
-    large=$(find "$archives" -maxdepth 1 -name '*.deb' -size +200k -printf '%s %f\n' | sort -rn | cut -d ' ' -f 2)
-    for name in $large; do : > "$ahead/$name"; done
-    for name in $large; do
-        (
-            flock --nonblock 9 && dpkg-deb --fsys-tarfile "$archives/$name" > "$ahead/partial" &&
-                mv "$ahead/partial" "$ahead/$name.tar"
-        ) 9< "$ahead/$name" || :
-    done 2> /dev/null &
+    echo "$without_pause" > "$ahead/postconf"
+    chmod 755 "$ahead/dpkg-deb" "$ahead/postconf"
+    {
+        until [ -e "$ahead/downloaded" ]; do decompress_unclaimed && sleep 0.3; done
+        decompress_unclaimed
+    } 2> /dev/null &
 }
 
+decompress_unclaimed() {
+    large=$(find "$archives" -maxdepth 1 -name '*.deb' -size +100k -printf '%s %f\n' | sort -rn | cut -d ' ' -f 2)
+    # shellcheck disable=SC2094  # only the claim's size is read
+    for name in $large; do
+        [ -s "$ahead/$name" ] || (
+            flock --nonblock 9 && [ ! -s "$ahead/$name" ] && echo taken >&9 &&
+                dpkg-deb --fsys-tarfile "$archives/$name" > "$ahead/partial" && mv "$ahead/partial" "$ahead/$name.tar"
+        ) 9>> "$ahead/$name" || :
+    done
+}
+
+stand_ins=
 stand_in() { # PROGRAM SCRIPT: what packages call while they are installed, until tidy()
     dpkg-divert --quiet --local --rename --add "$1"
     printf '#!/bin/sh\n%s\n' "$2" > "$1"
     chmod 755 "$1"
+    stand_ins="$stand_ins $1"
 }
 
 has_archives() {
@@ -128,8 +152,11 @@ install_packages() {
     if has_archives; then
         mkdir -p "$archives/partial"
         set -- -o "Dir::Cache::Archives=$archives" -o "Dir::Cache::pkgcache=$archives/pkgcache.bin" "$@"
-        apt-get --download-only "$@" || return
         decompress_ahead
+        status=0
+        apt-get --download-only "$@" || status=$?
+        : > "$ahead/downloaded"
+        [ "$status" = 0 ] || return "$status"
         set -- -o "DPkg::Path=$ahead:/usr/sbin:/usr/bin:/sbin:/bin" "$@"
     fi
     apt-get "$@"
@@ -137,19 +164,18 @@ install_packages() {
 
 tidy() {
     wait
-    flock /run/labctl-compile true
+    for job in "$jobs"/*; do flock "$job" cat "$job"; done
     for action in enable update-state; do
         [ ! -e "/run/labctl-units.$action" ] || sort -u "/run/labctl-units.$action" |
             DPKG_MAINTSCRIPT_PACKAGE=labctl xargs /usr/bin/deb-systemd-helper.distrib "$action" || :
     done
-    rm -rf /run/labctl-compile /run/labctl-units.* "$ahead"
+    rm -rf "$jobs" /run/labctl-units.* "$ahead"
     # Later steps of the build start from these package lists. The rename hides an incomplete copy from them.
     if has_archives && [ ! -e "$archives/lists" ]; then
         cp -aT /var/lib/apt/lists "$archives/lists.new"
         mv "$archives/lists.new" "$archives/lists"
     fi
-    for program in /usr/bin/py3compile /usr/bin/deb-systemd-helper /usr/bin/deb-systemd-invoke \
-        /usr/sbin/invoke-rc.d /usr/sbin/update-rc.d; do
+    for program in $stand_ins; do
         rm -f "$program"
         dpkg-divert --quiet --local --rename --remove "$program"
     done

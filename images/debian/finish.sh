@@ -14,6 +14,10 @@ install -d -o coroqnetd -g coroqnetd -m 0770 /etc/corosync/qnetd
 # hacluster owns its home on Red Hat and SUSE, and `crm cluster join` creates .ssh there as that user.
 chown hacluster:haclient /var/lib/pacemaker
 
+# Postfix's package has taken these from the name of the building host. Their defaults follow the node's name.
+[ ! -e /etc/postfix/main.cf ] || sed -i '/^my\(hostname\|destination\|origin\) *=/d' /etc/postfix/main.cf
+rm -f /etc/mailname
+
 # A container cannot read the kernel's log. Virtual machines load the module in rsyslog.d/kernel.conf.
 sed -i '/^module(load="imklog")/d' /etc/rsyslog.conf
 sed -i 's,^/var/log/syslog$,&\n/var/log/messages,' /etc/logrotate.d/rsyslog

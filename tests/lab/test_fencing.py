@@ -17,6 +17,16 @@ readonly = pytest.mark.lab(readonly=True)
 
 BMC = ("ipmitool", "-I", "lanplus", "-H", "192.168.122.1", "-U", "centos", "-N", "5", "-R", "1")
 
+# A node's kernel closes PID 1's sockets before it kills the other processes.
+NOTICE_END_OF_SYSTEMD = """
+import os, socket
+connection = socket.socket(socket.AF_UNIX)
+connection.connect("/run/systemd/private")
+os.mkdir("/root/connected")
+connection.recv(1)
+os.mkdir("/root/noticed")
+"""
+
 
 def boots(lab):
     """When each node was last powered on."""
@@ -101,6 +111,18 @@ def test_pcs_stonith_fence_power_cycles_and_the_node_is_back(lab):
     lab.node("node1").run("pcs", "stonith", "fence", "node2.example.com")
     assert_only_this_node_reboots(lab, "node2", before)
     assert set(fence_results(lab, "node2")) == {"success"}
+
+
+def test_no_process_outlives_systemd_when_the_power_is_cut(lab):
+    """Pacemaker would report the node's systemd resources as failed."""
+    before, node2 = boots(lab), lab.node("node2")
+    node2.run("systemd-run", "python3", "-c", NOTICE_END_OF_SYSTEMD)
+    wait_until(
+        "the connection", lambda: node2.run("rmdir", "/root/connected", check=False).rc == 0, timeout=TIMEOUT
+    )
+    lab.node("node1").run("stonith_admin", "--reboot", "node2.example.com")
+    assert_only_this_node_reboots(lab, "node2", before)
+    assert "noticed" not in node2.run("ls", "/root").stdout
 
 
 def test_a_power_on_during_fencing_does_not_fail_the_fence_agent(lab):

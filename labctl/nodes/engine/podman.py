@@ -168,16 +168,33 @@ class PodmanEngine:
         return self._state(name) in ("running", "paused", "stopping")
 
     def power_off(self, name: str) -> None:
-        """SIGKILL to the node's PID 1: the kernel then ends its whole PID namespace, frozen or not."""
         if not self.is_on(name):
             return
+        if not self._kill_cgroup(name):
+            self._kill_init(name)
+        self._wait_off(name)
+
+    def _kill_cgroup(self, name: str) -> bool:
+        """Kill all processes at once, so that none reports the end of another to the cluster.
+
+        False outside the bubble, and before Linux 5.14 (cgroup.kill in admin-guide/cgroup-v2.rst).
+        """
+        container = self._api.call("GET", f"/containers/{name}/json").json()["Id"]
+        control = Path(f"/sys/fs/cgroup/libpod_parent/libpod-{container}/cgroup.kill")
+        try:
+            control.write_text("1")
+        except OSError:
+            return False
+        return True
+
+    def _kill_init(self, name: str) -> None:
+        """SIGKILL to the node's PID 1: the kernel then ends its whole PID namespace, frozen or not."""
         answer = self._api.call(
             "POST", f"/containers/{name}/kill", params={"signal": "KILL"}, accept=(404, 409, 500)
         )
         if answer.status_code >= 400 and self._state(name) == "paused":
             # podman refuses to signal a paused container; a removed freeze would let it write on.
             self._kill_frozen(name)
-        self._wait_off(name)
 
     def _kill_frozen(self, name: str) -> None:
         """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""

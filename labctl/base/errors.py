@@ -146,9 +146,17 @@ def exit_code(error: BaseException) -> int:
     return BUG
 
 
+FREE_DISK_SPACE = Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk")
+
+
 def is_full(error: BaseException) -> bool:
     """Whether a write failed because the disk or the quota is full."""
     return isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT)
+
+
+def reports_full_disk(output: str) -> bool:
+    """Whether a program's output has the English text of such an error, as C or Go spell it."""
+    return bool(re.search("no space left on device|disk quota exceeded", output, re.IGNORECASE))
 
 
 def from_os(error: OSError) -> LabError | None:
@@ -157,7 +165,7 @@ def from_os(error: OSError) -> LabError | None:
     if is_full(error):
         return HostLacks(
             Text("No space left on the disk ({path}).", path=where),
-            fix=Text("free some disk space, or set LABCTL_STATE to a directory on another disk"),
+            fix=FREE_DISK_SPACE,
             code="host.disk_full",
         )
     if error.errno == errno.EROFS:

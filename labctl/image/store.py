@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from labctl.base import files, run
-from labctl.base.errors import HostLacks, NotPermitted
+from labctl.base.errors import FREE_DISK_SPACE, HostLacks, NotPermitted
 from labctl.base.text import ProgressCallback, Text
 from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
@@ -224,6 +224,6 @@ def disk_full_error(folder: Path, needed: int, what: str, details: str) -> HostL
             folder=folder,
         ),
         details=details,
-        fix=Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk"),
+        fix=FREE_DISK_SPACE,
         code="host.disk_full",
     )

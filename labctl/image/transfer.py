@@ -15,7 +15,7 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
 from labctl.base import run
-from labctl.base.errors import CommandFailed, TimedOut
+from labctl.base.errors import CommandFailed, TimedOut, reports_full_disk
 from labctl.base.text import Measured, ProgressCallback, Text, without_colours
 from labctl.base.threads import ThreadPool
 from labctl.image.transaction import Transaction
@@ -124,9 +124,8 @@ def _failure(current: Transaction, code: int, messages: str) -> Exception:
         return TimedOut(
             Text("{tool} did not finish within {seconds:.0f} s.", **values), code="image.transfer_timed_out"
         )
-    for number in (errno.ENOSPC, errno.EDQUOT):
-        if os.strerror(number).lower() in messages.lower():
-            return OSError(number, os.strerror(number), str(current.store.root))
+    if reports_full_disk(messages):
+        return OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(current.store.root))
     return CommandFailed(
         Text("{tool} failed.", tool="podman"),
         details=messages or f"exit code {code}",

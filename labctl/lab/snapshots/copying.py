@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, HostLacks, is_full
+from labctl.base.errors import ActionFailed, HostLacks, is_full, reports_full_disk
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
@@ -32,7 +32,6 @@ MARGIN = 64 * 1024**2  # bytes that must remain free after the copy
 DIE_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "sh", "-c", '[ "$PPID" = "$0" ] && exec "$@"')
 CP = ("cp", "-a", "--reflink=auto", "--sparse=auto")
 REMOVE_SECONDS = 10.0
-FULL = "No space left on device"
 
 
 @dataclass(frozen=True)
@@ -309,8 +308,8 @@ def _cp(arguments: Sequence[str | Path], folder: Path, copy: Path, *, moving: bo
     """Run cp. The kernel kills it if the calling thread exits (prctl(2))."""
     argv = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *arguments]
     result = run(argv, timeout=COPY_SECONDS, cwd=folder, check=False)
-    if FULL in result.stderr:
-        raise OSError(errno.ENOSPC, FULL, str(copy))
+    if reports_full_disk(result.stderr):
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(copy))
     if not (result.ok or moving):
         raise ActionFailed(
             Text("Some files of the lab could not be copied."),

@@ -16,14 +16,13 @@ from typing import TYPE_CHECKING, Any, cast
 
 from labctl.base import internal_failures
 from labctl.base.deadline import scaled
-from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.errors import FREE_DISK_SPACE, ActionFailed, TimedOut, reports_full_disk
 from labctl.base.text import Text
 
 if TYPE_CHECKING:
     from podman.api import APIClient
 
 CALL_TIMEOUT = 60.0
-DISK_FULL = "no space left on device"  # ENOSPC in the words of Go, which has no other language
 
 
 class Api:
@@ -82,9 +81,9 @@ class Api:
     def _refused(self, method: str, path: str, reason: str) -> ActionFailed:
         message = Text("podman refused the API request {method} {path}.", method=method, path=path)
         fix: str = f"labctl down --lab {self._lab} && labctl up --lab {self._lab}"
-        if DISK_FULL in reason:
+        if reports_full_disk(reason):
             message = Text("podman cannot write to the lab's directory: no space left on device.")
-            fix = Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk")
+            fix = FREE_DISK_SPACE
         return ActionFailed(message, details=reason, code="podman.refused", fix=fix)
 
     def unreachable(self, reason: str, details: str = "") -> ActionFailed:

@@ -97,7 +97,7 @@ def test_one_exercise_after_another_without_finishing(lab: Driver) -> None:
     assert lab.on("node1", "systemctl", "is-active", "firewalld", check=False).stdout.strip() == "inactive"
     assert set(wrong(graded(lab))) == {"hostname", "table"}
     again = lab("exercise", "day1/names").stdout
-    assert "--reset" in again, "it goes on where it was, and says how to start over"
+    assert "--reset" in again, "it continues where it was, and says how to start over"
 
 
 @pytest.mark.timeout(600)

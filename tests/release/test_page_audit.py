@@ -41,7 +41,7 @@ def show(tab, url, audit, state=STATE, language="en"):
         if "/events" in socket.url:
             sockets.append(socket)
             socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
-            socket.send(json.dumps({"type": "state", "state": state.document()}))
+            socket.send(states.message(state))
             socket.send(encoded({"type": "operation", "operation": ended}, language))
 
     tab.page.route_web_socket(re.compile(""), feed)
@@ -76,7 +76,7 @@ def test_an_exam_or_a_concealed_fault_hides_even_an_earlier_result(browser, url,
         socket = show(tab, url, audit, STATE.model_copy(update={"concealed": True}))
         tab.see(audit="concealed")
         expect(tab.page.locator("[data-finding], [data-do=audit]")).to_have_count(0)
-        socket.send(json.dumps({"type": "state", "state": STATE.document()}))
+        socket.send(states.message(STATE))
         tab.see(finding=True)
         exam = {"state": "running", "sitting": {}, "title": "", "intro": "", "tasks": []}
         socket.send(json.dumps({"type": "exam", "exam": exam, "problem": None}))

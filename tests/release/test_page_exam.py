@@ -71,7 +71,7 @@ def open_page(tab, context, state):
     def relay(socket):
         def pass_on(text):
             is_state = json.loads(text)["type"] == "state"
-            socket.send(json.dumps({"type": "state", "state": state.document()}) if is_state else text)
+            socket.send(states.message(state) if is_state else text)
 
         socket.connect_to_server().on_message(pass_on)
 

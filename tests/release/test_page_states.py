@@ -30,7 +30,7 @@ def show(tab, server, state, path="/"):
         opened.append(socket.url)
         if "/events" in socket.url:
             socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
-            socket.send(json.dumps({"type": "state", "state": state.document()}))
+            socket.send(states.message(state))
 
     tab.page.route_web_socket(re.compile(""), feed)
     tab.open(server.address(f"{path}#token={server.token}"))

@@ -84,7 +84,7 @@ def show(tab, client, state=STATE):
     def feed(socket):
         if "/events" in socket.url:
             socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
-            socket.send(json.dumps({"type": "state", "state": state.document()}))
+            socket.send(states.message(state))
 
     tab.page.route_web_socket(re.compile(""), feed)
     tab.open(client.url)

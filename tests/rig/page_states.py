@@ -6,9 +6,15 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from labctl.api import live_result as live
+from labctl.web.protocol import encoded
 
 NETWORKS = {"default": "192.168.122", "internal": "192.168.90", "storage": "192.168.100"}
 NOW = 1_800_000_000.0
+
+
+def message(state: live.LiveState) -> str:
+    """The state as the server sends it to a page."""
+    return encoded({"type": "state", "state": state}, "en")
 
 
 def names(count: int, first: int = 1) -> list[str]:

@@ -119,7 +119,7 @@ try:
     answered = names.recv(512)[:4].hex()
 except OSError as error:
     answered = str(error)
-looked = [reached(one) for one in ("198.51.100.2", "10.0.2.2", "127.0.0.1")]
+looked = [reached(address) for address in ("198.51.100.2", "10.0.2.2", "127.0.0.1")]
 print(json.dumps([*looked, answered]))
 """
 

@@ -77,9 +77,10 @@ def test_a_listening_podman_is_checked_once(paths, attempts):
 
 
 @pytest.mark.parametrize(
-    ("command", "own"), [("/usr/sbin/libvirtd", "libvirt-sock"), ("/usr/sbin/virtqemud", "virtqemud-sock")]
+    ("command", "socket_name"),
+    [("/usr/sbin/libvirtd", "libvirt-sock"), ("/usr/sbin/virtqemud", "virtqemud-sock")],
 )
-def test_a_libvirtd_is_found_whatever_it_calls_its_socket(command: str, own: str) -> None:
+def test_a_libvirtd_is_found_whatever_it_calls_its_socket(command: str, socket_name: str) -> None:
     """SOCK_PREFIX in libvirt's remote_daemon.c: hosts with modular daemons may have virtqemud alone."""
     with tempfile.TemporaryDirectory() as folder:
         paths = LabPaths("x", Path(folder))
@@ -88,7 +89,7 @@ def test_a_libvirtd_is_found_whatever_it_calls_its_socket(command: str, own: str
         start.clear_sockets(paths, [command, "--config", "x"])
         assert not paths.libvirt_socket.exists()
         with socket.socket(socket.AF_UNIX) as service, socket.socket(socket.AF_UNIX) as caller:
-            service.bind(f"{folder}/{own}")
+            service.bind(f"{folder}/{socket_name}")
             service.listen()
             caller.connect(str(paths.libvirt_socket))
 

@@ -71,9 +71,9 @@ GOOD = [
 ]
 
 
-@pytest.mark.parametrize("one", GOOD, ids=lambda definition: definition.type)
-def test_a_healthy_lab_passes(one: Any) -> None:
-    results = judge(observed(), one)
+@pytest.mark.parametrize("definition", GOOD, ids=lambda definition: definition.type)
+def test_a_healthy_lab_passes(definition: Any) -> None:
+    results = judge(observed(), definition)
     assert failing(results) == []
     assert [result.message for result in results] == ["The point"] * len(results)
 
@@ -260,9 +260,11 @@ WRONG: list[tuple[Any, Edit, str]] = [
 ]
 
 
-@pytest.mark.parametrize(("one", "edit", "words"), WRONG, ids=lambda it: getattr(it, "type", None))
-def test_what_is_wrong_on_a_node_is_told_in_words(one: Any, edit: Edit, words: str) -> None:
-    results = [result for result in judge(observed(edited(edit, "node2")), one) if result.node == "node2"]
+@pytest.mark.parametrize(("definition", "edit", "words"), WRONG, ids=lambda it: getattr(it, "type", None))
+def test_what_is_wrong_on_a_node_is_told_in_words(definition: Any, edit: Edit, words: str) -> None:
+    results = [
+        result for result in judge(observed(edited(edit, "node2")), definition) if result.node == "node2"
+    ]
     assert len(results) == 1
     assert results[0].message.startswith("Expected: The point. Found: ")
     assert words in results[0].message
@@ -341,13 +343,13 @@ def test_two_dcs_are_seen() -> None:
 
 
 @pytest.mark.parametrize(
-    "one",
+    "definition",
     [definition for definition in GOOD if definition.type not in ("quorum", "fencing")],
     ids=lambda definition: definition.type,
 )  # the side without quorum may have been fenced
-def test_a_node_that_is_silent_gives_words(one: Any) -> None:
+def test_a_node_that_is_silent_gives_words(definition: Any) -> None:
     table = recorded.facts("healthy") | {"node2": ProbeFailure("node2", "off", "it is switched off")}
-    told = failing(judge(observed(table), one))
+    told = failing(judge(observed(table), definition))
     assert any("node2 does not answer: it is switched off" in words for words in told)
 
 

@@ -70,7 +70,7 @@ def test_a_password_is_compared_with_its_hash(entry, password, verdict):
 
 
 @pytest.mark.parametrize(
-    ("own", "peer", "mounted", "passes"),
+    ("role", "peer", "mounted", "passes"),
     [
         ("Primary/Secondary", "", True, True),
         ("Secondary/Secondary", "", False, False),
@@ -80,13 +80,13 @@ def test_a_password_is_compared_with_its_hash(entry, password, verdict):
         ("Primary", "Unknown", True, False),
     ],
 )
-def test_the_roles_of_drbd_8_and_9(own, peer, mounted, passes):
+def test_the_roles_of_drbd_8_and_9(role, peer, mounted, passes):
     [check] = [check for check in COURSE.find("drbd").checks if check.id == "one"]
     tools = f"""
-        drbdadm() {{ echo {own}; }}
+        drbdadm() {{ echo {role}; }}
         mountpoint() {{ return {int(not mounted)}; }}
         drbdsetup() {{
-            echo exists resource name:r0 role:{own} suspended:no
+            echo exists resource name:r0 role:{role} suspended:no
             echo exists connection name:r0 peer-node-id:1 conn-name:node2 connection:Connected role:{peer}
         }}
     """

@@ -67,8 +67,8 @@ def test_the_factor_has_limits(seconds: float, guests: int, processors: int) -> 
 
 
 @given(FACTORS, FACTORS, st.floats(1, 300))
-def test_slower_never_waits_less(one: float, other: float, base: float) -> None:
-    quick, slow = ClusterTimeouts(min(one, other)), ClusterTimeouts(max(one, other))
+def test_slower_never_waits_less(first: float, second: float, base: float) -> None:
+    quick, slow = ClusterTimeouts(min(first, second)), ClusterTimeouts(max(first, second))
     assert base <= quick.operation_seconds(base) <= slow.operation_seconds(base)
     assert 60 <= quick.stonith_seconds <= slow.stonith_seconds
     assert (quick.token_ms or 0) <= (slow.token_ms or 0)

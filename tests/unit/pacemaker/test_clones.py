@@ -58,7 +58,7 @@ def test_promoted_max_as_pacemaker_reads_it(sets, defaults, allowed):
 
 
 @pytest.fixture
-def own():
+def node_facts():
     return NodeFacts(
         "node1",
         0.0,
@@ -67,23 +67,25 @@ def own():
     )
 
 
-def status_of(own, dead=()):
-    found = clone_statuses(own.cluster, {"node1": own}, dead)
+def status_of(node_facts, dead=()):
+    found = clone_statuses(node_facts.cluster, {"node1": node_facts}, dead)
     return next(clone for clone in found if clone.id == "st-clone")
 
 
-def test_the_state_of_a_promotable_clone(own):
-    clone = status_of(own)
+def test_the_state_of_a_promotable_clone(node_facts):
+    clone = status_of(node_facts)
     assert (clone.resources, clone.max, clone.promoted_max) == (["st"], 3, 1)
     assert (clone.promoted, clone.unpromoted) == (["node2.example.com"], ["node1.example.com"])
     assert "node2" in clone_line(clone)
-    assert clone_statuses(None, {"node1": own}, ()) == []
+    assert clone_statuses(None, {"node1": node_facts}, ()) == []
 
 
-def test_an_instance_on_a_dead_node_or_a_failed_one_is_not_promoted(own):
-    assert status_of(own, {"node2.example.com"}).promoted == []
-    failed = tuple(replace(instance, failed=instance.is_promoted) for instance in own.cluster.resources)
-    clone = status_of(replace(own, cluster=replace(own.cluster, resources=failed)))
+def test_an_instance_on_a_dead_node_or_a_failed_one_is_not_promoted(node_facts):
+    assert status_of(node_facts, {"node2.example.com"}).promoted == []
+    failed = tuple(
+        replace(instance, failed=instance.is_promoted) for instance in node_facts.cluster.resources
+    )
+    clone = status_of(replace(node_facts, cluster=replace(node_facts.cluster, resources=failed)))
     assert (clone.promoted, clone.running) == ([], ["node1.example.com"])
 
 

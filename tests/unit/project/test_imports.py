@@ -96,18 +96,18 @@ def test_the_imports_of_version():
 
 
 @pytest.mark.parametrize(
-    ("line", "offer", "own"),
+    ("line", "offer", "expected"),
     [
         ("labctl val", "validate", {"cli.validate", "cli.fault"}),
         ("labctl up --nodes 3 --mode v", "vm", {"cli.up"}),
         ("labctl snapshot res", "restore", {"cli.snapshot"}),
     ],
 )
-def test_the_imports_of_a_completion(line, offer, own):
+def test_the_imports_of_a_completion(line, offer, expected):
     env = {"_LABCTL_COMPLETE": "complete_bash", "COMP_WORDS": line, "COMP_CWORD": str(line.count(" "))}
     output, modules = loaded_by(labctl_with(), env)
     assert output.split() == [offer]
-    assert modules - PARSER == own
+    assert modules - PARSER == expected
 
 
 def test_the_list_of_all_commands_needs_none_of_their_libraries():

@@ -20,7 +20,7 @@ from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, observe
 from labctl.course.problem import PROBLEM, reported
-from labctl.course.query_checks import cut_off
+from labctl.nodes.engine.base import cut_off
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0

@@ -9,7 +9,6 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
-from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.course import event_checks, intact
@@ -33,7 +32,7 @@ from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
-from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
+from labctl.nodes.engine.base import NodeAccess, cut_off
 from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib.elements import xml_or_none
 
@@ -140,11 +139,6 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
     if any(_differs(env, check, answer.stdout)):
         return failed(_found(check, what, right, answer.stdout, None), unrecovered(observed))
     return result(observed, check, node, [])
-
-
-def cut_off(answer: RunResult, seconds: float, limit: float) -> bool:
-    """Whether the command hit our time limit, rather than an earlier timeout(1) of its own."""
-    return answer.rc in TIMEOUT_CODES and seconds >= limit
 
 
 def _expected_output(env: ExerciseEnv, check: CommandCheck) -> str:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.base.errors import TimedOut
+from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.labfile.load import load_lab
@@ -80,6 +80,14 @@ def test_a_command_that_ignores_its_input_and_sigterm_is_killed(bench: Bench) ->
     with pytest.raises(TimedOut, match="sh on node1 did not finish within 1 s"):
         node.run(["sh", "-c", "trap '' TERM; sleep 4243"], timeout=1, stdin=large_text(2_000_000))
     assert node.run(["pgrep", "-f", "^sleep 4243"], timeout=10, check=False).rc == 1
+
+
+@ONLY_PODMAN
+def test_a_command_that_is_killed_early_has_not_timed_out(bench: Bench) -> None:
+    bench.on()
+    with pytest.raises(CommandFailed) as failed:
+        bench.engine.node("node1").run(["sh", "-c", "kill -9 $$"], timeout=TIMEOUT)
+    assert "exit code 137" in failed.value.details
 
 
 @ONLY_PODMAN

@@ -26,6 +26,14 @@ RELEASE_PCSD = "touch /run/labctl-formed"
 TIMEOUT_CODES = (124, 137)  # a run that was cut off: timeout(1) ran out, and the KILL after it
 
 
+def cut_off(answer: RunResult, seconds: float, limit: float) -> bool:
+    """Whether a command hit our time limit.
+
+    A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
+    """
+    return answer.rc in TIMEOUT_CODES and seconds >= round(limit, 1)
+
+
 class State(StrEnum):
     """The power state of a node's container or VM."""
 

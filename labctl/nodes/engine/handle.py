@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,7 +12,7 @@ from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
 from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import RunResult, program
 from labctl.base.text import Text
-from labctl.nodes.engine.base import TIMEOUT_CODES, File
+from labctl.nodes.engine.base import File, cut_off
 
 
 class NodeTransport(HasTimeoutFactor, Protocol):
@@ -50,10 +51,11 @@ class EngineNode:
         limit, data = scaled(timeout, self.engine), (stdin or "").encode(errors="replace")
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
         limited = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
+        began = time.monotonic()
         rc, out, err = self.engine.execute(self.name, limited, data, host_limit)
         texts = (out.decode(errors="replace"), err.decode(errors="replace"))
         result = RunResult((f"[{self.name}]", *argv), rc, *texts)
-        if check and rc in TIMEOUT_CODES:
+        if check and cut_off(result, time.monotonic() - began, limit):
             raise TimedOut(
                 Text(
                     "{tool} on {node} did not finish within {seconds:.0f} s.",

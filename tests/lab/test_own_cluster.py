@@ -136,7 +136,9 @@ def test_on_bare_nodes_it_is_judged_and_up_adds_only_what_is_missing(built):
     [root] = await_roots(built, ("fencing.devices", "node3"))
     assert built("validate", check=False).rc == 1
     left = built.up_json("--until", "nodes")
-    assert (dos(left), [problem["id"] for problem in left["unrepaired"]]) == ([], ["fencing.devices"])
+    assert dos(left) == []
+    problems = [(problem["id"], "caused_by" in problem) for problem in left["unrepaired"]]
+    assert problems == [("fencing.devices", False), ("fencing.levels", True)]
     assert "labctl up" not in left["unrepaired"][0]["hint"]
     follow(root["hint"])
     assert devices(built) == ["bmc-node1", "bmc-node2", "fence-node3"]

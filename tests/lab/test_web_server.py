@@ -91,13 +91,13 @@ def test_a_killed_server_leaves_nothing_and_its_successor_serves_the_same_page(l
     with serving(lab.name) as first, first.terminal("node1") as terminal:
         terminal.type("echo go$((1 + 1)); sleep 4321\r")
         terminal.expect("go2")
-        wait_until("the processes", lambda: processes(lab, "labctl_watche[r]"), timeout=TIMEOUT)
+        wait_until("the processes", lambda: processes(lab, "monitor strea[m]"), timeout=TIMEOUT)
         second_call = json.loads(labctl("web", "--lab", lab.name, "--json", "--no-open").stdout)
         assert second_call["url"] == first.url
         other_port = labctl("web", "--lab", lab.name, "--port", str(first.port + 1), check=False)
         refused(other_port, BUSY, error="web.already_running")
         first.process.kill()
-        left = "sleep 432[1]|labctl_watche[r]|journalctl.*--follo[w]"
+        left = "sleep 432[1]|monitor strea[m]|journalctl.*--follo[w]"
         wait_until("the processes to end", lambda: not processes(lab, left), timeout=TIMEOUT)
     with serving(lab.name) as second:
         assert second.url == first.url

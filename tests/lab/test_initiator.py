@@ -5,7 +5,9 @@ node1 is the target, as in the course; node2 and node3 log in to it.
 
 from __future__ import annotations
 
+import errno
 import json
+import os
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -265,6 +267,21 @@ def test_nothing_acknowledged_is_lost_with_the_initiator_s_process(
     [after] = sessions(logged_in, "node2")
     assert after[victim] != before[victim]
     assert [disk["name"] for disk in after["disks"]] == [disk["name"] for disk in before["disks"]]
+
+
+def test_the_disks_of_a_lost_session_lead_to_no_device(logged_in: Driver) -> None:
+    """Such a device could become the disk of another session, and receive this node's writes."""
+    [before] = sessions(logged_in, "node2")
+    device = on(logged_in, "node2", "stat -c %t:%T /dev/sdc")
+    logged_in.on("node1", "systemctl", "stop", "target")
+    try:
+        logged_in.on("node2", "kill", "-9", str(before["daemon"]))
+        wait_for(logged_in, f"[ $(stat -c %t:%T /dev/sdc) != {device} ]")
+        opened = logged_in.on("node2", "head", "-c", "1", "/dev/sdc", check=False)
+        assert os.strerror(errno.ENXIO) in opened.stderr
+    finally:
+        logged_in.on("node1", "systemctl", "start", "target")
+    wait_for(logged_in, "head -c 1 /dev/sdc >/dev/null")
 
 
 @pytest.mark.parametrize("how", ["systemctl restart target", "systemctl kill -s KILL labctl-tgtd"])

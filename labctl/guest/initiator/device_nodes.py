@@ -12,11 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from labctl.guest.initiator.inventory import DiscoveredLun, wwid
-from labctl.guest.initiator.loop_devices import LOOP_MAJOR, Loop
+from labctl.guest.initiator.loop_devices import Loop
 
 DEV = Path("/dev")
 DISK_GROUP = 6  # "disk" of Debian and of CentOS
-NOWHERE = os.makedev(LOOP_MAJOR, (1 << 20) - 1)
+# No block device has major 0 (admin-guide/devices.txt of Linux). An unused loop number would not do: opening
+# it creates that device, which the kernel then hands to the next session of any lab.
+NOWHERE = os.makedev(0, 1)
 
 
 class NodeDisk:

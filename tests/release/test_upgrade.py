@@ -33,7 +33,7 @@ from tests.rig import host_snapshot
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(20)  # with the first build of each release's image
 
 FAMILY = "debian"  # the only one that every release was tested with
 CLASS, NODES, EXERCISE = "t-upgrade", ("node1", "node2"), "own/file"

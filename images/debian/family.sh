@@ -79,6 +79,13 @@ flock $2 9
 $1.distrib \"\$@\" < /dev/null >&9 2>&9 3>&- &"
 }
 
+wrappers=/var/tmp/labctl-wrappers
+wrap() { # NAME SCRIPT: what dpkg and the packages' scripts find first in their PATH
+    mkdir -p "$wrappers"
+    echo "$2" > "$wrappers/$1"
+    chmod 755 "$wrappers/$1"
+}
+
 # Postfix's programs sleep while main.cf is newer than two seconds (dict_load_file_xt in its src/util/dict.c), and
 # its package changes that file a dozen times. The package fails if postconf is diverted, so this goes into the PATH.
 # shellcheck disable=SC2016  # the text of a script
@@ -105,7 +112,7 @@ ahead=/var/tmp/labctl-ahead
 use_decompressed='#!/bin/sh
 if [ "$1" = --fsys-tarfile ]; then
     package=$(readlink -f "$2")
-    claim=${0%/*}/${package##*/}
+    claim='$ahead'/${package##*/}
     exec 9>> "$claim" && flock 9 && echo taken >&9
     [ ! -e "$claim.tar" ] || { exec < "$claim.tar" && rm "$claim.tar" && exec cat; }
 fi
@@ -115,9 +122,7 @@ decompress_ahead() {
     # Only for the first list: a second decompressor would write to the same files.
     [ ! -e "$ahead" ] || return 0
     mkdir -p "$ahead"
-    echo "$use_decompressed" > "$ahead/dpkg-deb"
-    echo "$without_pause" > "$ahead/postconf"
-    chmod 755 "$ahead/dpkg-deb" "$ahead/postconf"
+    wrap dpkg-deb "$use_decompressed"
     {
         until [ -e "$ahead/downloaded" ]; do decompress_unclaimed && sleep 0.3; done
         decompress_unclaimed
@@ -152,12 +157,13 @@ install_packages() {
     if has_archives; then
         mkdir -p "$archives/partial"
         set -- -o "Dir::Cache::Archives=$archives" -o "Dir::Cache::pkgcache=$archives/pkgcache.bin" "$@"
+        wrap postconf "$without_pause"
         decompress_ahead
         status=0
         apt-get --download-only "$@" || status=$?
         : > "$ahead/downloaded"
         [ "$status" = 0 ] || return "$status"
-        set -- -o "DPkg::Path=$ahead:/usr/sbin:/usr/bin:/sbin:/bin" "$@"
+        set -- -o "DPkg::Path=$wrappers:/usr/sbin:/usr/bin:/sbin:/bin" "$@"
     fi
     apt-get "$@"
 }
@@ -169,7 +175,7 @@ tidy() {
         [ ! -e "/run/labctl-units.$action" ] || sort -u "/run/labctl-units.$action" |
             DPKG_MAINTSCRIPT_PACKAGE=labctl xargs /usr/bin/deb-systemd-helper.distrib "$action" || :
     done
-    rm -rf "$jobs" /run/labctl-units.* "$ahead"
+    rm -rf "$jobs" /run/labctl-units.* "$ahead" "$wrappers"
     # Later steps of the build start from these package lists. The rename hides an incomplete copy from them.
     if has_archives && [ ! -e "$archives/lists" ]; then
         cp -aT /var/lib/apt/lists "$archives/lists.new"

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from labctl.base.errors import HostLacks
+from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.text import Joined, Text
 
 NODE_FLOOR_MIB = 768
@@ -215,10 +215,7 @@ def _require_disk(guests: int, host: HostCapacity, folder: Path, disks_mib: int)
                 count=guests,
                 needed=_gib(needed),
             ),
-            fix=Text(
-                "free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl"
-                " up --mode vm"
-            ),
+            fix=FREE_DISK_SPACE,
             code="host.disk_full",
         )
 

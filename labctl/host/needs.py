@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from enum import StrEnum
 
-from labctl.base.errors import HostLacks
+from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.run import run
 from labctl.base.text import Text
 
@@ -119,11 +119,10 @@ def judge_disk(free: int, folder: str) -> RequirementFinding:
         )
     little = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB recommended", **values)
     short = Text("{free:.1f} GiB of free disk space for {folder}, {wanted:.0f} GiB required", **values)
-    fix = Text("free up disk space, or use another state directory: LABCTL_STATE=/other/directory labctl …")
     return (
-        RequirementFinding("disk", None, little, fix)
+        RequirementFinding("disk", None, little, FREE_DISK_SPACE)
         if enough
-        else RequirementFinding("disk", False, short, fix)
+        else RequirementFinding("disk", False, short, FREE_DISK_SPACE)
     )
 
 

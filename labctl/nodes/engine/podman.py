@@ -165,22 +165,22 @@ class PodmanEngine:
     # -- power ----------------------------------------------------------------------------
 
     def is_on(self, name: str) -> bool:
-        return self._state(name) in ("running", "paused", "stopping")
+        return self._state(name) in STATES
 
     def power_off(self, name: str) -> None:
-        if not self.is_on(name):
+        document = self._inspect(name)
+        if document is None or document["State"]["Status"] not in STATES:
             return
-        if not self._kill_cgroup(name):
+        if not self._kill_cgroup(document["Id"]):
             self._kill_init(name)
         self._wait_off(name)
 
-    def _kill_cgroup(self, name: str) -> bool:
+    def _kill_cgroup(self, container_id: str) -> bool:
         """Kill all processes at once, so that none reports the end of another to the cluster.
 
         False outside the bubble, and before Linux 5.14 (cgroup.kill in admin-guide/cgroup-v2.rst).
         """
-        container = self._api.call("GET", f"/containers/{name}/json").json()["Id"]
-        control = Path(f"/sys/fs/cgroup/libpod_parent/libpod-{container}/cgroup.kill")
+        control = Path(f"/sys/fs/cgroup/libpod_parent/libpod-{container_id}/cgroup.kill")
         try:
             control.write_text("1")
         except OSError:
@@ -341,6 +341,10 @@ class PodmanEngine:
         self._pids = {item["Names"][0]: item.get("Pid", 0) for item in running}
         return listed or []
 
-    def _state(self, name: str) -> str:
+    def _inspect(self, name: str) -> dict[str, Any] | None:
         answer = self._api.call("GET", f"/containers/{name}/json", accept=(404,))
-        return str(answer.json()["State"]["Status"]) if answer.status_code == 200 else "missing"
+        return answer.json() if answer.status_code == 200 else None
+
+    def _state(self, name: str) -> str:
+        document = self._inspect(name)
+        return str(document["State"]["Status"]) if document else "missing"

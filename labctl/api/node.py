@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,7 +15,7 @@ from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, marked
-from labctl.nodes.engine.base import State, cut_off
+from labctl.nodes.engine.base import State
 
 if TYPE_CHECKING:
     from labctl.api.power import PowerAction, PowerResult
@@ -98,9 +97,9 @@ class Node:
         if not transport.reaches(self._spec):
             self._require_on()
             with self._lab.engine() as engine:
-                limit, began = WallSeconds(timeout), time.monotonic()
+                limit = WallSeconds(timeout)
                 done = engine.node(self.name).run(command, timeout=limit, check=False, stdin=stdin)
-            if cut_off(done, time.monotonic() - began, limit):
+            if done.timed_out:
                 raise TimedOut(done.stderr)
             return done
         if stdin and self._spec.mode == "container":

@@ -39,12 +39,16 @@ CLEAN_LOCALE = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
 
 @dataclass(frozen=True)
 class RunResult:
-    """A finished command: its argv, exit code and decoded output."""
+    """A finished command: its argv, exit code and decoded output.
+
+    timed_out: its node ended it at the time limit. On the host, a timeout always raises TimedOut.
+    """
 
     argv: tuple[str, ...]
     rc: int
     stdout: str
     stderr: str
+    timed_out: bool = False
 
     @property
     def ok(self) -> bool:

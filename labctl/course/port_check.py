@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from labctl.base.errors import LabError
+from labctl.base.run import RunResult
 from labctl.base.text import Text, recognised
 from labctl.guest import scripts
-from labctl.nodes.engine.base import TIMEOUT_CODES, NodeAccess
+from labctl.nodes.engine.base import NodeAccess
 
 SECONDS = 15.0
 SLOW = Text("no answer within {seconds:.0f} s", seconds=SECONDS)
@@ -38,12 +39,16 @@ def try_port(
         listen = ["python3", "-IS", "-c", program, "listen", protocol, str(port), str(timeout_factor)]
         listening = target.run(listen, timeout=SECONDS, check=False)
         if not listening.ok:
-            return "untried", SLOW if listening.rc in TIMEOUT_CODES else listening.stderr.strip()
+            return "untried", _reason(listening)
         ask = ["python3", "-IS", "-c", program, "knock", protocol, address, str(port), str(timeout_factor)]
         answer = source.run(ask, timeout=SECONDS, check=False)
     except LabError as error:
         return "untried", error.message
-    if answer.rc in TIMEOUT_CODES:
-        return "untried", SLOW
-    outcome = recognised(answer.stdout.strip() or answer.stderr.strip(), SOCKETS)
+    if not answer.ok:  # the script exits with 0 whatever the port answers
+        return "untried", _reason(answer)
+    outcome = recognised(answer.stdout.strip(), SOCKETS)
     return ("open", "") if outcome == "open" else ("closed", outcome)
+
+
+def _reason(failure: RunResult) -> str:
+    return SLOW if failure.timed_out else failure.stderr.strip() or Text("exit code {rc}", rc=failure.rc)

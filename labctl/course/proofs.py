@@ -20,7 +20,6 @@ from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, observe
 from labctl.course.problem import PROBLEM, reported
-from labctl.nodes.engine.base import cut_off
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
@@ -92,7 +91,6 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         if short
         else Text("test: {point}", point=point)
     )
-    began = time.monotonic()
     try:
         answer = env.node(node).run(["bash", "-c", PROBLEM + command], timeout=check.timeout, check=False)
     except LabError as error:
@@ -101,7 +99,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         if answer.ok:
             return ""
         found = reason(answer.stderr)
-        if cut_off(answer, time.monotonic() - began, check.timeout):
+        if answer.timed_out:
             late = Text(
                 "it timed out after {seconds:.0f} s",
                 seconds=scaled(check.timeout, env.engine),

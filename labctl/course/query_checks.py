@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable, Iterator, Sequence
 from xml.etree import ElementTree as ET
 
@@ -32,7 +31,7 @@ from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
-from labctl.nodes.engine.base import NodeAccess, cut_off
+from labctl.nodes.engine.base import NodeAccess
 from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib.elements import xml_or_none
 
@@ -115,14 +114,13 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
     what = Text("`{run}`", run=short) if short else Text("the check's command")
     right = _expected_output(env, check) if short else ""
     script = PROBLEM + command if "problem " in command else command
-    began = time.monotonic()
     try:
         answer = env.node(node).run(["bash", "-c", script], timeout=check.timeout, check=False)
     except LabError as error:
         if isinstance(error, TimedOut):  # the node ends the command itself, so the host is overloaded
             observed.late.add(node)
         return failed(unanswered(node, error))
-    if cut_off(answer, time.monotonic() - began, check.timeout):
+    if answer.timed_out:
         seconds = f"{scaled(check.timeout, observed):.0f}"
         # A timeout never passes, whatever exit code the check expects.
         late = Text(

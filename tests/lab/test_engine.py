@@ -91,6 +91,14 @@ def test_a_command_that_is_killed_early_has_not_timed_out(bench: Bench) -> None:
 
 
 @ONLY_PODMAN
+def test_an_unchecked_result_says_whether_it_timed_out(bench: Bench) -> None:
+    bench.on()
+    node = bench.engine.node("node1")
+    assert node.run(["sleep", "600"], timeout=1, check=False).timed_out
+    assert not node.run(["timeout", "0.1", "sleep", "600"], timeout=TIMEOUT, check=False).timed_out
+
+
+@ONLY_PODMAN
 def test_the_console_shows_what_a_broken_init_said(bench: Bench) -> None:
     bench.make("node1", File("/usr/sbin/init", b"#!/bin/sh\necho init is broken; exit 1\n", mode=0o755))
     bench.engine.start("node1")

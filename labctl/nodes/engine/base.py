@@ -23,15 +23,6 @@ UNITS, VENDOR_UNITS = "/etc/systemd/system", "/usr/lib/systemd/system"
 WANTS = f"{UNITS}/multi-user.target.wants"  # a link here starts a unit at boot (systemd.unit(5))
 # In the container images of older releases, pcsd waits up to 30 s for this file before it starts.
 RELEASE_PCSD = "touch /run/labctl-formed"
-TIMEOUT_CODES = (124, 137)  # a run that was cut off: timeout(1) ran out, and the KILL after it
-
-
-def cut_off(answer: RunResult, seconds: float, limit: float) -> bool:
-    """Whether a command hit our time limit.
-
-    A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
-    """
-    return answer.rc in TIMEOUT_CODES and seconds >= round(limit, 1)
 
 
 class State(StrEnum):
@@ -118,7 +109,7 @@ class NodeAccess(Protocol):
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:
-        """Run a command as root inside the node. Same errors as labctl.base.run.run."""
+        """Run a command as root. Raises as labctl.base.run.run does; without `check`, see `timed_out`."""
         ...
 
     def put(self, files: Sequence[File]) -> None:

@@ -12,7 +12,9 @@ from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
 from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import RunResult, program
 from labctl.base.text import Text
-from labctl.nodes.engine.base import File, cut_off
+from labctl.nodes.engine.base import File
+
+TIMEOUT_CODES = (124, 137)  # timeout(1) after its TERM, and after its KILL
 
 
 class NodeTransport(HasTimeoutFactor, Protocol):
@@ -54,8 +56,10 @@ class EngineNode:
         began = time.monotonic()
         rc, out, err = self.engine.execute(self.name, limited, data, host_limit)
         texts = (out.decode(errors="replace"), err.decode(errors="replace"))
-        result = RunResult((f"[{self.name}]", *argv), rc, *texts)
-        if check and cut_off(result, time.monotonic() - began, limit):
+        # A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
+        timed_out = rc in TIMEOUT_CODES and time.monotonic() - began >= round(limit, 1)
+        result = RunResult((f"[{self.name}]", *argv), rc, *texts, timed_out)
+        if check and timed_out:
             raise TimedOut(
                 Text(
                     "{tool} on {node} did not finish within {seconds:.0f} s.",

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import json
-import time
 from pathlib import Path
 from typing import Any
 
@@ -187,19 +186,9 @@ def test_a_proof_that_ends_badly_is_told_in_its_own_words(
     assert "shake it" not in results[-1].message
 
 
-def test_a_proof_that_is_cut_off_says_so(
-    here: ExerciseEnv, engine: FakeEngine, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    clock, gone = time.monotonic, 0.0
-    monkeypatch.setattr(time, "monotonic", lambda: clock() + gone)
-
-    def shake(*_: object) -> RunResult:
-        nonlocal gone
-        gone += 61.0
-        return RunResult((), 124, "", "")
-
+def test_a_proof_that_is_cut_off_says_so(here: ExerciseEnv, engine: FakeEngine) -> None:
     proof = check("again", "again", run="shake it", on=["node2"], checks=["name"])
-    engine.script(["bash", "-c", PROBLEM + "shake it"], shake, node="node2")
+    engine.script(["bash", "-c", PROBLEM + "shake it"], RunResult((), 124, "", "", timed_out=True))
     results = grading.grade(here, made(checks=[check("name", "hostname"), proof]))
     assert "it timed out after 60 s" in results[-1].message
 

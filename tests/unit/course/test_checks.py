@@ -545,22 +545,23 @@ def test_a_commands_output_is_compared(
 
 
 @pytest.mark.parametrize("words", [{}, {"rc": None}, {"found": {"en": "in words", "ko": "한국어"}}])
-def test_a_command_cut_off_by_its_time_is_no_finding(
-    engine: FakeEngine, monkeypatch: pytest.MonkeyPatch, words: dict[str, Any]
-) -> None:
-    clock = iter((0.0, 10.0))
-    monkeypatch.setattr("labctl.course.query_checks.time.monotonic", lambda: next(clock))
-    engine.script(["bash"], answer("half", 124))
+def test_a_command_cut_off_by_its_time_is_no_finding(engine: FakeEngine, words: dict[str, Any]) -> None:
+    engine.script(["bash"], RunResult((), 124, "half", "", timed_out=True))
     [told] = failing(ask(env(engine), observed(), check("command", run="true x", on=["node1"], **words)))
     assert "`true x` timed out after 10 s" in told
 
 
-def test_a_port_that_is_not_tried_in_time_is_not_called_closed(engine: FakeEngine) -> None:
+@pytest.mark.parametrize(
+    ("knock", "reason"),
+    [(RunResult((), 124, "", "", timed_out=True), "no answer within"), (answer(rc=137), "exit code 137")],
+    ids=["timeout", "power cut"],
+)
+def test_a_port_that_was_not_tried_is_not_called_closed(engine: FakeEngine, knock, reason) -> None:
     engine.script(["python3"], answer(), node="node1")
-    engine.script(["python3"], answer(rc=124), node="node4")
+    engine.script(["python3"], knock, node="node4")
     words = {"source": "node4", "port": 2224, "on": ["node1"], "open": False}
     [told] = failing(ask(env(engine), observed(), check("port", **words)))
-    assert "port 2224 could not be tested: no answer within" in told
+    assert f"port 2224 could not be tested: {reason}" in told
 
 
 def test_a_node_that_breaks_off_gives_words(engine: FakeEngine) -> None:

@@ -162,12 +162,11 @@ jobs:
         part:
           - {name: course, tests: tests/release/course}
           - {name: journeys, tests: tests/release/journeys}
-          - {name: scale, tests: tests/release/test_scale.py}
           - {name: upgrade, tests: tests/release/test_upgrade.py}
           - name: other
             tests: >-
               --ignore=tests/release/course --ignore=tests/release/journeys
-              --ignore=tests/release/test_scale.py --ignore=tests/release/test_upgrade.py
+              --ignore=tests/release/test_upgrade.py
     uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
     with:
       name: release-${{ matrix.part.name }}

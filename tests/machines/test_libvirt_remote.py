@@ -24,7 +24,7 @@ from tests.machines.test_vm import BOOT_ID, UP_SECONDS, status
 from tests.rig.driver import FAMILY, Driver, labctl, refused
 from tests.rig.host_libvirt import SOMEBODY, HostLibvirt, host_libvirt
 from tests.rig.host_snapshot import assert_as_before, snapshot
-from tests.rig.host_ssh import HostSsh, host_ssh
+from tests.rig.host_ssh import HostSsh, control_master, host_ssh
 
 pytestmark = pytest.mark.alone
 
@@ -117,7 +117,7 @@ def test_a_snapshot_holds_disks_and_a_restore_boots(vm: Driver) -> None:
 
 def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
     vm.on("node1", "sh", "-c", "echo kept >/root/kept && sync")
-    os.kill(master(vm), signal.SIGKILL)
+    os.kill(control_master(vm.paths.remote), signal.SIGKILL)
     wait_until("the connection to be gone", lambda: not hypervisor_of(vm.paths).ssh.alive, timeout=10)
     refused(
         vm("status", check=False), HOST_LACKS, error="remote.connection_lost", fix="labctl up --lab t-remote"
@@ -126,14 +126,3 @@ def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
     assert "was lost" in done.stderr
     assert vm.on("node1", "cat", "/root/kept").stdout == "kept\n"
     assert sorted(status(vm)["cluster"]["online"]) == FQDN
-
-
-def master(vm: Driver) -> int:
-    """The process that holds the connection."""
-    control = f"ControlPath={vm.paths.remote / 'ssh'}"
-    for entry in Path("/proc").iterdir():
-        if entry.name.isdigit():
-            words = (entry / "cmdline").read_bytes().decode().split("\0")
-            if control in words and "-M" in words:
-                return int(entry.name)
-    raise AssertionError("there is none")

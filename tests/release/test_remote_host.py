@@ -31,7 +31,7 @@ from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor
 from labctl.nodes.engine.libvirt import LibvirtEngine
 from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
 from tests.rig.errors import raises_code
-from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, host_ssh
+from tests.rig.host_ssh import ROOT, SESSIONS, HostSsh, control_master, host_ssh
 
 SOMEBODY = 64100  # an account without rights
 ODD = 'it\'s a "word" with $HOME, `id` and\nmore'
@@ -182,7 +182,7 @@ def test_a_host_that_does_not_let_us_in_is_told_with_what_to_try(
 
 
 def test_a_connection_that_ended_is_not_made_anew_behind_our_back(remote: SshConnection) -> None:
-    os.kill(_master(remote.folder), signal.SIGKILL)
+    os.kill(control_master(remote.folder), signal.SIGKILL)
     wait_until("the connection to be gone", lambda: not remote.alive, timeout=10)
     with pytest.raises(CommandFailed):
         remote.shell("true")
@@ -207,7 +207,7 @@ def test_a_connection_for_a_while_goes_with_a_labctl_that_is_killed(
     try:
         assert process.stdout is not None
         folder = Path(process.stdout.readline().strip())
-        master = _master(folder)
+        master = control_master(folder)
     finally:
         process.kill()
         process.communicate(timeout=10)
@@ -219,17 +219,6 @@ def test_a_connection_for_a_while_goes_with_a_labctl_that_is_killed(
         assert said_at(remote.libvirt) == b"libvirtd"
         assert remote.libvirt_address.startswith("qemu+unix:///system?socket=/")
     assert not remote.folder.exists()
-
-
-def _master(folder: Path) -> int:
-    """The ssh that holds the connection of this folder."""
-    control = f"ControlPath={folder / 'ssh'}"
-    for entry in Path("/proc").iterdir():
-        if entry.name.isdigit():
-            words = (entry / "cmdline").read_bytes().decode(errors="replace").split("\0")
-            if control in words and "-M" in words:
-                return int(entry.name)
-    raise AssertionError(f"nobody holds {folder}")
 
 
 # -- the disks -------------------------------------------------------------------------------

@@ -17,6 +17,7 @@ import asyncssh
 
 from labctl.base.run import spawn
 from labctl.base.wait import wait_until
+from labctl.host import processes
 
 ROOT = Path(__file__).parents[2]
 ADDRESS = "127.0.0.1"
@@ -61,6 +62,12 @@ class _Server(asyncssh.SSHServer):
 
     def unix_server_requested(self, listen_path: str) -> bool:
         return True
+
+
+def control_master(folder: Path) -> int:
+    """The PID of the ssh that holds the connection of this folder."""
+    control = f"ControlPath={folder / 'ssh'}"
+    return next(pid for pid, argv in processes.owned() if control in argv and "-M" in argv)
 
 
 @contextmanager

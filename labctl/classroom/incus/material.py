@@ -55,7 +55,9 @@ def unpack(spec: ClassLabSpec, archive: bytes, directory: Path) -> ClassLabSpec:
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
         if not version.exists():
             with tarfile.open(fileobj=io.BytesIO(archive)) as opened:
-                opened.extractall(files := Path(scratch, "files"), filter="data")
+                # Filters are new in Python 3.11.4. The sender is the gateway, which controls the instance.
+                opened.extraction_filter = getattr(tarfile, "data_filter", None)
+                opened.extractall(files := Path(scratch, "files"))  # noqa: S202
             files.mkdir(exist_ok=True)
             shutil.move(files, version)
         Path(scratch, "link").symlink_to(version.name)

@@ -11,13 +11,14 @@ import re
 HERE_DOCUMENT = re.compile(r"""<<-?\s*['"]?(\w+)['"]?([^\n]*)\n.*?^\s*\1$""", re.DOTALL | re.MULTILINE)
 # Text without commands: escapes, strings, comments, arithmetic, [[ tests ]], ${expansions} and arrays.
 OPAQUE = re.compile(
-    r"""\\.|'[^']*'|"(?:\\.|\$\([^()]*\)|[^"\\])*+"|(?<!\S)#[^\n]*"""
+    r"""\\.|'[^']*'|"(?>(?:\\.|\$\([^()]*\)|[^"\\])*)"|(?<!\S)#[^\n]*"""
     r"|\(\(.*?\)\)|\[\[ .*? \]\]|\$\{[^}]*\}|=\([^)]*\)",
     re.DOTALL,
 )
 CASE_PATTERN = re.compile(r"(?:\bcase [^\n]*? in\b|;;(?!\s*esac))[^)]*\)")
 COMMAND = re.compile(
-    r"(?:^|[;&|(]|\{ )\s*(?:(?:if|then|elif|else|while|until|do|timeout \d+|[!{]|\w+=[^\s(;]*)[ \t]+)*+"
+    r"(?:^|[;&|(]|\{ )\s*"
+    r"(?>(?:(?:if|then|elif|else|while|until|do|timeout \d+|[!{]|\w+=[^\s(;]*)[ \t]+)*)"
     r"([a-z][\w.-]*)(?=[\s;|)]|$)",
     re.MULTILINE,
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sysconfig
 from pathlib import Path
 
@@ -30,6 +31,18 @@ def test_the_source_is_clean(name):
     found = run(["env", f"PATH={path}", *COMMANDS[name]], timeout=600, check=False, cwd=ROOT)
     if not found.ok:
         pytest.fail(f"{' '.join(COMMANDS[name])}\n{found.stdout}{found.stderr}", pytrace=False)
+
+
+def test_no_group_has_a_possessive_quantifier():
+    """Before Python 3.11.5, such a group keeps a partial match (CPython's gh-100061). Write (?>(?:...)*)."""
+    possessive = re.compile(r"(?<![\\(])\)(?:[*+?]|\{[\d,]+\})\+")
+    assert [
+        f"{path.relative_to(ROOT)}:{number}"
+        for folder in ("labctl", "ci", "tests")
+        for path in (ROOT / folder).rglob("*.py")
+        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
+        if possessive.search(line)
+    ] == []
 
 
 def test_the_exercises_pass_lint_without_warnings():

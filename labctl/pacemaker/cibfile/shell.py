@@ -19,12 +19,12 @@ MAX_COMMANDS = 50_000
 MAX_VALUE = 4096
 MAX_NESTING = 8
 UNKNOWN = "\0"  # stands for a value that only a shell could compute
-PART = r"""'[^']*'|"(?:\\.|[^"\\])*+"|\\.|\$\([^()]*\)|`[^`]*`"""
+PART = r"""'[^']*'|"(?>(?:\\.|[^"\\])*)"|\\.|\$\([^()]*\)|`[^`]*`"""
 # Guides leave the # of Pacemaker's built-in node attributes unquoted.
 TOKEN = re.compile(
     r"(?P<comment>\#(?!(?:uname|kind|id|is_dc|site-name|cluster-name|health\S*) \w).*)"
     r"|(?P<redirect>[0-9&]?>>?&?|<+-?)|(?P<operator>&&|\|\||[;|&])"
-    rf"""|(?P<word>(?:{PART}|<[\w-]+>|[^\s;|&<>'"])++)|(?P<quote>['"].*)"""
+    rf"""|(?P<word>(?>(?:{PART}|<[\w-]+>|[^\s;|&<>'"])+))|(?P<quote>['"].*)"""
 )
 # crmsh's $id= and $role= are no variables.
 VARIABLE = re.compile(

@@ -24,7 +24,7 @@ _FENCE_OUTPUT = containing(
     "fence-agent-error",
     *_STDERR,
     pattern=r"(?P<subject>fence_[^\s\[:]+?)(?:_[a-z]+_\d+)?[\[:].*? \[ "
-    r"(?:[\d:, -]{19,}+)?+(?:ERROR: ?)?+(?:root:)?+"
+    r"(?>(?:[\d:, -]{19,})?(?:ERROR: ?)?(?:root:)?)"
     r"(?!Please use|INFO|DEBUG|Traceback|During handling|The above)(?P<words>\S.*) \]",
 )
 

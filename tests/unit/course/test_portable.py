@@ -21,7 +21,7 @@ DEPRECATED = {
     r"(resource|stonith) (?!move|restart).*--wait": "pcs resource enable a --wait=60",
     r"resource (delete|remove) .*--force": "pcs resource delete a --force",
     r"location add .* [-+]?(\d+|INFINITY)\b": "pcs constraint colocation add a with b -INFINITY",
-    r"""location \S+ rule (\S+=\S+ )*+(?!('[^']*'|"[^"]*")$)""": (
+    r"""location \S+ rule (?>(\S+=\S+ )*)(?!('[^']*'|"[^"]*")$)""": (
         "pcs constraint location a rule score=1 '#uname' eq n"
     ),
     r"(destroy|confirm|unblock|device setup)\b.*--force": "pcs stonith confirm n --force",

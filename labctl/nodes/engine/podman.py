@@ -192,18 +192,18 @@ class PodmanEngine:
         answer = self._api.call(
             "POST", f"/containers/{name}/kill", params={"signal": "KILL"}, accept=(404, 409, 500)
         )
-        if answer.status_code >= 400 and self._state(name) == "paused":
+        document = self._inspect(name) if answer.status_code >= 400 else None
+        if document and document["State"]["Status"] == "paused":
             # podman refuses to signal a paused container; a removed freeze would let it write on.
-            self._kill_frozen(name)
+            self._kill_frozen(name, int(document["State"]["Pid"]))
 
-    def _kill_frozen(self, name: str) -> None:
+    def _kill_frozen(self, name: str, pid: int) -> None:
         """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""
-        document = self._api.call("GET", f"/containers/{name}/json").json()
         if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
             raise ActionFailed(
                 Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
             )
-        os.kill(int(document["State"]["Pid"]), signal.SIGKILL)
+        os.kill(pid, signal.SIGKILL)
 
     def _wait_off(self, name: str) -> None:
         self._api.call(

@@ -13,7 +13,7 @@ from pydantic import Field
 from labctl.api.handle import operation
 from labctl.api.result import Result
 from labctl.base.context import Context
-from labctl.base.errors import HostLacks, is_full
+from labctl.base.errors import HostLacks, full_disk_details, is_full
 from labctl.base.paths import image_store
 from labctl.base.text import Text
 from labctl.host import packages
@@ -193,7 +193,9 @@ def _store(*, dry_run: bool = False) -> Iterator[ImageStore]:
             raise
         raise HostLacks(
             Text("The disk of the image store {path} is full.", path=image_store()),
-            details=Text("A transfer temporarily needs up to three times the size of the image."),
+            details=full_disk_details(
+                error, Text("A transfer temporarily needs up to three times the size of the image.")
+            ),
             fix=Text("labctl image prune, or set LABCTL_STATE to a directory on a larger disk"),
             commands=[["labctl", "image", "prune"]],
             code="image.disk_full",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import difflib
 import errno
+import os
 import re
 import shlex
 from collections.abc import Iterable, Sequence
@@ -147,16 +148,29 @@ def exit_code(error: BaseException) -> int:
 
 
 FREE_DISK_SPACE = Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk")
+# The English texts of strerror(3); Go's syscall package has the same in lower case.
+_FULL_DISK_TEXTS = {errno.ENOSPC: "no space left on device", errno.EDQUOT: "disk quota exceeded"}
 
 
 def is_full(error: BaseException) -> bool:
     """Whether a write failed because the disk or the quota is full."""
-    return isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT)
+    return isinstance(error, OSError) and error.errno in _FULL_DISK_TEXTS
 
 
-def reports_full_disk(output: str) -> bool:
-    """Whether a program's output has the English text of such an error, as C or Go spell it."""
-    return bool(re.search("no space left on device|disk quota exceeded", output, re.IGNORECASE))
+def reported_full_disk(output: str, path: Path | None = None) -> OSError | None:
+    """The error of a full disk or quota that a program's output reports. path: where it was writing."""
+    for number, text in _FULL_DISK_TEXTS.items():
+        if text in output.lower():
+            return OSError(number, os.strerror(number), path and str(path))
+    return None
+
+
+def full_disk_details(error: OSError, details: str = "") -> str:
+    """The details of a full disk's error, with a note if the limit is a quota."""
+    if error.errno != errno.EDQUOT:
+        return details
+    note = Text("A disk quota is exceeded, so df may still show free space.")
+    return Joined("\n", filter(None, (note, details)))
 
 
 def from_os(error: OSError) -> LabError | None:
@@ -165,6 +179,7 @@ def from_os(error: OSError) -> LabError | None:
     if is_full(error):
         return HostLacks(
             Text("No space left on the disk ({path}).", path=where),
+            details=full_disk_details(error),
             fix=FREE_DISK_SPACE,
             code="host.disk_full",
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from labctl.base.errors import ActionFailed, LabError, reports_full_disk
+from labctl.base.errors import ActionFailed, LabError, reported_full_disk
 from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.image.store import BUILD, BUILD_NEEDS, disk_full_error
 
@@ -60,7 +60,7 @@ class BuildLog:
         if text.startswith(_OPTIONAL):
             self.packages = []
             self.unfetched = ""
-        if reports_full_disk(text):
+        if reported_full_disk(text):
             self.disk_full = True
         for pattern in _PACKAGE:
             if found := pattern.search(text):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import errno
 import math
 import os
 import re
@@ -15,7 +14,7 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
 from labctl.base import run
-from labctl.base.errors import CommandFailed, TimedOut, reports_full_disk
+from labctl.base.errors import CommandFailed, TimedOut, reported_full_disk
 from labctl.base.text import Measured, ProgressCallback, Text, without_colours
 from labctl.base.threads import ThreadPool
 from labctl.image.transaction import Transaction
@@ -124,8 +123,8 @@ def _failure(current: Transaction, code: int, messages: str) -> Exception:
         return TimedOut(
             Text("{tool} did not finish within {seconds:.0f} s.", **values), code="image.transfer_timed_out"
         )
-    if reports_full_disk(messages):
-        return OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(current.store.root))
+    if full := reported_full_disk(messages, current.store.root):
+        return full
     return CommandFailed(
         Text("{tool} failed.", tool="podman"),
         details=messages or f"exit code {code}",

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, HostLacks, is_full, reports_full_disk
+from labctl.base.errors import ActionFailed, HostLacks, full_disk_details, is_full, reported_full_disk
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
@@ -105,6 +105,7 @@ def on_disk_full(message: str, details: str, fix: str) -> Iterator[None]:
     except OSError as error:
         if not is_full(error):
             raise
+        details = full_disk_details(error, details)
         raise HostLacks(message, details=details, fix=fix, code="snapshot.disk_full") from None
 
 
@@ -130,7 +131,7 @@ def flush(folder: Path) -> None:
 
 
 def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = False) -> None:
-    """Copy these entries of a directory. Raises OSError (ENOSPC), ActionFailed.
+    """Copy these entries of a directory. Raises OSError (full disk), ActionFailed.
 
     moving: the source may change during the copy; files that disappear are skipped.
     """
@@ -163,7 +164,7 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
-    """Apply the changes to the copy. Raises OSError (ENOSPC), ActionFailed.
+    """Apply the changes to the copy. Raises OSError (full disk), ActionFailed.
 
     moving: the source may change during the copy.
     """
@@ -308,8 +309,8 @@ def _cp(arguments: Sequence[str | Path], folder: Path, copy: Path, *, moving: bo
     """Run cp. The kernel kills it if the calling thread exits (prctl(2))."""
     argv = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *arguments]
     result = run(argv, timeout=COPY_SECONDS, cwd=folder, check=False)
-    if reports_full_disk(result.stderr):
-        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(copy))
+    if full := reported_full_disk(result.stderr, copy):
+        raise full
     if not (result.ok or moving):
         raise ActionFailed(
             Text("Some files of the lab could not be copied."),

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from labctl.base import internal_failures
 from labctl.base.deadline import scaled
-from labctl.base.errors import FREE_DISK_SPACE, ActionFailed, TimedOut, reports_full_disk
+from labctl.base.errors import FREE_DISK_SPACE, ActionFailed, TimedOut, reported_full_disk
 from labctl.base.text import Text
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ class Api:
     def _refused(self, method: str, path: str, reason: str) -> ActionFailed:
         message = Text("podman refused the API request {method} {path}.", method=method, path=path)
         fix: str = f"labctl down --lab {self._lab} && labctl up --lab {self._lab}"
-        if reports_full_disk(reason):
+        if reported_full_disk(reason):
             message = Text("podman cannot write to the lab's directory: no space left on device.")
             fix = FREE_DISK_SPACE
         return ActionFailed(message, details=reason, code="podman.refused", fix=fix)

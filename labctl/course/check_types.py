@@ -304,7 +304,7 @@ class PasswordCheck(BaseCheck):
 
 
 class PortCheck(BaseCheck):
-    """A port is reachable from another node, or is not. A temporary listener is started if needed."""
+    """A port is reachable from another node, or is not. It needs no service."""
 
     type: Literal["port"]
     source: str

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from labctl.base.errors import LabError
+import errno
+
+from labctl.base.errors import ActionFailed, LabError
 from labctl.base.run import RunResult
 from labctl.base.text import Text, recognised
 from labctl.guest import scripts
@@ -10,8 +12,7 @@ from labctl.nodes.engine.base import NodeAccess
 
 SECONDS = 15.0
 SLOW = Text("no answer within {seconds:.0f} s", seconds=SECONDS)
-
-
+REFUSED = f"[Errno {errno.ECONNREFUSED}]"
 # The error messages of Python's sockets, for translation.
 SOCKETS = (
     Text("timed out"),
@@ -32,22 +33,31 @@ def try_port(
 ) -> tuple[str, str]:
     """Returns ("open", ""), ("closed", the socket's error) or ("untried", the reason). Never raises.
 
-    timeout_factor: the lab's.
+    A port without a service is open if the firewall lets the source through. timeout_factor: the lab's.
     """
-    program = scripts.source("port.py")
+
+    def run(node: NodeAccess, *words: object) -> str:
+        argv = ["python3", "-IS", "-c", scripts.source("port.py"), *map(str, words), str(timeout_factor)]
+        answer = node.run(argv, timeout=SECONDS, check=False)
+        if not answer.ok:  # the script exits with 0 whatever the port answers
+            raise ActionFailed(_reason(answer))
+        return answer.stdout.strip()
+
+    def connect() -> tuple[str, str]:
+        client_port, _, outcome = run(source, "connect", protocol, address, port).partition(" ")
+        return client_port, outcome
+
     try:
-        listen = ["python3", "-IS", "-c", program, "listen", protocol, str(port), str(timeout_factor)]
-        listening = target.run(listen, timeout=SECONDS, check=False)
-        if not listening.ok:
-            return "untried", _reason(listening)
-        ask = ["python3", "-IS", "-c", program, "knock", protocol, address, str(port), str(timeout_factor)]
-        answer = source.run(ask, timeout=SECONDS, check=False)
+        outcome = connect()[1] if protocol == "tcp" else ""
+        # A refusal comes from a firewall or from a port without a service, and UDP need not answer at all.
+        if protocol == "udp" or outcome.startswith(REFUSED):
+            watcher = run(target, "watch", protocol, port)
+            client_port, outcome = connect()
+            if run(target, "ask", watcher, client_port) == "open":
+                outcome = "open"
     except LabError as error:
         return "untried", error.message
-    if not answer.ok:  # the script exits with 0 whatever the port answers
-        return "untried", _reason(answer)
-    outcome = recognised(answer.stdout.strip(), SOCKETS)
-    return ("open", "") if outcome == "open" else ("closed", outcome)
+    return ("open", "") if outcome == "open" else ("closed", recognised(outcome, SOCKETS))
 
 
 def _reason(failure: RunResult) -> str:

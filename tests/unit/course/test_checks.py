@@ -600,7 +600,7 @@ def test_a_login_is_tried_under_both_names(engine: FakeEngine) -> None:
 )
 def test_a_port_is_open_or_not(engine: FakeEngine, said: str, wanted: bool, good: bool) -> None:
     engine.script(["python3"], answer(), node="node1")
-    engine.script(["python3"], answer(said + "\n"), node="node4")
+    engine.script(["python3"], answer(f"40000 {said}\n"), node="node4")
     definition = check("port", source="node4", port=2224, open=wanted, on=["node1"])
     [result] = ask(env(engine), observed(), definition)
     assert (result.status is CheckStatus.PASSED) is good

@@ -1,14 +1,13 @@
 """The port check between two network namespaces, with the kernel's firewall."""
 
-import contextlib
 import os
-import subprocess
 import sys
 
 import pytest
 
 from labctl.base.run import run
 from labctl.course.port_check import try_port
+from tests.rig.namespaces import IDLE, enter, ip, isolated, started
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root")
 
@@ -21,22 +20,14 @@ service = socket.socket(type=socket.SOCK_STREAM if protocol == "tcp" else socket
 service.bind((address, int(port)))
 if protocol == "tcp":
     service.listen()
-print(flush=True)
+print("ready", flush=True)
 sys.stdin.read()
 """
 
 
-@contextlib.contextmanager
-def started(*argv):
-    """A process that prints a line when it is ready, and ends with its input."""
-    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        assert process.stdout.readline(), f"{argv[-3:]} did not start"
-        yield process
-
-
 class NamespaceNode:
     def __init__(self, pid):
-        self.pid, self.enter = pid, ["nsenter", f"--target={pid}", "--net"]
+        self.enter = enter(pid)
         self.after_command = lambda: None
 
     def run(self, argv, *, timeout=30, check=True):
@@ -56,15 +47,11 @@ class NamespaceNode:
 
 @pytest.fixture
 def nodes():
-    namespace = ("unshare", "--net", "sh", "-c", "echo; exec cat")
-    with started(*namespace) as first, started(*namespace) as second:
-        client, server = NamespaceNode(first.pid), NamespaceNode(second.pid)
-        client.run(f"ip link add eth0 type veth peer name eth0 netns {server.pid}".split())
-        for node, address in ((client, CLIENT), (server, SERVER)):
-            node.run(
-                ["sh", "-ec", f"ip addr add {address}/24 dev eth0; ip link set eth0 up; ip link set lo up"]
-            )
-        yield client, server
+    with isolated(*IDLE) as client, isolated(*IDLE) as server:
+        ip(client, f"link add eth0 type veth peer name eth0 netns {server}")
+        for pid, address in ((client, CLIENT), (server, SERVER)):
+            ip(pid, f"address add {address}/24 dev eth0", "link set eth0 up", "link set lo up")
+        yield NamespaceNode(client), NamespaceNode(server)
 
 
 def state(nodes, protocol):

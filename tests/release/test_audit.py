@@ -39,6 +39,8 @@ from tests.rig.docs import page
 from tests.rig.driver import LABCTL, ROOT, labctl
 from tests.rig.hazards import HAZARDS
 
+pytestmark = pytest.mark.minutes(4)
+
 POWER, CUT = f"node:{NODE2}", f"split:{NODE2}"
 SCORES = {node: {"master-db": 10 if node == NODE2 else 5} for node in NODES}
 QDEVICE = section("device", [("model", "net"), ("votes", 1)], [section("net", [("host", "qnetd")])])

@@ -14,6 +14,8 @@ from labctl.pacemaker.cib.configuration import CibConfiguration
 from tests.rig.driver import labctl
 from tests.rig.hazards import DESIGNS, HAZARDS
 
+pytestmark = pytest.mark.minutes(4)
+
 WARNINGS = {
     "sap-hana": {"fencing.no_delay", "fencing.shared_power"},
     "sap-hana-nfs": {"network.unwatched", "service.down"},

@@ -14,7 +14,7 @@ from labctl.base.errors import FAILED, OK, USAGE
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.exam import built_in_paper, reopen
 
-pytestmark = pytest.mark.minutes(16)
+pytestmark = pytest.mark.minutes(21)
 
 SEED = int(os.environ.get("LABCTL_TEST_SEED") or 1)
 NODES = ("node1", "node2", "node3")

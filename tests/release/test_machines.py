@@ -16,7 +16,7 @@ from tests.rig.machines import (
     writing,
 )
 
-pytestmark = [pytest.mark.alone, pytest.mark.minutes(9), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.alone, pytest.mark.minutes(11), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")

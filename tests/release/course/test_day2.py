@@ -4,7 +4,7 @@ import pytest
 
 from tests.rig.course import in_containers
 
-pytestmark = [pytest.mark.minutes(27), pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.minutes(32), pytest.mark.timeout(2400)]
 
 
 @pytest.mark.parametrize("exercise", in_containers("day2"))

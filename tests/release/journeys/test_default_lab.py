@@ -20,7 +20,7 @@ from tests.rig.docs import page
 from tests.rig.driver import ALL, FQDN, ROOT, TIMEOUT, refused
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(5)
+pytestmark = pytest.mark.minutes(7)
 
 DUMMY = "ocf:pacemaker:Dummy"
 # What Ansible knows of a node, a module that changes files, a command of the cluster, and systemd.

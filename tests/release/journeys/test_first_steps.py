@@ -12,7 +12,7 @@ from tests.rig.driver import ROOT
 from tests.rig.tiny_images import empty_state
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(5)
+pytestmark = pytest.mark.minutes(7)
 
 VIP = "192.168.90.210"
 

@@ -8,7 +8,7 @@ from tests.rig import wheel as installation
 from tests.rig.driver import FQDN, ROOT
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(8)
+pytestmark = pytest.mark.minutes(11)
 
 
 @pytest.fixture(params=["wheel", "git", "lowest"])

@@ -23,7 +23,7 @@ from tests.rig.page import HANGUL, chromium, new_tab
 from tests.rig.user import failed
 from tests.rig.web import serving
 
-pytestmark = pytest.mark.minutes(5)
+pytestmark = pytest.mark.minutes(8)
 
 
 class Terminal:

@@ -12,6 +12,7 @@ from labctl.course import student
 pytest_plugins = [
     "labctl.pytest_plugin",
     "tests.rig.runs",
+    "tests.rig.host_packages",
     "tests.rig.labs",
     "tests.rig.wheel",
     "tests.rig.user",

@@ -160,13 +160,13 @@ jobs:
       matrix:
         family: [debian, debian13, centos]
         part:
-          - {name: course, tests: tests/release/course}
-          - {name: journeys, tests: tests/release/journeys}
-          - {name: upgrade, tests: tests/release/test_upgrade.py}
+          - {name: course, tests: tests/lab/exercises}
+          - {name: journeys, tests: tests/lab/journeys}
+          - {name: upgrade, tests: tests/lab/upgrades/test_upgrade.py}
           - name: other
             tests: >-
-              --ignore=tests/release/course --ignore=tests/release/journeys
-              --ignore=tests/release/test_upgrade.py
+              --ignore=tests/lab/exercises --ignore=tests/lab/journeys
+              --ignore=tests/lab/upgrades/test_upgrade.py
     uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
     with:
       name: release-${{ matrix.part.name }}

@@ -1,4 +1,4 @@
-"""Record the states that the web page receives from a real lab, for tests/quick/test_headline.py.
+"""Record the states that the web page receives from a real lab, for tests/lab/web/test_headline.py.
 
 .venv/bin/python -m ci.generate.page_recordings [SEQUENCE…]      (as root; makes a lab, and removes it again)
 """

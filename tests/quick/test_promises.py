@@ -168,7 +168,7 @@ def test_a_killed_corosync_ends_in_fencing(lab: Driver) -> None:
 
 
 def test_the_page_shows_a_resource_move_after_a_power_cut(lab: Driver) -> None:
-    """The short form of tests/lab/test_page.py."""
+    """The short form of tests/lab/web/test_page.py."""
     app = ("crm_resource", "--resource=app")
     before = lab.started("node4")
     with serving(lab.name) as server, chromium() as browser, new_tab(browser) as tab:

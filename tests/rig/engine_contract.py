@@ -1,6 +1,6 @@
 """What every engine promises (labctl.nodes.engine.base).
 
-tests/lab/test_engine.py takes these tests for the fake and for podman, tests/machines/test_engine.py for
+tests/lab/up/test_engine.py takes these tests for the fake and for podman, tests/machines/test_engine.py for
 libvirt: each brings the fixture `lasting`, a Bench.
 """
 

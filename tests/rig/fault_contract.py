@@ -1,6 +1,6 @@
 """What every kind of fault does to a lab, and that nothing of it is left.
 
-tests/lab/test_fault_kinds.py takes these tests for containers, tests/machines/test_fault_kinds.py for virtual
+tests/lab/faults/test_fault_kinds.py takes these tests for containers, tests/machines/test_fault_kinds.py for virtual
 machines: each brings the fixture `main`, a whole lab.
 """
 

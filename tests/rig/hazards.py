@@ -6,7 +6,7 @@ from tests.rig.driver import ROOT
 
 DESIGNS = {
     path.stem: path
-    for directory in ("examples/audit", "tests/release/designs")
+    for directory in ("examples/audit", "tests/lab/audit/designs")
     for path in sorted((ROOT / directory).glob("*.pcs"))
 }
 

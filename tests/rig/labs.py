@@ -15,15 +15,14 @@ from labctl.image.build import node_tag
 from labctl.lab.options import LabOptions
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
+from labctl.pytest_plugin.provider import LabProvider
 from labctl.trials.acceptance.selection import select
 from tests.rig.driver import FAMILY, SHARE, Driver
-from tests.rig.schedule import uses
-from tests.rig.tiers import has_marker, makes_labs
+from tests.rig.tiers import makes_labs
 
 MakeLab = Callable[[str], Driver]
 CURRENT_FILE = pytest.StashKey[Path]()
-# How to remove each lab that outlives a test file, by the fixture that provides it.
-KEPT = pytest.StashKey[dict[str, Callable[[], object]]]()
+PROVIDER = pytest.StashKey[LabProvider]()
 LOG_TAIL = 4000  # bytes of each log of a lab that a failure shows
 
 
@@ -39,30 +38,18 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
     return report
 
 
-def _tests_of_file(item: pytest.Item | None) -> list[pytest.Item]:
-    return [other for other in item.session.items if other.path == item.path] if item else []
-
-
-def _needs_host_alone(item: pytest.Item) -> bool:
-    return makes_labs(item) and any(has_marker(test, "alone") for test in _tests_of_file(item))
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    config.stash[KEPT] = {}
-
-
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Processes take turns by file, because a file's fixtures keep labs between its tests."""
     if makes_labs(item) and item.config.stash.get(CURRENT_FILE, None) != item.path:
-        SHARE.begin_turn(alone=_needs_host_alone(item))
+        tests = [test for test in item.session.items if test.path == item.path]
+        SHARE.begin_turn(alone=any(test.get_closest_marker("alone") for test in tests))
         item.config.stash[CURRENT_FILE] = item.path
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
-    provider = (getattr(item, "funcargs", None) or {}).get("_lab_provider")
-    if provider and not item.config.getoption("lab_keep"):
-        item.config.stash[KEPT]["_lab_provider"] = provider.release
+    if provider := (getattr(item, "funcargs", None) or {}).get("_lab_provider"):
+        item.config.stash[PROVIDER] = provider
     try:
         return (yield)
     finally:
@@ -71,10 +58,10 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 
 def _end_file(config: pytest.Config, nextitem: pytest.Item | None) -> None:
-    """A process has one lab at a time, so a shared lab stays only if the next file uses it."""
-    kept, following = config.stash[KEPT], _tests_of_file(nextitem)
-    for fixture in [fixture for fixture in kept if not uses(following, fixture)]:
-        kept.pop(fixture)()
+    """A process has one lab at a time, but the plugin would keep its lab until the end of the session."""
+    if PROVIDER in config.stash and not config.getoption("lab_keep"):
+        config.stash[PROVIDER].release()
+        del config.stash[PROVIDER]
     SHARE.release_unused_names()
     if nextitem is None or not makes_labs(nextitem):
         _leave_host(config)
@@ -120,20 +107,17 @@ def make_lab(image: str, tmp_path: Path) -> Iterator[MakeLab]:
 
 
 @pytest.fixture(scope="module")
-def _main(
-    image: str, tmp_path_factory: pytest.TempPathFactory, pytestconfig: pytest.Config
-) -> Iterator[Driver]:
-    lab = Driver("t-main")
-    lab.log = tmp_path_factory.mktemp("t-main")
-    pytestconfig.stash[KEPT]["_main"] = lab.down
+def _main(image: str, tmp_path_factory: pytest.TempPathFactory, worker_id: str) -> Iterator[Driver]:
+    lab = Driver(f"t-main-{worker_id}")
+    lab.log = tmp_path_factory.mktemp(lab.name)
     lab.up()
     yield lab
-    lab.disconnect()
+    lab.down()
 
 
 @pytest.fixture
 def main(_main: Driver) -> Iterator[Driver]:
-    """The lab of four nodes that most tests share, whole. What a test broke, `up` must repair."""
+    """A healthy lab of four nodes, which a file's tests share. What a test broke, `up` must repair."""
     yield _main
     _main.up()
 

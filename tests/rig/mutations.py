@@ -115,12 +115,12 @@ def _stated_values(exercise: Exercise) -> Iterator[tuple[str, str, str]]:
         yield name, rf"(?<= ){re.escape(name)}(?=\s|$)", f"{name}2"
 
 
-def rank(seed: str, name: str) -> bytes:
+def rank(seed: int, name: str) -> bytes:
     """A key for a seeded order. It is independent of other names, so adding one hardly changes a sample."""
     return hashlib.sha256(f"{seed}:{name}".encode()).digest()
 
 
-def sample(exercises: Iterable[Exercise], count: int | None, seed: str) -> list[Mutation]:
+def sample(exercises: Iterable[Exercise], count: int | None, seed: int) -> list[Mutation]:
     """So many mutations, or all, in the order of the course."""
     every = [mutation for exercise in exercises for mutation in mutations(exercise)]
     ranked = sorted(every, key=lambda mutation: rank(seed, mutation.id))

@@ -13,7 +13,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
 from labctl.web import vendor
-from tests.rig.web import browser_program
+from tests.rig.host_packages import browser_program
 
 SECONDS = 240  # for any one thing, on a slow machine
 SCREEN = {"width": 1366, "height": 768}

@@ -29,14 +29,6 @@ from labctl.web.server import libraries, uvicorn_config
 SECONDS = 120
 
 
-def browser_program():
-    """Playwright's `executable_path`: the browser that `./lab test` provides; None for Playwright's own."""
-    release = platform.freedesktop_os_release()
-    has_snap = "ubuntu" in f"{release['ID']} {release.get('ID_LIKE')}"
-    names = [*([] if has_snap else ["chromium", "chromium-browser"]), "google-chrome"]
-    return next(filter(None, map(shutil.which, names)), None)
-
-
 @contextlib.contextmanager
 def serving(lab, *options, program=(sys.executable, "-m", "labctl"), env=None, timeout=600):
     """A Client of a new server, with its `process`. The server is stopped after the block."""

@@ -2,7 +2,7 @@
 
 Sources, the same in Pacemaker 2.1.5 and 3.0.0: add_action_env_vars() in lib/services/services_linux.c,
 the clone's graph attributes in lib/pacemaker/pcmk_sched_clone.c, and the lists in lib/pengine/pe_notif.c.
-tests/lab/test_agent.py compares the result with the calls of a real cluster.
+tests/lab/agents/test_agent.py compares the result with the calls of a real cluster.
 """
 
 from __future__ import annotations

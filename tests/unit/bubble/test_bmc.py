@@ -24,11 +24,7 @@ from tests.fakes.engine import FakeEngine
 
 SWITCHES = ("power_off", "power_on")
 
-needs_ipmitool = pytest.mark.skipif(not shutil.which("ipmitool"), reason="ipmitool is not installed")
-needs_fence_agent = pytest.mark.skipif(
-    not (shutil.which("fence_ipmilan") and shutil.which("ipmitool")),
-    reason="fence_ipmilan or ipmitool is not installed",
-)
+needs_ipmi_clients = pytest.mark.needs("test")
 
 
 class SlowEngine(FakeEngine):
@@ -118,7 +114,7 @@ def test_the_fake_is_an_engine(engine: FakeEngine) -> None:
     assert as_engine.is_on("node1")
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_the_switch_and_the_lamp_are_the_engines(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert "is on" in bmcs.ask("power", "status").stdout
     assert bmcs.ask("power", "off").ok
@@ -129,26 +125,26 @@ def test_the_switch_and_the_lamp_are_the_engines(bmcs: Bmcs, engine: FakeEngine)
     assert engine.called(*SWITCHES) == [("power_off", "node1"), ("power_on", "node1")]
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 @pytest.mark.parametrize("directive", ["reset", "cycle"])
 def test_reset_and_cycle_are_off_then_on(bmcs: Bmcs, engine: FakeEngine, directive: str) -> None:
     assert bmcs.ask("power", directive).ok
     assert engine.called(*SWITCHES) == [("power_off", "node1"), ("power_on", "node1")]
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_soft_shutdown_cuts_the_power(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert bmcs.ask("power", "soft").ok
     assert engine.called(*SWITCHES) == [("power_off", "node1")]
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_on_leaves_a_running_node_alone(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert bmcs.ask("power", "on").ok
     assert engine.called(*SWITCHES) == []
 
 
-@needs_fence_agent
+@needs_ipmi_clients
 def test_the_fence_agent_believes_it(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert "ON" in bmcs.fence("status").stdout
     assert bmcs.fence("off").ok
@@ -159,7 +155,7 @@ def test_the_fence_agent_believes_it(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert engine.called(*SWITCHES) == [("power_off", "node1"), ("power_on", "node1")] * 2
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_slow_power_off_holds_up_nobody_and_counts_as_on() -> None:
     slow = SlowEngine(("node1", "node2"))
     with serving(slow, "node1", "node2") as bmcs, ThreadPoolExecutor(1) as pool:
@@ -175,7 +171,7 @@ def test_a_slow_power_off_holds_up_nobody_and_counts_as_on() -> None:
         assert "is off" in bmcs.ask("power", "status").stdout
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_very_slow_power_off_is_accepted_and_still_counts_as_on(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(board, "ANSWER_AFTER", 0.0)
     slow = SlowEngine(("node1",))
@@ -189,7 +185,7 @@ def test_a_very_slow_power_off_is_accepted_and_still_counts_as_on(monkeypatch: p
         assert "is off" in bmcs.ask("power", "status").stdout
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_sixteen_at_once() -> None:
     nodes = [f"node{number}" for number in range(1, 17)]
     engine = FakeEngine(on=nodes)
@@ -199,14 +195,14 @@ def test_sixteen_at_once() -> None:
     assert sorted(engine.called("power_off")) == sorted(("power_off", node) for node in nodes)
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 @pytest.mark.parametrize("login", ["centos:wrong", "nobody:secret", "centos:"])
 def test_a_wrong_login_is_refused(bmcs: Bmcs, engine: FakeEngine, login: str) -> None:
     assert not bmcs.ask("power", "off", login=login).ok
     assert engine.calls == []
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_failing_engine_is_told_and_the_server_goes_on(bmcs: Bmcs, engine: FakeEngine) -> None:
     engine.failures = {
         "power_off": ActionFailed("No hands.", details="two lines"),
@@ -223,14 +219,14 @@ def test_a_failing_engine_is_told_and_the_server_goes_on(bmcs: Bmcs, engine: Fak
     bmcs.crashes.clear()
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 @pytest.mark.parametrize("suite", ["3", "17"])
 def test_the_usual_cipher_suites_work(bmcs, suite):
     answer = bmcs.ask("-C", suite, "power", "status")
     assert ("is on" in answer.stdout, answer.stderr) == (True, "")
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_malformed_handshake_is_no_crash(bmcs):
     dice = random.Random(7)  # noqa: S311
 
@@ -251,7 +247,7 @@ def test_a_malformed_handshake_is_no_crash(bmcs):
     assert bmcs.crashes == []
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 @pytest.mark.parametrize(
     ("words", "code"),
     [
@@ -266,7 +262,7 @@ def test_what_it_cannot_do_gets_its_completion_code(bmcs: Bmcs, words: tuple[str
     assert code in bmcs.ask("raw", *words).stderr
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_boot_device_identify_and_ids(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert bmcs.ask("chassis", "bootdev", "pxe").ok
     assert "Force PXE" in bmcs.ask("chassis", "bootparam", "get", "5").stdout
@@ -277,7 +273,7 @@ def test_boot_device_identify_and_ids(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert engine.called(*SWITCHES) == []
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_garbage_does_no_harm(bmcs: Bmcs, engine: FakeEngine) -> None:
     dice = random.Random(20)  # noqa: S311 - the same garbage every time
     for _ in range(400):
@@ -289,7 +285,7 @@ def test_garbage_does_no_harm(bmcs: Bmcs, engine: FakeEngine) -> None:
     assert engine.called(*SWITCHES) == []
 
 
-@needs_ipmitool
+@needs_ipmi_clients
 def test_a_datagram_that_comes_twice_is_done_once(bmcs: Bmcs, engine: FakeEngine) -> None:
     """Through a relay that sends everything after the first greeting twice."""
     stop = threading.Event()

@@ -127,6 +127,7 @@ print(json.dumps([*looked, answered]))
 @pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
 @pytest.mark.parametrize("resolver", ["198.51.100.2", "127.0.0.1"])
 @pytest.mark.parametrize(("program", "enforce"), [("slirp4netns", "1"), ("pasta", "0"), ("pasta", "1")])
+@pytest.mark.needs("up", "pasta")
 def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
     program: str, enforce: str, resolver: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -81,13 +81,12 @@ class Screen:
 
 @pytest.fixture
 def screen(tmp_path: Path) -> Iterator[Screen]:
-    if not shutil.which("tmux"):
-        pytest.skip("tmux is not installed")
     made = Screen(tmp_path)
     yield made
     made.tell("kill-server")
 
 
+@pytest.mark.needs("test")
 def test_what_the_program_prints_scrolls_above_our_rows(screen: Screen) -> None:
     screen.run_above()
     screen.type("seq 40")
@@ -101,6 +100,7 @@ def test_what_the_program_prints_scrolls_above_our_rows(screen: Screen) -> None:
     screen.until("a newer number", lambda now: now[-2] != number and now[:-ROWS] == rows[:-ROWS])
 
 
+@pytest.mark.needs("test")
 def test_a_full_screen_program_has_the_rows_above(screen: Screen) -> None:
     screen.run_above()
     screen.type(f"echo here; {screen.editor}")
@@ -110,6 +110,7 @@ def test_a_full_screen_program_has_the_rows_above(screen: Screen) -> None:
     screen.until("the shell's own screen", lambda rows: "here" in rows and rows[-ROWS] == "[79x3]")
 
 
+@pytest.mark.needs("test")
 def test_the_terminal_may_change_its_size(screen: Screen) -> None:
     screen.run_above()
     screen.type("seq 40")
@@ -127,6 +128,7 @@ def test_the_terminal_may_change_its_size(screen: Screen) -> None:
         screen.until(f"a terminal of {columns}x{height}", fits)
 
 
+@pytest.mark.needs("test")
 def test_control_keys_are_the_programs(screen: Screen) -> None:
     screen.run_above()
     # Typed ahead of the program, Ctrl-C would reach the shell that is about to start it.
@@ -140,6 +142,7 @@ def test_control_keys_are_the_programs(screen: Screen) -> None:
 
 
 @pytest.mark.parametrize("within", ["sleep 99", "editor"])
+@pytest.mark.needs("test")
 def test_the_terminal_is_as_before_when_labctl_is_killed(screen: Screen, tmp_path: Path, within: str) -> None:
     screen.run_above()
     program = screen.editor if within == "editor" else within

@@ -1,4 +1,4 @@
-"""The closing check's comparison. tests/lab/test_side_effects.py runs it on a lab."""
+"""The closing check's comparison. tests/lab/course/test_side_effects.py runs it on a lab."""
 
 from pathlib import Path
 from xml.etree import ElementTree as ET

@@ -1,4 +1,4 @@
-"""The rules by which tests/lab/test_mutations.py changes a solution."""
+"""The rules by which tests/lab/course/test_mutations.py changes a solution."""
 
 from __future__ import annotations
 

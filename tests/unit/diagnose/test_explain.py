@@ -1,4 +1,4 @@
-"""The parts of `why` that need no scheduler; tests/release/test_why_saved.py has those that do."""
+"""The parts of `why` that need no scheduler; tests/lab/why/test_why_saved.py has those that do."""
 
 import random
 from dataclasses import replace

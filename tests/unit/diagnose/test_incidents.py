@@ -1,4 +1,4 @@
-"""Incidents from logs alone; tests/release/test_why_report.py has those that need the scheduler."""
+"""Incidents from logs alone; tests/lab/why/test_why_report.py has those that need the scheduler."""
 
 from __future__ import annotations
 

@@ -238,7 +238,7 @@ def test_examine_here(tmp_path: Path) -> None:
     ids = [finding.id for finding in findings]
     assert len(ids) == len(set(ids))
     assert {"root", "python", "program-podman", "disk", "memory", "open-files"} <= set(ids)
-    # doctor --fix installs nothing for virtual machines or the release tier unasked
+    # doctor --fix installs nothing for virtual machines or the tests unasked
     assert {"program-virsh", "program-pasta"}.isdisjoint(ids)
     assert json.loads(json.dumps([finding.as_dict() for finding in findings]))
     unmended = {finding.id for finding in findings if finding.ok is not True and not finding.fix}

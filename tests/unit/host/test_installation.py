@@ -1,13 +1,13 @@
 """Which commands install host packages, and how. The package table and the package manager are stand-ins."""
 
 import os
+import platform
 import signal
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
-from ci.testing import run_tests
 from labctl import Cancellation, Context, Lab
 from labctl.api import doctor, images, up
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, OK, USAGE, ActionFailed, HostLacks
@@ -20,6 +20,7 @@ from labctl.host import packages, vm_needs
 from labctl.image import base_image
 from labctl.image.store import ImageStore
 from labctl.labfile.family import load_family
+from tests.rig import host_packages
 from tests.rig.errors import raises_code, refuses
 
 REACHED = "test.reached"
@@ -319,45 +320,26 @@ def test_fix_fails_for_a_required_package(host, capsys):
 
 
 @pytest.fixture
-def pytest_calls(host, monkeypatch):
-    calls = []
-    monkeypatch.setattr(os, "execv", lambda _, argv: calls.append(argv[1:]))
-    monkeypatch.setattr(run_tests, "OS_RELEASE", Path(host.write("os-release", "ID=debian\n")))
-    return calls
+def distribution(monkeypatch):
+    release = {"ID": "debian"}
+    monkeypatch.setattr(platform, "freedesktop_os_release", lambda: release)
+    return release
 
 
-@pytest.mark.parametrize(
-    ("words", "arguments", "groups"),
-    [
-        ([], [], "debian test"),
-        (["-x", "--junitxml=x"], ["-x", "--junitxml=x"], "debian test"),
-        (["-k", "a b"], ["-k", "a b"], "debian release test vm"),
-        (["tests/machines"], ["tests/machines"], "debian release test vm"),
-        (["release", "--resume"], ["--release", "--resume"], "debian release test vm"),
-        (["all"], ["--all"], "debian release test vm"),
-    ],
-)
-def test_lab_test_installs_what_its_tests_need(host, pytest_calls, words, arguments, groups):
-    run_tests.main(words)
-    assert host.calls == ["up", groups, "browser"]
-    assert pytest_calls == [["-m", "pytest", *arguments]]
-
-
-def test_lab_test_requires_only_the_programs_of_a_lab(host, pytest_calls):
-    host.write("unknown", "up\n")
-    assert (run_tests.main([]), pytest_calls) == (HOST_LACKS, [])
+@pytest.mark.usefixtures("distribution")
+def test_lab_test_installs_its_groups_at_once_and_continues_without_one(host):
     host.write("unknown", "test\n")
-    run_tests.main([])
-    assert (host.calls[-1], pytest_calls) == ("browser", [["-m", "pytest"]])
+    host_packages.install({"up", "test", "browser"})
+    assert host.calls[0] == "browser test up"
+    assert [need.group for need in packages.missing(["up", "test", "browser"])] == ["test"]
 
 
-@pytest.mark.usefixtures("pytest_calls")
-@pytest.mark.parametrize(("chrome", "downloads"), [(None, 1), (Path("google-chrome"), 0)])
-def test_ubuntu_gets_its_browser_from_playwright(host, monkeypatch, chrome, downloads):
+@pytest.mark.parametrize(("chrome", "downloads"), [(None, 1), ("google-chrome", 0)])
+def test_ubuntu_gets_its_browser_from_playwright(host, distribution, monkeypatch, chrome, downloads):
     commands = []
-    host.write("os-release", 'ID=linuxmint\nID_LIKE="ubuntu debian"\n')
-    monkeypatch.setattr(packages, "find_program", lambda _: chrome)
-    monkeypatch.setattr(run_tests, "run", lambda argv, **_: commands.append(argv))
-    run_tests.main([])
-    assert "browser" not in host.calls
+    distribution.update(ID="linuxmint", ID_LIKE="ubuntu debian")
+    monkeypatch.setattr(host_packages, "browser_program", lambda: chrome)
+    monkeypatch.setattr(host_packages, "run", lambda argv, **_: commands.append(argv))
+    host_packages.install({"up", "browser"})
+    assert host.calls == ["up"]
     assert sum("playwright" in argv for argv in commands) == downloads

@@ -1,4 +1,4 @@
-"""From a production CIB to its twin, without Pacemaker. tests/release/test_import.py has the rest."""
+"""From a production CIB to its twin, without Pacemaker. tests/lab/twins/test_import.py has the rest."""
 
 import errno
 import os

@@ -1,4 +1,4 @@
-"""The wait for pcsd, against a scripted systemctl. tests/lab/test_ready.py uses real nodes."""
+"""The wait for pcsd, against a scripted systemctl. tests/lab/up/test_ready.py uses real nodes."""
 
 from __future__ import annotations
 

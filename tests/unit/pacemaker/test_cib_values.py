@@ -1,4 +1,4 @@
-"""Rules and inheritance. tests/release/test_cib_values.py compares many more cases with Pacemaker."""
+"""Rules and inheritance. tests/lab/audit/test_cib_values.py compares many more cases with Pacemaker."""
 
 from datetime import UTC, datetime
 from xml.etree import ElementTree as ET

@@ -1,4 +1,4 @@
-"""Scripts and pasted sessions, up to the steps that pcs or crmsh gets. tests/release has the tools."""
+"""Scripts and pasted sessions, up to the steps that pcs or crmsh gets. tests/lab/audit has the tools."""
 
 import contextlib
 

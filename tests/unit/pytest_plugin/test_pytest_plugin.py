@@ -1,4 +1,4 @@
-"""The pytest plugin without a lab. tests/lab/test_pytest_plugin.py has the rest."""
+"""The pytest plugin without a lab. tests/lab/api/test_pytest_plugin.py has the rest."""
 
 from __future__ import annotations
 

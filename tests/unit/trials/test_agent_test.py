@@ -1,4 +1,4 @@
-"""`labctl agent test`: what it decides before it runs an agent. tests/lab/test_agent.py runs real ones."""
+"""`labctl agent test`: what it decides before it runs an agent. tests/lab/agents runs real ones."""
 
 from __future__ import annotations
 

@@ -1,0 +1,361 @@
+"""An upgrade from each release, while a lab of that release is running.
+
+The release comes from the git history, and builds its node image once (ci/testing/checkouts.py). Each test
+has a new state directory that holds only this image.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import socket
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import pytest
+
+from ci.testing.checkouts import ROOT, Checkout, check_out
+from labctl.base import files
+from labctl.base.errors import FAILED
+from labctl.base.paths import image_store
+from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.bubble import daemon
+from labctl.classroom import process as gateway
+from labctl.classroom.record import Store
+from labctl.host import processes
+from labctl.image.store import ImageStore
+from tests.rig import host_snapshot
+from tests.rig.classroom import PageClient, free_port
+from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl
+from tests.rig.releases import RELEASES
+
+# The minutes include the first build of each release's image.
+pytestmark = [pytest.mark.minutes(28), pytest.mark.needs("upgrade")]
+
+FAMILY = "debian"  # the only one that every release was tested with
+CLASS, NODES, EXERCISE = "t-upgrade", ("node1", "node2"), "own/file"
+TEXT = {"en": "Create /root/done.", "ko": "/root/done을 만드세요."}
+# In the format of the first release.
+EXERCISE_FILE = {
+    "id": EXERCISE,
+    "title": TEXT,
+    "aim": TEXT,
+    "tasks": [TEXT],
+    "hints": [TEXT],
+    "nodes": ["node1"],
+    "start": "fresh",
+    "solution": [{"on": "node1", "run": "touch /root/done", "why": TEXT}],
+    "checks": [
+        {
+            "id": "file",
+            "type": "command",
+            "run": "test -e /root/done",
+            "point": TEXT,
+            "look": "labctl exec node1 -- ls /root",
+        }
+    ],
+    "at_start": ["file"],
+    "near_miss": [{"why": TEXT, "steps": [{"on": "node1", "run": "true"}], "fails": "file", "says": "done"}],
+    "slide": "none",
+    "links": ["https://example.com/"],
+}
+# The nodes do not talk to each other there, so the cluster stays healthy however long the fault lasts.
+FAULT = ("cut", "--between", "node1/node2", "--network", "storage")
+WRITE = "echo $0 | tee /root/mark | dd of=/dev/sdb bs=4096 iflag=fullblock conv=sync,fsync oflag=direct"
+# The task "cluster" of the exam's paper 23.
+PCSD = "echo hacluster:maple47 | chpasswd; systemctl enable --now pcsd"
+CLUSTER = """
+pcs host auth -u hacluster -p maple47 node{1,2,3}.example.com
+pcs cluster setup lyra node{1,2,3}.example.com --enable
+"""
+WITH_EXAMS = [release for release in RELEASES if release.has_exams]
+
+
+@dataclass
+class Left:
+    """What a release has left. directory: the user's files.  links: of its class, if it has one."""
+
+    directory: Path
+    lab: Driver
+    links: dict | None
+    record: dict
+    faults: list[str]
+    version: str
+
+
+@pytest.mark.timeout(3600)  # the first run builds the release's image
+@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.commit)
+def test_everything_of_a_release_keeps_working(release, tmp_path, monkeypatch):
+    with installed(release, tmp_path, monkeypatch) as old:
+        left = use(old, release, tmp_path)
+        upgrade_in_place(old)
+        for step in STEPS:
+            step(left)
+
+
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("release", WITH_EXAMS, ids=lambda release: release.commit)
+def test_an_open_exam_of_a_release_is_graded_by_its_paper(release, tmp_path, monkeypatch):
+    with installed(release, tmp_path, monkeypatch) as old:
+        (tmp_path / "own").mkdir()
+        lab = ("--lab", Driver("t-upgrade").name)
+        old.labctl("up", *lab, "--family", FAMILY, "--storage", "userspace", "--until", "nodes")
+        opened = json.loads(old.labctl("exam", "start", "--seed", "23", *lab, "--json").stdout)
+        for node in opened["nodes"]:
+            old.labctl("exec", node, *lab, "--", "bash", "-ec", PCSD)
+        old.labctl("exec", "node1", *lab, "--", "bash", "-ec", CLUSTER)
+        upgrade_in_place(old)
+        status = answer("exam", "status", *lab)
+        assert (status["sitting"], status["tasks"]) == (opened["sitting"], opened["tasks"])
+        submitted = labctl("exam", "submit", *lab, "--json", timeout=3 * TIMEOUT, check=False)
+        assert submitted.rc == FAILED, submitted.describe()
+        result = json.loads(submitted.stdout)
+        assert {task["id"]: task["points"] for task in result["tasks"] if task["points"]} == {"cluster": 40}
+        assert result["sitting"]["started"] == opened["sitting"]["started"]
+        assert answer("progress", "show", *lab)["exams"] == [result["sitting"]]
+
+
+@contextlib.contextmanager
+def installed(release, directory, monkeypatch):
+    """The release with a new state directory, which also becomes that of the current code."""
+    cached = check_out(release.commit, directory / "labctl")
+    cached.prepare(FAMILY)
+    state = cached.state.with_suffix(".test")
+    for name in ("LABCTL_STUDENT", "LABCTL_STORAGE", "LABCTL_LAB"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("LABCTL_STATE", str(state))
+    monkeypatch.setenv("LABCTL_COURSE", str(directory / "own"))
+    monkeypatch.setenv("LABCTL_ACCEPTANCE", "skip")
+    with files.locked(cached.state, Text("another upgrade test to end"), timeout=1800):
+        remove_state(state)  # of a run that was killed
+        store = ImageStore(image_store())
+        store.graph_root.mkdir(parents=True)
+        # Hard links suffice: layers never change, and podman replaces its indexes instead of editing them.
+        run(["cp", "-al", *cached.state.glob("images/storage/overlay*"), store.graph_root], timeout=600)
+        assert answer("ls")["labs"] == []  # also starts the rig's own process, which must not get the mark
+        try:
+            with monkeypatch.context() as marked:
+                marked.setenv(host_snapshot.MARK, str(state))
+                yield replace(cached, state=state)
+        finally:
+            remove_state(state)
+
+
+def remove_state(state):
+    if state.exists():
+        labctl("class", "serve", "--stop", "--class", CLASS, check=False)
+        labctl("down", "--all", "--wait", "60")
+        shutil.rmtree(state)
+
+
+def use(old: Checkout, release, directory):
+    """Work with the release as a student would, and leave the lab running."""
+    (directory / "own").mkdir()
+    (directory / "own/file.yaml").write_text(json.dumps(EXERCISE_FILE))
+    name, links = "t-upgrade", None
+    if release.has_classes:
+        (directory / "roster.csv").write_text("name,student id\nKim,2701.0\n")
+        settings = {"roster": "roster.csv", "courses": ["own"], "gateway": {"port": free_port()}}
+        settings["lab"] = {"nodes": len(NODES), "family": FAMILY}
+        (directory / "class.yaml").write_text(json.dumps(settings))
+        up = json.loads(
+            old.labctl("class", "up", str(directory / "class.yaml"), "--class", CLASS, "--json").stdout
+        )
+        name, links = up["students"][0]["lab"], up["links"]
+        old.labctl("class", "exercise", EXERCISE, "--class", CLASS)
+    else:
+        options = ("--nodes", str(len(NODES)), "--family", FAMILY, "--storage", "userspace")
+        old.labctl("up", "--lab", name, *options)
+        old.labctl("exercise", EXERCISE, "--lab", name)
+
+    def shell(script, *arguments):
+        old.labctl("exec", "node1", "--lab", name, "--", "sh", "-ec", script, *arguments)
+
+    old.labctl("hint", "--lab", name)
+    shell("touch /root/done; pcs resource create app ocf:pacemaker:Dummy; crm_resource --wait")
+    old.labctl("check", "--lab", name)
+    (directory / "exports").mkdir()
+    export = directory / "exports/kim.json"
+    old.labctl("progress", "export", str(export), "--lab", name)
+    shell(WRITE, "saved")
+    old.labctl("snapshot", "create", "saved", "--lab", name)
+    shell(WRITE, "later")
+    faults = []
+    if release.has_faults:
+        injected = old.labctl("fault", "inject", *FAULT, "--lab", name, "--json")
+        faults = [json.loads(injected.stdout)["fault"]["id"]]
+    record = json.loads(export.read_text())["exercises"][EXERCISE]
+    assert (record["state"], record["hints"]) == ("done", 1)
+    return Left(directory, Driver(name), links, record, faults, release.version)
+
+
+def upgrade_in_place(old):
+    """As `git pull` does: the daemons that are running find the new modules at the old path."""
+    shutil.rmtree(old.source)
+    old.source.symlink_to(ROOT)
+
+
+def answer(*words):
+    return json.loads(labctl(*words, "--json").stdout)
+
+
+def marks(lab):
+    """What WRITE has left in node1's file system, and on the shared disk as node2 reads it."""
+    disk = lab.on("node2", "dd", "if=/dev/sdb", "bs=4096", "count=1", "iflag=direct").stdout
+    return lab("exec", "node1", "--", "cat", "/root/mark").stdout.strip(), disk.strip("\0\n")
+
+
+def assert_healthy(lab):
+    checks = lab.json("validate", check=False)["checks"]
+    assert [check for check in checks if check["status"] == "failed"] == []
+    passed = {check["id"] for check in checks if check["status"] == "passed"}
+    assert {"bmc.answers", "network.reachable", "pcs.reach", "resources.running", "storage.data"} <= passed
+
+
+def the_lab_is_found(left):
+    [listed] = answer("ls")["labs"]
+    assert (listed["lab"], listed["state"], listed["version"]) == (left.lab.name, "up", left.version)
+    status = left.lab.json("status", check=False)
+    assert status["cluster"]["online"] == [node + FQDN for node in NODES]
+    assert [fault["id"] for fault in status["faults"]] == left.faults
+    [app] = [resource for resource in status["cluster"]["resources"] if resource["id"] == "app"]
+    assert len(app["nodes"]) == 1
+    assert marks(left.lab) == ("later", "later")
+
+
+def why_finds_a_cause(left):
+    left.lab.on("node1", "pcs", "resource", "disable", "app", "--wait")
+    saved = left.directory / "cib.xml"
+    saved.write_text(left.lab.on("node1", "cibadmin", "--query").stdout)
+    for explanation in (left.lab.json("why", "app"), answer("why", "app", "--cib", str(saved))):
+        assert explanation["runs"] == []
+        assert [cause["code"] for cause in explanation["causes"]] == ["disabled"]
+    left.lab.on("node1", "pcs", "resource", "enable", "app", "--wait")
+
+
+def saved_cibs_need_no_new_image(left):
+    images = ImageStore(image_store()).records("images")
+    example = ROOT / "examples/twin/cib.xml"
+    assert answer("import", str(example), "--output", str(left.directory / "twin"))["resources"]
+    newer = left.directory / "newer.xml"  # the scheduler rejects it, so the schemas are consulted
+    newer.write_text(
+        (left.directory / "cib.xml").read_text().replace('with="pacemaker-3.', 'with="pacemaker-9.')
+    )
+    assert [cause["code"] for cause in answer("why", "app", "--cib", str(newer))["causes"]] == ["disabled"]
+    assert ImageStore(image_store()).records("images") == images
+
+
+def the_course_record_is_kept(left):
+    assert (
+        answer("progress", "show", "--lab", left.lab.name)["exercises"][EXERCISE].items()
+        >= left.record.items()
+    )
+    report = answer("progress", "report", str(left.directory / "exports"))
+    assert [student["exercises"][EXERCISE]["state"] for student in report["students"]] == ["done"]
+    assert answer("exercise", "list", "--lab", left.lab.name)["active"] == EXERCISE
+
+
+def up_heals_the_fault_and_restarts_nothing(left):
+    started = [left.lab.started(node) for node in NODES]
+    result = left.lab.json("up")
+    assert (result["unrepaired"], result["held"]) == ([], [])
+    assert [left.lab.started(node) for node in NODES] == started
+    assert answer("fault", "list", "--lab", left.lab.name)["active"] == []
+    assert left.lab.json("check")["done"]
+    assert_healthy(left.lab)
+
+
+def the_class_goes_on(left):
+    if not left.links:
+        return
+    assert answer("class", "links", "--class", CLASS) == left.links
+    [student] = answer("class", "status", "--class", CLASS)["students"]
+    assert (student["state"], student["exercise"], student["passed"]) == ("running", EXERCISE, True)
+    assert_pages_open(left)
+    old_gateway = gateway.find(Store(CLASS)).pid
+    started = answer("class", "up", str(left.directory / "class.yaml"), "--class", CLASS)
+    assert [(student["id"], student["step"]) for student in started["students"]] == [("01", "none")]
+    assert urls(started["links"]) == urls(left.links)
+    assert gateway.find(Store(CLASS)).pid != old_gateway
+    assert_pages_open(left)
+
+
+def urls(links):
+    return [links["teacher"], *(student["url"] for student in links["students"])]
+
+
+def assert_pages_open(left):
+    teacher, student = (PageClient(url, left.lab.name) for url in urls(left.links))
+    assert [row["done"] for row in teacher.get("/api/status")["students"]] == [1]
+    assert student.request("GET", "/").status_code == 200
+    with student.events() as events:
+        events.until("state", lambda state: '"app"' in json.dumps(state))
+
+
+def the_old_daemon_fences(left):
+    started = left.lab.started("node2")
+    left.lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node2{FQDN}")
+    left.lab.await_restart("node2", started)
+    left.lab.await_online(*NODES)
+
+
+def the_old_init_starts_the_new_daemon(left):
+    settings = str(left.lab.paths.conf / "bubble.json")
+    [pid] = [pid for pid, argv in processes.owned() if daemon.MODULE in argv and settings in argv]
+    ready = left.lab.paths.ready.read_text()
+    os.kill(pid, signal.SIGKILL)
+    wait_until("a new daemon", lambda: left.lab.paths.ready.read_text() != ready, timeout=TIMEOUT)
+    answer("fault", "inject", *FAULT, "--lab", left.lab.name)
+    assert len(answer("fault", "heal", "--lab", left.lab.name)["healed"]) == 1
+
+
+def the_lab_restarts(left):
+    left.lab.disconnect()
+    left.lab("down", "--keep")
+    assert not left.lab.runs()
+    left.lab("up")
+    assert marks(left.lab) == ("later", "later")
+    assert_healthy(left.lab)
+
+
+def the_snapshot_is_restored(left):
+    assert {"fresh", "saved"} <= set(left.lab.snapshots())
+    left.lab.snapshot("restore", "saved")
+    labctl("wait", "resource", "app", "--lab", left.lab.name)
+    assert marks(left.lab) == ("saved", "saved")
+
+
+def down_leaves_only_the_record(left):
+    if left.links:
+        left.lab.disconnect()
+        labctl("class", "down", "--class", CLASS)
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.1", PageClient(left.links["teacher"], None).port), 10)
+        [student] = answer("class", "report", "--class", CLASS)["students"]
+        assert (student["done"], student["hints"]) == (1, 1)
+    else:
+        left.lab.down()
+        assert answer("progress", "show", "--lab", left.lab.name)["exercises"][EXERCISE]["state"] == "done"
+    assert answer("ls")["labs"] == []
+    assert host_snapshot.of_the_lab(left.lab.name) == {"cgroups": [], "files": [], "sockets": []}
+    assert host_snapshot.marked(os.environ[host_snapshot.MARK]) == {}
+
+
+STEPS = (
+    the_lab_is_found,
+    why_finds_a_cause,
+    saved_cibs_need_no_new_image,
+    the_course_record_is_kept,
+    up_heals_the_fault_and_restarts_nothing,
+    the_class_goes_on,
+    the_old_daemon_fences,
+    the_old_init_starts_the_new_daemon,
+    the_lab_restarts,
+    the_snapshot_is_restored,
+    down_leaves_only_the_record,
+)

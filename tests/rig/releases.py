@@ -1,0 +1,62 @@
+"""The released commits, and what the tests derive from them and from the version."""
+
+from __future__ import annotations
+
+import os
+import zlib
+from dataclasses import dataclass
+from pathlib import Path
+
+import labctl
+from labctl.base.run import run
+
+ROOT = Path(__file__).parents[2]
+DIRTY = "-dirty"
+HASH_LENGTH = 10
+# Selects the sampled exercises and mutations and the exam's paper, so that each version tests others.
+SEED = int(os.environ.get("LABCTL_TEST_SEED") or zlib.crc32(labctl.__version__.encode()) % 10000)
+
+
+@dataclass(frozen=True)
+class Release:
+    commit: str
+    version: str
+    has_faults: bool = True
+    has_classes: bool = True
+    has_exams: bool = True
+
+
+RELEASES = (
+    Release("fae43a7", "0.1.0", has_faults=False, has_classes=False, has_exams=False),
+    Release("8f124bd", "0.1.0", has_classes=False, has_exams=False),
+    Release("91fe942", "0.1.0", has_exams=False),
+    Release("1f5b1f2", "0.2.0"),
+    Release("145d06f", "0.3.0"),
+)
+PREVIOUS = RELEASES[-1]
+
+
+def _git(*words):
+    argv = ["git", "--no-optional-locks", "-c", "safe.directory=*", *words]
+    return run(argv, timeout=60, check=False, cwd=ROOT)
+
+
+def current_commit():
+    """The commit of this clone, with -dirty if a file differs from it or the code has an untracked file."""
+    head = _git("rev-parse", "HEAD")
+    if not head.ok:
+        return f"unknown{DIRTY}"
+    changed = _git("status", "--porcelain", "--untracked-files=no")
+    added = _git("ls-files", "--others", "--exclude-standard", "labctl", "images", "tests")
+    clean = changed.ok and not changed.stdout and not added.stdout
+    return head.stdout[:HASH_LENGTH] + ("" if clean else DIRTY)
+
+
+def commits_since_release():
+    """The commits of this branch after the previous release. Empty if the clone lacks that history."""
+    hashes = _git("rev-list", f"{PREVIOUS.commit}..HEAD").stdout.split()
+    return {full[:HASH_LENGTH] for full in hashes}
+
+
+def files_changed_since_release():
+    return _git("diff", "--name-only", PREVIOUS.commit, "HEAD").stdout.splitlines()

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import signal
 
 import pytest
 
 from labctl.course import student
+
+# Collecting and parsing create millions of objects that stay. Python's default of 700 would make the garbage
+# collector search them again and again, which doubles the time of the collection.
+gc.set_threshold(50_000, 20, 100)
 
 pytest_plugins = [
     "labctl.pytest_plugin",

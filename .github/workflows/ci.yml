@@ -152,60 +152,16 @@ jobs:
       minutes: 45
       required: ${{ matrix.family == 'debian' }}
 
-  # The last part takes whatever the others leave, so that no test is missed.
-  release:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+  areas:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:
         family: [debian, debian13, centos]
-        part:
-          - {name: course, tests: tests/lab/exercises}
-          - {name: journeys, tests: tests/lab/journeys}
-          - {name: upgrade, tests: tests/lab/upgrades/test_upgrade.py}
-          - name: other
-            tests: >-
-              --ignore=tests/lab/exercises --ignore=tests/lab/journeys
-              --ignore=tests/lab/upgrades/test_upgrade.py
-    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
+    uses: ./.github/workflows/areas.yml # zizmor: ignore[self-repository]
     with:
-      name: release-${{ matrix.part.name }}
       family: ${{ matrix.family }}
-      markers: release and not quick
-      arguments: ${{ matrix.part.tests }}
-      minutes: 120
       required: ${{ matrix.family == 'debian' }}
-
-  # Every share of tests/lab weekly, and for a version tag the one that is due.
-  shares:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
-    runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    outputs:
-      names: ${{ github.ref_type == 'tag' && '["due"]' || steps.list.outputs.names }}
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - id: list
-        run: python3 -c 'import json, tests.rig.rotation as r; print("names=" + json.dumps([*r.SHARES]))' >> "$GITHUB_OUTPUT"
-
-  share:
-    needs: shares
-    strategy:
-      fail-fast: false
-      matrix:
-        family: [debian, debian13, centos]
-        share: ${{ fromJSON(needs.shares.outputs.names) }}
-    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository]
-    with:
-      name: share-${{ matrix.share }}
-      family: ${{ matrix.family }}
-      arguments: --share=${{ matrix.share }}
-      markers: not release
-      processes: 0
-      minutes: 120
-      required: ${{ matrix.family == 'debian' && matrix.share == 'due' }}
 
   weekly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -218,9 +174,7 @@ jobs:
     with:
       name: weekly-${{ matrix.directory }}
       family: ${{ matrix.family }}
-      arguments: tests/${{ matrix.directory }}
-      markers: not quick and not release
-      processes: 0
+      selection: tests/${{ matrix.directory }}
       minutes: 350
       required: false
 

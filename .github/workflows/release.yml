@@ -11,8 +11,27 @@ concurrency:
   group: release
 
 jobs:
+  quick:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/tier.yml # zizmor: ignore[self-repository] actionlint does not know the form $/
+    with:
+      name: quick
+      family: debian
+      minutes: 45
+      required: true
+
+  areas:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/areas.yml # zizmor: ignore[self-repository]
+    with:
+      family: debian
+      required: true
+
   # Each image is built from scratch, and published only if it passes the acceptance test.
   image:
+    needs: [quick, areas]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     # Only Debian on x86_64 has passed: see docs/reference/support.md.
@@ -50,6 +69,7 @@ jobs:
           path: report.json
 
   wheel:
+    needs: [quick, areas]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

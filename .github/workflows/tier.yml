@@ -1,4 +1,4 @@
-# One call of ./lab test, with its report. ci.yml calls this for each tier and part.
+# One call of ./lab test, with its report. The other workflows call this for the quick tests and for each area.
 name: tier
 
 on:
@@ -8,9 +8,7 @@ on:
       family: {type: string, required: true}
       minutes: {type: number, required: true}
       required: {type: boolean, required: true} # a job that calls a workflow cannot have continue-on-error
-      arguments: {type: string, default: ""} # for pytest, split at spaces
-      markers: {type: string, default: ""}
-      processes: {type: number, default: 2}
+      selection: {type: string, default: ""} # an area or a path; by default the quick tests
 
 permissions:
   contents: read
@@ -23,9 +21,7 @@ jobs:
     continue-on-error: ${{ !inputs.required }}
     env:
       LABCTL_FAMILY: ${{ inputs.family }}
-      ARGUMENTS: ${{ inputs.arguments }}
-      MARKERS: ${{ inputs.markers }}
-      PROCESSES: ${{ inputs.processes }}
+      SELECTION: ${{ inputs.selection }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -39,9 +35,7 @@ jobs:
       - run: mkdir -p reports
       - env:
           LABCTL_TEST_GUEST_PYTHON: ${{ steps.guest.outputs.python-path }}
-        run: |
-          read -ra words <<< "$ARGUMENTS"
-          ./lab test "${words[@]}" ${MARKERS:+-m "$MARKERS"} --numprocesses="$PROCESSES" --junitxml=reports/junit.xml
+        run: ./lab test ${SELECTION:+"$SELECTION"} --junitxml=reports/junit.xml
       - name: reports belong to root
         if: always()
         run: sudo chown -R "$(id -u)" reports

@@ -17,6 +17,14 @@ from tests.rig.driver import ROOT, labctl
 from tests.rig.registry import serving_base
 
 SECONDS = 3600
+MAIN_PROMISES = (
+    "tests/quick",
+    "tests/lab/course/test_exercise_test_report.py",
+    "tests/lab/drills/test_drills.py::test_a_failover_drill_loses_no_write",
+    "tests/lab/faults/test_fenced_writer.py",
+    "tests/lab/up/test_two_labs.py",
+    "tests/lab/why/test_five_resources.py",
+)
 pytestmark = pytest.mark.timeout(2 * SECONDS)
 
 
@@ -36,9 +44,8 @@ def test_a_family_with_the_traits_of_el_keeps_the_main_promises(state):
         "LABCTL_FAMILY": "el-like",
         PATH_VARIABLE: str(ROOT / "tests/families"),
     }
-    done = run(
-        [sys.executable, "-m", "pytest", "tests/quick"], cwd=ROOT, env=env, timeout=SECONDS, check=False
-    )
+    argv = [sys.executable, "-m", "pytest", "-n0", *MAIN_PROMISES]
+    done = run(argv, cwd=ROOT, env=env, timeout=SECONDS, check=False)
     if not done.ok:
         pytest.fail(done.stdout + done.stderr, pytrace=False)
 

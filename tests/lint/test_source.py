@@ -14,6 +14,8 @@ from labctl.base.run import run
 from labctl.course import catalog
 from labctl.course.lint import lint
 
+pytestmark = pytest.mark.minutes(1)
+
 ROOT = Path(__file__).parents[2]
 COMMANDS = {
     "ruff": ("ruff", "check", "."),

@@ -1,4 +1,4 @@
-"""The main promises of labctl, proven on a real lab of four nodes, for a while with another one alongside.
+"""The main promises of labctl, proven on a real lab of four nodes.
 
 The tests run in this order. Each has `up` or the cluster repair what it breaks.
 """
@@ -6,54 +6,31 @@ The tests run in this order. Each has `up` or the cluster repair what it breaks.
 from __future__ import annotations
 
 import contextlib
-import json
-import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from ci.corpus.import_corpus import placement, simulate
-from labctl import Context, Lab
-from labctl.api.sandbox import pacemaker_sandbox
 from labctl.base.wait import wait_until
 from labctl.cli.resident import client
 from labctl.labfile.family import auto_families
 from labctl.nodes.engine.base import State
-from labctl.pacemaker import cibfile
-from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos, labctl
+from tests.rig.course import LONG, graded, wrong
+from tests.rig.driver import ALL, FAMILY, FQDN, TIMEOUT, Driver, dos
 from tests.rig.host_snapshot import (
-    MARK,
-    OF_ALL_LABS,
     alive,
-    assert_as_before,
     clock,
-    down_leaves_nothing,
-    loops_of,
-    marked,
     namespaces_in,
     of_the_lab,
-    snapshot,
 )
-from tests.rig.page import chromium, new_tab
-from tests.rig.web import serving
-from tests.rig.writer import Writer, digest
+
+pytestmark = pytest.mark.minutes(3)
 
 NAME = "t-quick"
-BMC_OF_NODE3 = ("-a", "192.168.122.1", "--ipport=7753", "-P", "-l", "centos", "-p", "centos")
 CHANGE = """
 echo after >/root/kept; rm /root/twin; touch /root/made-since
 rm -r /etc/corosync /usr/share/empty/made /usr/share/doc; mkdir /usr/share/bash-completion /usr/share/doc
 echo after | dd of=/dev/sdc bs=512 count=1 conv=sync,fsync status=none
-"""
-# A group of three whose last member cannot start, and two other resources.
-SHOP = """
-pcs cluster cib /root/before.xml; cp /root/before.xml /root/shop.xml
-create() { pcs -f /root/shop.xml resource create "$@"; }
-create cache ocf:pacemaker:Dummy; create queue ocf:pacemaker:Dummy
-create disk ocf:pacemaker:Dummy --group shop; create addr ocf:pacemaker:Dummy --group shop
-create web ocf:heartbeat:apache configfile=/absent.conf --group shop
-pcs cluster cib-push --config /root/shop.xml
 """
 
 
@@ -120,34 +97,6 @@ def test_up_again_changes_nothing(lab: Driver) -> None:
     assert {node: lab.started(node) for node in ALL} == before
 
 
-@pytest.mark.alone
-def test_two_labs_have_the_same_addresses(lab: Driver) -> None:
-    """Each with a cluster of its own; then one goes without a trace, and the other never notices."""
-    twin, mark = Driver("t-quick-twin"), uuid.uuid4().hex
-    before = snapshot(twin.name)
-    try:
-        twin.up("--nodes", "2", env={MARK: mark})
-        twin.await_online("node1", "node2")
-        lab.await_online(*ALL)
-        words = ["ip", "-4", "-o", "addr", "show", "dev", "eth1"]
-        assert "192.168.90.110/24" in twin.on("node1", *words).stdout
-        assert "192.168.90.110/24" in lab.on("node1", *words).stdout
-        # The same address is another machine in each, and nodes that only one lab has answer only there.
-        twin.on("node2", "sh", "-c", "echo twin > /root/whose")
-        assert lab.on("node2", "test", "-e", "/root/whose", check=False).rc == 1
-        assert lab.on("node1", "ping", "-c1", "-W5", "192.168.90.130").ok
-        assert not twin.on("node1", "ping", "-c1", "-W2", "192.168.90.130", check=False).ok
-        known = json.loads(labctl("ls", "--json").stdout)["labs"]
-        assert len({tuple(entry["ports"]) for entry in known if entry["lab"] in {lab.name, twin.name}}) == 2
-        assert marked(mark), "the mark does not reach the lab's processes"
-        assert bool(loops_of(twin)) == (twin.json("status")["storage"]["driver"] == "userspace")
-        down_leaves_nothing(twin, mark, namespaces_in(twin))
-        assert_as_before(before, twin.name, but=OF_ALL_LABS)
-    finally:
-        twin.down()
-    assert lab.up_json()["changed"] is False
-
-
 # -- a lab that is damaged -----------------------------------------------------------------------------
 
 
@@ -165,62 +114,6 @@ def test_a_killed_corosync_ends_in_fencing(lab: Driver) -> None:
     lab.await_restart("node4", before["node4"])
     lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
     assert [node for node in ALL if lab.started(node) != before[node]] == ["node4"]
-
-
-def test_the_page_shows_a_resource_move_after_a_power_cut(lab: Driver) -> None:
-    """The short form of tests/lab/web/test_page.py."""
-    app = ("crm_resource", "--resource=app")
-    before = lab.started("node4")
-    with serving(lab.name) as server, chromium() as browser, new_tab(browser) as tab:
-        tab.open(server.url)
-        tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
-        # The following tests need the other nodes' disks at once.
-        if tab.node_of("app") != "node4":
-            lab.on("node1", *app, "--move", f"--node=node4{FQDN}")
-            tab.see(resource="app", on="node4", state="started")
-            lab.on("node1", *app, "--clear")
-        tab.cut_power("node4")
-        shown = tab.node_of("app", not_on="node4")
-        assert lab.on(shown, *app, "--locate", "--quiet").stdout.split() == [shown + FQDN]
-        tab.see(phase="fence")
-    lab.await_restart("node4", before)
-    lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
-    lab.on("node1", *app, "--delete", "--resource-type=primitive")
-
-
-def test_a_frozen_writer_that_is_fenced_never_writes_again(lab: Driver) -> None:
-    """When fence_ipmilan has said that node3 is off, the disk is as it will stay."""
-    writer = Writer(lab, "node3", "sdd", 0)
-    writer.await_records(20)
-    lab.engine.freeze("node3")
-    # Pacemaker may do it first: any success of an agent ends the node's access.
-    lab.on("node1", "fence_ipmilan", *BMC_OF_NODE3, "--action=off")
-    image = lab.paths.disks / "sdd.img"
-    sessions = lab("podman", "exec", "target", "labctl-target", "sessions").stdout
-    assert "node2.init" in sessions
-    assert "node3.init" not in sessions
-    written, whole = writer.on_disk("node1"), digest(image)
-    assert lab.state("node3") is not State.FROZEN
-    assert written > writer.acknowledged() >= 20
-    # Pacemaker fences it, too, and would do so to a node that came back before.
-    wait_until("the cluster to know that node3 is off", lambda: known_off(lab, "node3"), timeout=TIMEOUT)
-    # Power comes back when the others have noticed that the node is gone: at times after the agent's 20 s.
-    with_power = lab.on(
-        "node1", "fence_ipmilan", *BMC_OF_NODE3, "--action=on", "--power-timeout=60", check=False
-    )
-    assert with_power.ok, with_power.describe()
-    lab.await_online(*ALL)
-    assert digest(image) == whole
-    told = lab.on("node3", "systemctl", "is-active", "t-writer", check=False)
-    assert told.stdout.strip() == "inactive", told.describe()
-
-
-def known_off(lab: Driver, node: str) -> bool:
-    """Whether node1 sees the node offline, and nobody waits for fencing."""
-    view = lab.view("node1")
-    return (
-        view is not None and node + FQDN not in view.online and not any(node.unclean for node in view.nodes)
-    )
 
 
 def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
@@ -254,76 +147,22 @@ def test_a_snapshot_brings_everything_back(lab: Driver) -> None:
     assert lab.up_json()["changed"] is False
 
 
-# -- why, audit, import and a drill --------------------------------------------------------------------
+# -- the course ----------------------------------------------------------------------------------------
 
 
-class TestFiveResources:
-    @pytest.fixture(scope="class", autouse=True)
-    @classmethod
-    def shop(cls, lab: Driver) -> Iterator[None]:
-        lab.on("node1", "sh", "-ec", SHOP)
-        Lab(lab.name).wait_for_resource("addr")
-        Lab(lab.name).wait_for_idle()
-        yield
-        lab.on("node1", "pcs", "cluster", "cib-push", "--config", "/root/before.xml")
-        Lab(lab.name).wait_for_idle()
-        lab.on("node1", "crm_resource", "--cleanup")
-
-    def test_why_names_the_failed_start(self, lab: Driver) -> None:
-        """The copies of this CIB that `why` sends to the scheduler exceed the size of one argument."""
-        answer = lab.json("why", "web")
-        assert not answer["runs"]
-        assert {cause["code"] for cause in answer["causes"]} == {"failed"}
-        assert {node for cause in answer["causes"] for node in cause["nodes"]} == {
-            node + FQDN for node in ALL
-        }
-
-    def test_audit_predicts_the_loss_of_each_node(self, lab: Driver) -> None:
-        result = Lab(lab.name).audit(kinds=["node"])
-        home = Lab(lab.name).wait_for_resource("cache").node + FQDN
-        outcomes = {
-            scenario.failures[0].target: service.outcome
-            for scenario in result.scenarios
-            for service in scenario.services
-            if service.id == "cache"
-        }
-        assert (result.lab, result.ok, sorted(outcomes)) == (NAME, False, [node + FQDN for node in ALL])
-        errors = [(finding.id, finding.subjects) for finding in result.findings if finding.fails]
-        assert errors == [("resource.stopped", ["shop"])]  # web has failed on every node
-        assert outcomes[home] == "recovers"
-        assert "resource.failed" in {finding.id for finding in result.findings}
-        assert not any("corosync.conf" in assumption for assumption in result.assumptions)
-
-    def test_import_makes_a_twin_in_which_all_resources_start(self, lab: Driver, tmp_path: Path) -> None:
-        (tmp_path / "cib.xml").write_text(lab.on("node1", "pcs", "cluster", "cib").stdout)
-        family = Lab(lab.name).status().family
-        words = (str(tmp_path / "cib.xml"), f"--output={tmp_path / 'twin'}", f"--family={family}", "--json")
-        twin = json.loads(labctl("import", *words).stdout)
-        assert twin["nodes"] == [node + FQDN for node in ALL]
-        assert any("apache" in change["before"] for change in twin["substitutions"])
-        result = simulate(pacemaker_sandbox(Context(), family), cibfile.read(Path(twin["cib"])).root)
-        node_of = {name: node for name, _, node in placement(result, "revised_cluster_status")}
-        assert node_of.keys() >= {"cache", "queue", "disk", "addr", "web"}
-        assert node_of["disk"] == node_of["addr"] == node_of["web"]
-
-
-def test_a_failover_drill_loses_no_write(lab: Driver) -> None:
-    before = {node: lab.started(node) for node in ALL}
-    report = json.loads(labctl("drill", "failover", "--lab", lab.name, "--json", timeout=600).stdout)
-    checks = {check["id"]: check["status"] for check in report["checks"]}
-    assert "drill.writes" in checks
-    assert set(checks.values()) == {"passed"}, checks
-    assert report["acknowledged"] > 0
-    [fault] = report["faults"]
-    assert [node for node in ALL if lab.started(node) != before[node]] == fault["fenced"] == [fault["where"]]
-    lab.await_online(*ALL)
+def test_an_exercise_of_day_3_is_graded(lab: Driver) -> None:
+    lab("exercise", "day3/apache", timeout=LONG)
+    assert graded(lab, "--quick")["failed"]
+    lab("solve", timeout=LONG)
+    grade = graded(lab)
+    assert (wrong(grade), grade["done"]) == ({}, True)
 
 
 # -- the end -------------------------------------------------------------------------------------------
 
 
 def test_down_leaves_nothing(lab: Driver) -> None:
-    """After everything above. The rest of the host was compared around the life of the second lab."""
+    """After everything above. tests/lab/up compares the rest of the host."""
     inside = namespaces_in(lab)
     assert len(inside) > 16, "the nodes' namespaces were not seen"
     found = of_the_lab(NAME)

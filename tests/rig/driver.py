@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import signal
 import sys
 from collections.abc import Mapping, Sequence
@@ -28,11 +27,11 @@ from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.status import ClusterView
 from tests.rig.errors import error_codes
 from tests.rig.sharing import PREFIX, Share
+from tests.rig.tiers import FAMILY
 from tests.rig.warm import labctl_warm
 
 ROOT = Path(__file__).parents[2]
 LABCTL = (sys.executable, "-m", "labctl")
-FAMILY = os.environ.get("LABCTL_FAMILY", "auto")
 ALL = ("node1", "node2", "node3", "node4")
 TIMEOUT = 240.0  # s; for any single command or wait, on a slow machine
 FQDN = ".example.com"

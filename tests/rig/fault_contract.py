@@ -1,7 +1,7 @@
 """What every kind of fault does to a lab, and that nothing of it is left.
 
-tests/lab/faults/test_fault_kinds.py takes these tests for containers, tests/machines/test_fault_kinds.py for virtual
-machines: each brings the fixture `main`, a whole lab.
+tests/lab/faults/test_fault_kinds.py takes these tests for containers, tests/machines/test_fault_kinds.py
+for virtual machines: each brings the fixture `main`, a healthy lab.
 """
 
 from __future__ import annotations
@@ -172,12 +172,17 @@ def test_a_node_crashes(lab: Driver) -> None:
     lab.await_restart("node2", before)
 
 
-def test_a_frozen_node_is_fenced_and_that_ends_the_fault(lab: Driver) -> None:
-    before = lab.started("node3")
-    inject(lab, "freeze", "node3")
-    assert lab.state("node3") is State.FROZEN
-    lab.await_restart("node3", before)
+@pytest.mark.parametrize("is_dc", [False, True], ids=["member", "dc"])
+def test_a_frozen_node_is_fenced_and_that_ends_the_fault(lab: Driver, is_dc: bool) -> None:
+    dc = lab.await_online(*nodes(lab)).dc
+    before = {node: lab.started(node) for node in nodes(lab)}
+    frozen = next(node for node in before if (node + FQDN == dc) == is_dc)
+    inject(lab, "freeze", frozen)
+    assert lab.state(frozen) is State.FROZEN
+    lab.await_restart(frozen, before[frozen])
     wait_until("the fault to be over", lambda: not active(lab.paths), timeout=lab.timeout)
+    lab.await_online(*before)
+    assert [node for node in before if lab.started(node) != before[node]] == [frozen]
 
 
 def test_a_bmc_does_not_answer(lab: Driver) -> None:

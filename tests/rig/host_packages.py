@@ -8,6 +8,7 @@ import shlex
 import shutil
 
 import pytest
+from xdist import get_xdist_worker_id
 
 from labctl.base.errors import LabError
 from labctl.base.run import python_module, run
@@ -29,7 +30,7 @@ def pytest_addoption(parser):
 def pytest_collection_finish(session):
     """xdist starts no test until each worker has passed this hook, so one of them suffices."""
     option = session.config.option
-    is_first_worker = os.environ.get("PYTEST_XDIST_WORKER", "gw0") == "gw0"
+    is_first_worker = get_xdist_worker_id(session) in {"master", "gw0"}
     if option.install_packages and is_first_worker and not option.collectonly:
         install({group for item in session.items for group in needed_groups(item)})
 

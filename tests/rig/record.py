@@ -12,9 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.rig.driver import FAMILY
 from tests.rig.releases import DIRTY, PREVIOUS, commits_since_release, current_commit
-from tests.rig.tiers import is_slow
+from tests.rig.tiers import FAMILY, is_slow
 
 FAILURE_CHARACTERS = 8000  # pytest itself shows a failure only at the end of the run
 KEYS = {"test", "outcome", "commit", "family"}

@@ -1,7 +1,7 @@
 """Which tests a run takes, in which order, and in how many processes.
 
 Without arguments it takes the quick tests; a path, -k or -m select from all tests. xdist hands whole files to
-two processes, in the order of the collection.
+its processes, in the order of the collection.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ from tests.rig.releases import SEED
 from tests.rig.tiers import QUICK, RELEASE, TESTS, add_markers
 
 PROCESSES = 2
+# The quick tests have only one lab, and it and many unit tests spend most of their time waiting.
+QUICK_PROCESSES = 3
 # With these options, a run takes fewer tests than its directories have, or does not run them.
 NARROWING = ("keyword", "markexpr", "deselect", "ignore", "ignore_glob", "lf", "stepwise", "setuponly")
 
@@ -24,24 +26,25 @@ def pytest_addoption(parser):
     group = parser.getgroup("labctl")
     group.addoption("--release", action="store_true", help="run the quick tests and all of tests/lab")
     group.addoption("--all", action="store_true", help="run every test")
-    group.addoption("--resume", action="store_true", help="omit slow tests that passed since the last release")
+    group.addoption("--resume", action="store_true", help="omit slow tests that passed since the release")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config):
     option = config.option
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
+    is_quick = not (has_paths or option.release or option.all or option.keyword or option.markexpr)
     if option.release:
         if has_paths or option.all or option.setupplan or any(getattr(option, name) for name in NARROWING):
             raise pytest.UsageError("a release takes all its tests; run a part with ./lab test AREA or PATH")
         config.args = [str(TESTS / folder) for folder in RELEASE]
-    elif not (has_paths or option.all or option.keyword or option.markexpr):
+    elif is_quick:
         config.args = [str(TESTS / folder) for folder in QUICK]
     if hasattr(config, "workerinput"):
         return
     is_one_file = len(config.args) == 1 and ".py" in config.args[0]
     if option.numprocesses is None and not (is_one_file or option.usepdb):
-        option.numprocesses = PROCESSES
+        option.numprocesses = QUICK_PROCESSES if is_quick else PROCESSES
     if option.numprocesses:
         option.dist, option.loadscopereorder = "loadfile", False
     if not (option.collectonly or option.help):

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 TESTS = Path(__file__).parents[1]
+FAMILY = os.environ.get("LABCTL_FAMILY", "auto")
 SKIP = "LABCTL_SKIP_LAB_TESTS"
 WITHOUT_A_LAB = ("lint", "unit")
 QUICK = (*WITHOUT_A_LAB, "quick")

@@ -5,10 +5,8 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import platform
 import re
 import select
-import shutil
 import signal
 import subprocess
 import sys
@@ -188,3 +186,8 @@ class Terminal:
         found = self.until(lambda: re.search(pattern, without_colours(self.output.decode(errors="replace"))))
         self.output = b""
         return found
+
+
+def healthy(state):
+    """For a state of the event socket."""
+    return state["health"] == "up" and not state["busy"]

@@ -9,39 +9,10 @@ import pytest
 
 from labctl import Lab
 from labctl.base.wait import wait_until
-from labctl.lab.down import labs
-from tests.rig.driver import FAMILY, TIMEOUT, Driver
-from tests.rig.suite import Suite
+from tests.rig.driver import FAMILY, TIMEOUT
+from tests.rig.suite import HEAD, TWO_WRITERS, suite_labs
 
-pytestmark = pytest.mark.minutes(5)
-
-HEAD = """
-        import pathlib, time, pytest
-        pytestmark = pytest.mark.lab(nodes=2, until="nodes", storage="none")
-
-        def has(lab, path):
-            return lab.node("node1").run("test", "-e", path, check=False).ok
-"""
-TWO_WRITERS = """
-        @pytest.mark.parametrize("number", [1, 2])
-        def test_write(lab, number):
-            pathlib.Path(f"lab-{number}").write_text(lab.name)
-            assert not has(lab, "/root/written")
-            lab.node("node1").run("touch", "/root/written")
-"""
-
-
-def suite_labs():
-    return [name for name in labs() if name.startswith("t-suite-")]
-
-
-@pytest.fixture
-def suite(image, tmp_path):
-    yield Suite(tmp_path)
-    left = suite_labs()
-    for name in left:
-        Driver(name).down()
-    assert left == []
+pytestmark = pytest.mark.minutes(4)
 
 
 def test_each_test_starts_from_the_state_that_it_asks_for(suite):
@@ -153,19 +124,6 @@ def test_a_cib_reset_is_not_enough_for_the_end_of_a_run_on_an_existing_lab(suite
     with Lab.up("t-mine", nodes=2, until="nodes", storage="none", family=FAMILY, snapshot=False) as mine:
         suite.passes("--lab-use", mine.name)
         mine.node("node1").run("test", "!", "-e", "/root/written")
-
-
-@pytest.mark.alone
-def test_each_worker_has_its_own_lab_and_keep_names_them(suite):
-    suite.write("test_it.py", HEAD + TWO_WRITERS)
-    result = suite.run("-n", "2", "--lab-keep")
-    assert result.ok, result.stdout
-    kept = sorted(path.read_text() for path in suite.directory.glob("lab-*"))
-    assert suite_labs() == kept
-    for name in kept:
-        assert f"labctl down --lab {name}" in result.stdout
-        Lab.open(name).node("node1").run("test", "-e", "/root/written")
-        Lab.open(name).down()
 
 
 def test_an_existing_lab_is_restored_and_never_removed(suite):

@@ -104,16 +104,16 @@ class Twin:
         )
 
 
-def test_operations_devices_and_a_remote_node(make_lab, tmp_path):
+def test_operations_devices_a_remote_node_and_the_quorum_device(make_lab, tmp_path):
     resources = [
         primitive("pdu", "stonith:fence_apc", pcmk_host_list="oak elm far"),
         primitive("keys", "stonith:fence_apc", pcmk_host_list="oak"),
         service("far", "INFINITY", "ocf:pacemaker:remote"),
         service("once", 1, start="stop"),
         f'<group id="stack">{service("held", monitor="ignore", stop="block")}{service("top")}</group>',
-        *map(service, ["guarded", "edge", "local"]),
+        *map(service, ["guarded", "edge", "local", "web"]),
     ]
-    constraints = only_on(edge="far", local="elm", far="oak", stack="oak", guarded="oak")
+    constraints = only_on(edge="far", local="elm", far="oak", stack="oak", guarded="oak", web="oak")
     constraints += '<rsc_order id="keys-first" first="keys" then="guarded"/>'
     constraints += '<rsc_location id="once-oak" rsc="once" node="oak" score="10"/>'
     (tmp_path / "cib.xml").write_text(cib("".join(resources), nodes("oak", "elm"), constraints))
@@ -128,14 +128,11 @@ def test_operations_devices_and_a_remote_node(make_lab, tmp_path):
     twin.run(found["node:far"].reproduce[2:])
     twin.lab.wait_for_resource("edge", state="stopped")
 
-
-def test_a_node_and_the_quorum_device(make_lab, tmp_path):
-    resources = primitive("pdu", "stonith:fence_apc", pcmk_host_list="oak elm") + service("web")
-    (tmp_path / "cib.xml").write_text(cib(resources, nodes("oak", "elm"), only_on(web="oak")))
-    (tmp_path / "corosync.conf").write_text(corosync_conf({"oak": 1, "elm": 1}, QUORUM_DEVICE))
+    twin.lab.power("on", "elm")
+    twin.lab.wait_for_node("elm")
+    twin.lab.wait_for_resource("web")
     key = "node:elm+quorum-device:qnetd"
-    finding = findings(tmp_path, [key], depth=2)[key]
-    Twin(make_lab("t-reproduce").name, tmp_path, finding, ["oak", "elm"]).reproduce(finding)
+    twin.reproduce(findings(tmp_path, [key], depth=2)[key], ["web"])
 
 
 def test_splits_and_pairs_with_an_offline_node_and_a_fail_count(make_lab, tmp_path):

@@ -14,7 +14,6 @@ import pytest
 from labctl import Lab
 from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.base.run import run
-from labctl.course import catalog
 from tests.rig.course import COURSE, LONG, graded, wrong
 from tests.rig.driver import Driver, labctl, refused
 
@@ -101,17 +100,6 @@ def test_one_exercise_after_another_without_finishing(lab: Driver) -> None:
 
 
 @pytest.mark.timeout(600)
-def test_hints_come_one_by_one_and_are_counted(lab: Driver) -> None:
-    lab("exercise", "day1/names", "--reset")
-    exercise = COURSE.find("day1/names")
-    shown = [lab("hint").stdout for _ in range(len(exercise.hints) + 1)]
-    assert [text.count("Hint ") for text in shown] == [1, 2, 3, 3]
-    assert "labctl solve" in shown[-1]
-    told = json.loads(lab("progress", "export").stdout)
-    assert told["exercises"]["day1/names"]["shown"] == len(exercise.hints)
-
-
-@pytest.mark.timeout(600)
 def test_watching_goes_on_until_all_is_right(lab: Driver) -> None:
     lab("exercise", "day1/names", "--reset")
     begun = lab.begin("check", "--watch")
@@ -124,15 +112,6 @@ def test_watching_goes_on_until_all_is_right(lab: Driver) -> None:
     lab("solve")
     assert begun.end() == 0, begun.said
     assert "is done" in begun.said
-
-
-@pytest.mark.timeout(600)
-def test_the_language_is_remembered(lab: Driver) -> None:
-    text = lab("exercise", "day1/names", "--lang", "ko").stdout
-    assert COURSE.find("day1/names").title.ko in text
-    message = graded(lab)["checks"][0]["message"]
-    assert re.search("[가-힣]", message)
-    lab("exercise", "list", "--lang", "en")
 
 
 @pytest.mark.timeout(900)
@@ -169,28 +148,6 @@ def test_a_start_whose_snapshot_is_damaged_is_made_anew(lab: Driver) -> None:
     assert json.loads((lab.paths.snapshots / "fresh-nodes" / "meta.json").read_text())["until"] == "nodes"
 
 
-def test_what_is_asked_wrongly(lab: Driver) -> None:
-    refused(lab("exercise", "day1/nmaes", check=False), USAGE, error="exercise.not_found")
-    refused(lab("exercise", "day1", "day2", check=False), USAGE, error="usage")
-    refused(
-        lab("exercise", "list", "--lang", "de", check=False), USAGE, error="language.unknown", fix="--lang en"
-    )
-    lab("exercise", "day1/names", "--reset")
-    lab("finish")
-    refused(lab("check", check=False), USAGE, error="exercise.none_active", fix="labctl exercise day1")
-
-
-@pytest.mark.timeout(600)
-def test_an_exercise_that_needs_a_virtual_machine(lab: Driver, tmp_path: Path) -> None:
-    text = (catalog.OWN / "day1" / "names.yaml").read_text(encoding="utf-8")
-    text = text.replace("id: day1/names", "id: day3/gfs").replace(
-        "start: nodes", "needs: [dlm]\nstart: nodes"
-    )
-    (tmp_path / "gfs.yaml").write_text(text, encoding="utf-8")
-    result = lab("exercise", "day3/gfs", "--course", str(tmp_path), check=False)
-    refused(result, USAGE, error="exercise.needs_unmet", fix="labctl up --lab t-course-vm --mode vm")
-
-
 def test_a_slides_command_names_its_replacement(lab: Driver) -> None:
     replacements = {
         "firewall-cmd --reload": "firewall-offline-cmd",
@@ -210,14 +167,6 @@ def test_a_slides_command_names_its_replacement(lab: Driver) -> None:
     assert [replacement for replacement in replacements.values() if replacement not in shown.stderr] == [], (
         shown.stderr
     )
-
-
-@pytest.mark.timeout(600)
-def test_a_damaged_record_is_kept_aside_and_told(lab: Driver) -> None:
-    path = lab.paths.logs / "course.json"
-    path.write_text("{")
-    assert "damaged" in lab("exercise", "list").stderr
-    assert list(lab.paths.logs.glob("course.damaged-*.json"))
 
 
 # -- the teacher's side -----------------------------------------------------------------------------

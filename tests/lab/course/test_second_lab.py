@@ -2,33 +2,29 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 
 import pytest
 from playwright.sync_api import expect
 
-from labctl import Context
+from labctl import Context, Lab
 from labctl.api.course import students
 from labctl.base.errors import USAGE
 from labctl.base.run import RunResult, run
 from tests.rig.course import COURSE, LONG, graded, wrong
 from tests.rig.driver import LABCTL, ROOT, Driver, refused
-from tests.rig.web import serving
+from tests.rig.web import Client, serving
 
 pytestmark = [pytest.mark.alone, pytest.mark.minutes(4)]
 
 
-@pytest.fixture
-def lab(make_lab):
-    home = make_lab("t-home")
-    home.up()
-    return home
-
-
-@pytest.fixture
-def server(lab):
-    with serving(lab.name) as client:
-        yield client
+@pytest.fixture(scope="module")
+def lab(image):
+    home = Driver("t-home")
+    home.up("--nodes", "3")
+    yield home
+    home.down()
 
 
 def on_a_terminal(lab: Driver, words: list[str], typed: str) -> RunResult:
@@ -62,19 +58,46 @@ def test_an_exercise_continues_in_a_second_lab(lab: Driver, monkeypatch: pytest.
         students.delete(Context(), second.name)
 
 
-def test_an_exercise_that_needs_another_lab_continues_there(lab, make_lab, server, tab):
-    tab.open(server.url)
-    other = make_lab(f"{lab.name}-qdevice")
-    tab.choose_exercise("day2/qdevice")
-    tab.see(dialog="course.continue")
-    tab.assert_accessible()
-    tab.agree("exercise day2/qdevice --yes")
-    expect(tab.page.locator("select.lab")).to_have_value(other.name, timeout=1_200_000)
-    tab.see(assignment="day2/qdevice")
-    tab.run("qdevice", "test $(hostname -s) = qdevice")
+def test_an_exercise_continues_on_the_page_and_is_solved_in_the_labctl_terminal(lab, make_lab, tab):
+    """day1/snapshot needs a fourth node, and commands on the host."""
+    name = "day1/snapshot"
+    other = make_lab(Lab(lab.name).course().offer(name).lab).name
+    with serving(lab.name) as home:
+        tab.open(home.url)
+        with home.events() as events:
+            refusal = events.finished(home.start("course.start", name=name))
+            assert refusal["error"]["code"] == "exercise.needs_unmet"
+            tab.choose_exercise(name)
+            tab.see(dialog="course.continue")
+            tab.assert_accessible()
+            tab.agree(f"exercise {name} --yes")
+            expect(tab.page.locator("select.lab")).to_have_value(other, timeout=1_200_000)
+            events.until("course", lambda course: course["lab"] == other)
+        assert home.get("/api/session")["labs"] == [lab.name, other]
+        tab.see(assignment=name)
+        tab.run("node4", "test $(hostname -s) = node4")
 
-    tab.page.select_option("select.lab", lab.name)
-    tab.see(do="open-lab")
-    assert tab.find(node="qdevice").count() == 0
-    tab.press("open-lab")
-    tab.see(node="qdevice")
+        tab.page.select_option("select.lab", lab.name)
+        tab.see(do="open-lab")
+        assert tab.find(node="node4").count() == 0
+        tab.press("open-lab")
+        tab.see(node="node4")
+        solve_in_the_labctl_terminal(Client(home.url, other), name)
+
+
+def solve_in_the_labctl_terminal(client, name):
+    with client.events() as events, client.terminal("_labctl") as prompt:
+        course = events.until("course", lambda course: course["marks"])
+        assert (course["active"], course["passed"], course["marks"]["ok"]) == (name, False, False)
+        assert events.run("course.hint")["hints"] == client.get("course/hints")["hints"] != []
+        for step in events.run("course.solve")["steps"]:
+            prompt.expect(f"{client.lab}> $")
+            on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
+            prompt.type(f"{on_node}{step['command'].strip()}\r")
+        prompt.expect(f"{client.lab}> $")
+        events.until("course", lambda course: course["marks"]["ok"])
+        events.socket.send(json.dumps({"type": "language", "language": "ko"}))
+        events.until("course", lambda course: not course["marks"]["tasks"][0]["text"].isascii())
+        prompt.type("./lab check\r")
+        prompt.expect("[가-힣]")
+        events.until("course", lambda course: course["passed"])

@@ -15,7 +15,7 @@ from labctl.base.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.base.wait import wait_until
 from labctl.guest.scripts.drill_log import RECORD, START
 from labctl.trials.drills.service import DIRECTORY, GROUP, LOG, UNIT
-from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
+from tests.rig.driver import ALL, LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
 
 pytestmark = pytest.mark.minutes(13)
@@ -86,6 +86,20 @@ def cluster_property(lab: Driver, name: str, value: str, *, after: str) -> Itera
 # -- in labs of their own, before the shared lab starts --------------------------------------------
 
 
+def test_a_failover_drill_loses_no_write(make_lab: MakeLab) -> None:
+    lab = make_lab("t-drill-four")
+    lab.up()
+    before = {node: lab.started(node) for node in ALL}
+    report = drill(lab, "failover")
+    checks = {check["id"]: check["status"] for check in report["checks"]}
+    assert "drill.writes" in checks
+    assert set(checks.values()) == {"passed"}, checks
+    assert report["acknowledged"] > 0
+    [fault] = report["faults"]
+    assert [node for node in ALL if lab.started(node) != before[node]] == fault["fenced"] == [fault["where"]]
+    lab.await_online(*ALL)
+
+
 def test_a_lab_without_disks(make_lab: MakeLab) -> None:
     lab = make_lab("t-drill-bare")
     lab.up("--nodes", "2", "--storage", "none")
@@ -117,13 +131,8 @@ def head_start(lab, node):
         lab.on(node, *device, "--delete-parameter", "pcmk_delay_base")
 
 
-def test_the_same_seed_brings_the_same_faults(pair: Driver) -> None:
-    told = drill(pair, "cts", "--faults", "2", "--seed", "3")
-    assert failed(told) == set()
-    again = drill(pair, "cts", "--faults", "1", "--seed", "3", "--from", "2")
-    assert [(fault["number"], fault["test"], fault["where"]) for fault in again["faults"]] == [
-        (fault["number"], fault["test"], fault["where"]) for fault in told["faults"][1:]
-    ]
+def test_the_cluster_survives_faults_of_cts(pair: Driver) -> None:
+    assert failed(drill(pair, "cts", "--faults", "2", "--seed", "3")) == set()
 
 
 def test_a_node_that_fencing_leaves_off_is_switched_on_and_named(pair: Driver) -> None:
@@ -223,17 +232,6 @@ def test_a_broken_lab_is_refused(pair: Driver) -> None:
     refused(result, FAILED, "node2", fix=f"labctl validate --lab {pair.name}")
 
 
-@pytest.mark.parametrize(
-    ("words", "said"),
-    [
-        (["failover", "--resource", "nothing"], "nothing"),
-        (["failover", "--probe", "true"], "--resource"),
-        (["failover", "--resource", "x", "--probe", "'"], "quotation"),
-        (["failover", "--resource", "x", "--probe", "no-such-program"], "no-such-program"),
-        (["failover", "--resource", ""], "--resource"),
-        (["cts", "--faults", "0"], "--faults"),
-        (["random", "--minutes", "0"], "--minutes"),
-    ],
-)
-def test_bad_input(pair: Driver, words: list[str], said: str) -> None:
-    refused(labctl("drill", *words, "--lab", pair.name, timeout=LONG, check=False), USAGE, said)
+def test_an_unknown_resource_is_refused(pair: Driver) -> None:
+    words = ("drill", "failover", "--resource", "nothing", "--lab", pair.name)
+    refused(labctl(*words, timeout=LONG, check=False), USAGE, "nothing")

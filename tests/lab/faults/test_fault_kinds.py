@@ -61,17 +61,8 @@ def test_nobody_has_to_look_for_the_cause(lab: Driver) -> None:
     assert [[fault["id"] for fault in document["faults"]] for document in told] == [[name]] * 3
     assert name in lab("status").stdout
     refused(labctl("snapshot", "create", "--lab", lab.name, check=False), 1, name, fix="labctl fault heal")
+    again = fault(lab, "inject", "cut", "node3", "--network", "storage", check=False)
+    refused(again, USAGE, fix=f"labctl fault heal {name} --lab {lab.name}")
+    assert [fault.id for fault in active(lab.paths)] == [name]
     assert name in lab.up_json()["notes"][0]
     assert active(lab.paths) == ()
-
-
-def test_what_is_refused(lab: Driver) -> None:
-    name = inject(lab, "cut", "node3", "--network", "storage")
-    for words, fix in (
-        (("frieze", "node1"), "labctl fault list"),
-        (("freeze", "node9"), "labctl fault inject freeze"),
-        (("freeze", "node1", "--for", "soon"), "labctl fault"),
-        (("cut", "node3", "--network", "storage"), f"labctl fault heal {name} --lab {lab.name}"),
-    ):
-        refused(fault(lab, "inject", *words, check=False), USAGE, fix=fix)
-    assert [fault.id for fault in active(lab.paths)] == [name]

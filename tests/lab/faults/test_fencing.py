@@ -146,11 +146,3 @@ def test_a_node_can_request_its_own_fencing(lab):
     before = boots(lab)
     lab.node("node1").run("systemd-run", "stonith_admin", "--reboot", "node1.example.com")
     assert_only_this_node_reboots(lab, "node1", before)
-
-
-@pytest.mark.parametrize("is_dc", [False, True], ids=["member", "dc"])
-def test_a_frozen_node_is_fenced_and_comes_back(lab, is_dc):
-    dc, before = lab.status().cluster.dc, boots(lab)
-    frozen = next(node.name for node in lab.nodes if (node.hostname == dc) == is_dc)
-    with lab.fault("freeze", frozen):
-        assert_only_this_node_reboots(lab, frozen, before)

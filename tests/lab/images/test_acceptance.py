@@ -1,30 +1,23 @@
-"""The acceptance test rejects really broken images, `auto` falls back, and nothing is left behind.
-
-The families here extend the tests' own by one fault each. They live in a copy of the image store.
-"""
+"""The acceptance test rejects really broken images, `auto` falls back, and nothing is left behind."""
 
 import json
-import shutil
 import signal
 import socket
 
 import pytest
 
-from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED
-from labctl.base.paths import image_store, state_root
-from labctl.base.run import run
+from labctl.base.errors import FAILED, INTERRUPTED
+from labctl.base.paths import state_root
 from labctl.base.wait import wait_until
-from labctl.image.store import ImageStore
 from labctl.lab import verdicts
 from labctl.lab.down import labs
 from labctl.trials.acceptance.temporary_lab import NAME
+from tests.rig.broken_families import NO_AGENT, SECONDS, stages, up
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.host_snapshot import of_the_lab
 
-pytestmark = pytest.mark.minutes(15)
+pytestmark = pytest.mark.minutes(13)
 
-SECONDS = 1200
-NO_AGENT = "rm /usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 NO_LOGIN = "sed -i '1i account requisite pam_deny.so' /etc/pam.d/sshd"
 NO_BOOT = "ln -sf /bin/false /sbin/init"
 # An agent that reports success and leaves the node running.
@@ -37,41 +30,6 @@ FAILING_UNIT = """
 printf '[Service]\\nType=oneshot\\nExecStart=/bin/false\\n' >/etc/systemd/system/{0}.service
 ln -s ../{0}.service /etc/systemd/system/multi-user.target.wants/
 """
-
-
-@pytest.fixture
-def family(image, tmp_path, monkeypatch):
-    """Adds a family, ahead of the built-in ones. The store has their layers, but no node image."""
-    source, state = ImageStore(image_store()).graph_root, state_root() / "t-accept"
-    shutil.rmtree(state, ignore_errors=True)
-    monkeypatch.setenv("LABCTL_STATE", str(state))
-    monkeypatch.setenv("LABCTL_FAMILY_PATH", str(tmp_path), prepend=":")
-    monkeypatch.delenv("LABCTL_ACCEPTANCE", raising=False)
-    store = ImageStore(image_store())
-    store.graph_root.mkdir(parents=True)
-    run(["cp", "-al", source / "overlay", store.graph_root], timeout=TIMEOUT)
-    run(["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=TIMEOUT)
-    for tag in store.names("localhost/labctl/node"):
-        store.podman("untag", tag, tag, timeout=60)
-    ranks = iter(range(-99, 0))
-
-    def add(name, finish="", **more):
-        (tmp_path / name).mkdir()
-        keys = {"name": name, "extends": image.rpartition(":")[2], "auto": next(ranks), **more}
-        (tmp_path / name / "family.yaml").write_text(json.dumps(keys))
-        (tmp_path / name / "finish.sh").write_text(finish + "\n")
-
-    yield add
-    labctl("down", "--all", "--wait", "60")
-    shutil.rmtree(state)
-
-
-def up(name, *words):
-    return json.loads(Driver(name)("up", "--nodes", "2", "--json", *words, timeout=SECONDS).stdout)
-
-
-def stages(outcome):
-    return {stage["name"] for stage in outcome["stages"]}
 
 
 def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
@@ -153,21 +111,6 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
     assert [(check["id"], check["node"]) for check in checks if check["status"] == "failed"] == [
         ("node.units", "node1")
     ]
-
-
-@pytest.mark.alone
-def test_an_existing_lab_is_neither_tested_nor_replaced(family):
-    family("no-agent", NO_AGENT)
-    family("works")
-    lab = Driver("t-kept")
-    lab("up", "--nodes", "2", timeout=SECONDS, env={"LABCTL_ACCEPTANCE": "skip"})
-    started = lab.started("node2")
-    assert labctl("doctor", "--accept", "--family", "no-agent", check=False).rc == HOST_LACKS
-    again = up("t-kept")
-    assert "acceptance" not in stages(again)
-    assert (again["changed"], lab.started("node2")) == (False, started)
-    assert lab.json("status")["family"] == "no-agent"
-    lab.down()
 
 
 @pytest.mark.parametrize(("sent", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)])

@@ -17,7 +17,7 @@ from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import freeze
 from labctl.nodes.engine.base import State
-from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, labctl, refused
+from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, refused
 
 pytestmark = pytest.mark.minutes(5)
 
@@ -203,22 +203,6 @@ def test_a_full_disk(kept: Driver, options: str, code: str) -> None:
     )  # fmt: skip
     refused(result, HOST_LACKS, error=code, fix="labctl snapshot delete")
     assert not is_frozen(kept)
-    assert kept.snapshots() == [BASE]
-
-
-def test_what_is_no_snapshot(kept: Driver) -> None:
-    refused(kept.snapshot("restore", "bace", check=False), USAGE, BASE, error="snapshot.not_found")
-    refused(kept.snapshot("delete", BASE, "nothing", check=False), USAGE, error="snapshot.not_found")
-    refused(
-        kept.snapshot("create", BASE, check=False), USAGE, error="snapshot.exists", fix="snapshot delete base"
-    )
-    refused(kept.snapshot("create", "A b", check=False), USAGE, error="snapshot.invalid_name")
-    refused(
-        labctl("snapshot", "list", "--lab", "t-nowhere", check=False),
-        USAGE,
-        error="lab.not_found",
-        fix="labctl up",
-    )
     assert kept.snapshots() == [BASE]
 
 

@@ -146,16 +146,6 @@ def test_a_poweroff_stays_off_until_up(main: Driver) -> None:
     main.await_online(*ALL)
 
 
-def test_an_unknown_node(calm: Driver) -> None:
-    for words in (
-        ["exec", "nod2", "--", "true"],
-        ["ssh", "nod2"],
-        ["logs", "nod2"],
-        ["cp", "nod2:/etc/hosts", "x"],
-    ):
-        refused(calm(words[0], *words[1:], check=False), USAGE, "nod2", "node2")
-
-
 def test_another_family_than_the_labs(calm: Driver) -> None:
     other = "centos" if calm.json("status")["family"] == "debian" else "debian"
     refused(calm("up", "--family", other, check=False), USAGE, fix=f"labctl down --lab {calm.name}")

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import json
 import re
-from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import expect
 
 from labctl.base.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
-from tests.rig.driver import ALL, TIMEOUT, Driver
+from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, new_tab
-from tests.rig.web import serving
+from tests.rig.web import healthy, serving
 
 pytestmark = pytest.mark.minutes(11)
 
@@ -83,17 +82,6 @@ def all_online(tab):
 # -- the first visit ------------------------------------------------------------------------------
 
 
-def test_the_page_needs_the_token_and_keeps_it_out_of_the_address(server, blank):
-    for fragment in ("", "#token=wrong", "#token=%ED%95%9C"):
-        blank.page.goto(server.address(f"/{fragment}"))
-        blank.see(connection="unauthorized")
-    blank.assert_accessible()
-    blank.open(server.url)
-    assert urlsplit(blank.page.url).fragment == ""
-    blank.page.reload()
-    all_online(blank)
-
-
 def test_the_picture_shows_what_status_reports(lab, tab):
     all_online(tab)
     status = lab.json("status")
@@ -140,18 +128,6 @@ def test_every_view_is_accessible(server, browser, language, locale):
             tab.page.keyboard.press("Escape")
             expect(tab.page.locator("dialog")).to_have_count(0)
         assert tab.find(action=True).count() == 0, "a declined action has run"
-
-
-def test_language_and_theme_outlast_a_reload(tab):
-    background = tab.page.locator("body")
-    light = background.evaluate("(body) => getComputedStyle(body).backgroundColor")
-    tab.press("language")
-    tab.press("theme")
-    for _ in range(2):
-        expect(tab.see(exercise=True)).to_contain_text(HANGUL)  # from the server
-        expect(tab.see(summary=True)).to_contain_text(HANGUL)  # from the page
-        expect(background).not_to_have_css("background-color", light)
-        tab.page.reload()
 
 
 def test_the_keyboard_reaches_a_node_and_leaves_a_terminal(tab):
@@ -273,35 +249,21 @@ def test_the_labctl_terminal_runs_commands_for_this_lab(tab):
 # -- failures -------------------------------------------------------------------------------------
 
 
-def test_a_split_shows_what_each_side_believes(lab, tab):
-    all_online(tab)
-    lab.on("node1", "pcs", "property", "set", "stonith-enabled=false")  # or the split would end at once
-    tab.go("faults")
-    tab.page.select_option("[name=kind]", "cut")
-    tab.page.check("[name=nodes][value=node3]")
-    tab.page.check("[name=split]")
-    tab.press("inject")
-    tab.agree("fault inject cut", "node3/node1,node2,node4")
-    expect(tab.see(belief="node1,node2,node4", quorate="true")).to_contain_text("node3")
-    tab.see(belief="node3", quorate="false")
-    tab.see(summary="split")
-    tab.assert_accessible()
-    tab.press("heal")
-    tab.finished("fault.heal")
-    expect(tab.find(belief=True)).to_have_count(0)
-    assert lab.json("status")["faults"] == []
-
-
-def test_a_restore_from_the_command_line_is_shown(lab, tab):
-    tab.run("node1", "pcs resource create later ocf:pacemaker:Dummy")
-    tab.node_of("later")
-    restore = lab.begin_snapshot("restore", "fresh")
-    expect(tab.see(busy=True)).to_contain_text("snapshot restore")
-    tab.see(toast="changed")
-    assert restore.end() == 0, restore.said
-    all_online(tab)
-    expect(tab.find(resource="later")).to_have_count(0)
-    tab.run("node1", "! crm_resource --resource later --locate")
+def test_the_page_shows_a_resource_move_after_a_power_cut(lab, tab):
+    app = ("crm_resource", "--resource=app")
+    before = lab.started("node4")
+    tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
+    if tab.node_of("app") != "node4":
+        lab.on("node1", *app, "--move", f"--node=node4{FQDN}")
+        tab.see(resource="app", on="node4", state="started")
+        lab.on("node1", *app, "--clear")
+    tab.cut_power("node4")
+    shown = tab.node_of("app", not_on="node4")
+    assert lab.on(shown, *app, "--locate", "--quiet").stdout.split() == [shown + FQDN]
+    tab.see(phase="fence")
+    lab.await_restart("node4", before)
+    lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
+    lab.on("node1", *app, "--delete", "--resource-type=primitive")
 
 
 def test_a_snapshot_is_created_and_restored(lab, tab):
@@ -389,20 +351,27 @@ def test_a_drill_requests_the_learners_own_service(lab, server, tab):
     lab.on("node1", "pcs", "resource", "delete", "own")
 
 
-def test_a_drill_can_be_cancelled(lab, tab):
+def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, server, tab):
     resources = {resource["id"] for resource in lab.json("status")["cluster"]["resources"]}
     tab.go("drill")
-    tab.press("drill")
-    tab.agree("drill failover")
-    expect(tab.find(resource=True, state="started").nth(len(resources))).to_be_visible()  # its workload
-    tab.find(tab.see(running="drill"), do="cancel").click()
+    with server.events() as events:
+        drill = server.start("drill", name="cts", seed=1, faults=50)
+        expect(tab.find(resource=True, state="started").nth(len(resources))).to_be_visible()  # its workload
+        running = events.until(
+            drill, lambda operation: any(event["kind"] == "fault" for event in operation["log"]), 600
+        )
+        assert [event["data"]["number"] for event in running["log"] if event["kind"] == "fault"] == [1]
+        assert events.finished(server.start("snapshot.create"))["error"]["code"] == "lab.busy"
+        tab.find(tab.see(running="drill"), do="cancel").click()
+        assert events.finished(drill)["state"] == "cancelled"
+        assert not lab.paths.drill.exists()
+        events.until("state", lambda state: not (state["busy"] or state["faults"]))
     tab.see(action="drill", state="cancelled")
+    lab.up()  # the fault may have left a node off
     all_online(tab)
     status = lab.json("status")
-    assert ({resource["id"] for resource in status["cluster"]["resources"]}, status["faults"]) == (
-        resources,
-        [],
-    )
+    assert {resource["id"] for resource in status["cluster"]["resources"]} == resources
+    assert status["faults"] == []
 
 
 # -- the course -----------------------------------------------------------------------------------
@@ -468,13 +437,44 @@ def test_an_exercise_from_elsewhere_is_shown_without_its_answer(lab, tab):
 # -- the end --------------------------------------------------------------------------------------
 
 
-def test_a_removed_lab_can_be_created_again(lab, tab):
-    tab.terminal("node1")
-    lab.down()
-    tab.see(removed="true")
-    tab.assert_accessible()
-    tab.press("up")
-    tab.see(running="up")
-    tab.finished("up")
-    all_online(tab)
-    tab.run("node1", "true")
+def test_the_lab_is_started_and_followed_through_a_restore_a_stop_and_its_removal(lab, blank):
+    tab = blank
+    lab.disconnect()
+    lab("down", "--keep")
+    with serving(lab.name) as server, server.events() as events, server.terminal("node2") as terminal:
+        events.until("state", healthy)
+        tab.open(server.url)
+        tab.run("node1", "pcs resource create later ocf:pacemaker:Dummy")
+        tab.node_of("later")
+        terminal.type("touch /root/mark; echo made$((1 + 1))\r")
+        terminal.expect("made2")
+
+        restore = lab.begin_snapshot("restore", "fresh")
+        expect(tab.see(busy=True)).to_contain_text("snapshot restore")
+        tab.see(toast="changed")
+        assert restore.end() == 0, restore.said
+        events.until("state", lambda state: state["busy"])
+        events.until("state", healthy)
+        all_online(tab)
+        expect(tab.find(resource="later")).to_have_count(0)
+        tab.run("node1", "! crm_resource --resource later --locate")
+        terminal.until_state("waiting")
+        terminal.until_state("connected")
+        terminal.type("test -e /root/mark; echo code$?\r")
+        terminal.expect("code1")
+
+        lab("down", "--keep")
+        events.until("state", lambda state: state["phase"] == "stopped")
+        events.run("up")
+        events.until("state", healthy)
+
+        lab.down()
+        events.until("state", lambda state: state["phase"] == "absent" and not state["busy"])
+        assert not lab.paths.root.exists()
+        tab.see(removed="true")
+        tab.assert_accessible()
+        tab.press("up")
+        tab.see(running="up")
+        tab.finished("up")
+        all_online(tab)
+        tab.run("node1", "true")

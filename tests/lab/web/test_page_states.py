@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.rig import page_states as states
-from tests.rig.page import MARKUP
+from tests.rig.page import HANGUL, MARKUP
 from tests.rig.web import page_without_lab
 
 pytestmark = pytest.mark.minutes(2)
@@ -35,6 +35,31 @@ def show(tab, server, state, path="/"):
     tab.page.route_web_socket(re.compile(""), feed)
     tab.open(server.address(f"{path}#token={server.token}"))
     return opened
+
+
+def test_the_page_needs_the_token_and_keeps_it_out_of_the_address(server, tab):
+    for fragment in ("", "#token=wrong", "#token=%ED%95%9C"):
+        tab.page.goto(server.address(f"/{fragment}"))
+        tab.see(connection="unauthorized")
+    tab.assert_accessible()
+    tab.open(server.url)
+    assert urlsplit(tab.page.url).fragment == ""
+    tab.page.reload()
+    tab.see(connection="open")
+
+
+def test_language_and_theme_outlast_a_reload(server, tab):
+    show(tab, server, states.one_link_down())
+    tab.go("course")
+    background = tab.page.locator("body")
+    light = background.evaluate("(body) => getComputedStyle(body).backgroundColor")
+    tab.press("language")
+    tab.press("theme")
+    for _ in range(2):
+        expect(tab.see(exercise=True)).to_contain_text(HANGUL)  # from the server
+        expect(tab.see(summary=True)).to_contain_text(HANGUL)  # from the page
+        expect(background).not_to_have_css("background-color", light)
+        tab.page.reload()
 
 
 def boxes(locator):

@@ -9,7 +9,8 @@ from labctl.labfile.family import load_family
 from tests.rig.page import chromium, new_tab
 from tests.rig.web import serving
 
-pytestmark = [pytest.mark.needs("browser"), 
+pytestmark = [
+    pytest.mark.needs("browser"),
     pytest.mark.usefixtures("image"),
     pytest.mark.lab(nodes=3, storage="none"),
     pytest.mark.minutes(2),

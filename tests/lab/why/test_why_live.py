@@ -6,7 +6,8 @@ from playwright.sync_api import expect
 from tests.rig.page import chromium, new_tab
 from tests.rig.web import serving
 
-pytestmark = [pytest.mark.needs("browser"), 
+pytestmark = [
+    pytest.mark.needs("browser"),
     pytest.mark.minutes(2),
     pytest.mark.usefixtures("image"),
     pytest.mark.lab(nodes=2, storage="none"),

@@ -246,6 +246,43 @@ def test_hints_come_one_at_a_time(course):
     assert record(course).hints == 2
 
 
+def test_the_hint_command_counts_and_ends_with_the_solution(course, capsys):
+    shown = []
+    for _ in range(3):
+        assert run(["hint"]) == OK
+        shown.append(capsys.readouterr().out)
+    assert [output.count("Hint ") for output in shown] == [1, 2, 2]
+    assert "labctl solve" in shown[-1]
+    assert run(["progress", "export"]) == OK
+    assert json.loads(capsys.readouterr().out)["exercises"][NAME]["shown"] == 2
+
+
+def test_the_language_of_an_exercise_is_remembered(course, capsys):
+    assert run(["exercise", NAME, "--lang", "ko"]) == OK
+    assert text("title")["ko"] in capsys.readouterr().out
+    assert run(["check", "--json"]) == FAILED
+    assert not json.loads(capsys.readouterr().out)["checks"][0]["message"].isascii()
+    refuses(capsys, ["exercise", "list", "--lang", "de"], USAGE, "language.unknown", fix="--lang en")
+
+
+def test_nothing_is_checked_after_the_exercise_is_finished(course, capsys):
+    assert run(["finish"]) == OK
+    refuses(capsys, ["check"], USAGE, "exercise.none_active", fix="labctl exercise day1")
+
+
+def test_a_teachers_exercise_that_needs_a_kernel_is_refused_in_containers(host, directory, capsys):
+    (directory / "gfs.yaml").write_text(yaml.safe_dump(exercise("day3/gfs") | {"needs": ["dlm"]}))
+    argv = ["exercise", "day3/gfs", "--course", str(directory)]
+    refuses(capsys, argv, USAGE, "exercise.needs_unmet", fix="labctl up --lab x-vm --mode vm")
+
+
+def test_a_damaged_record_is_kept_aside_with_a_warning(course, paths, capsys):
+    (paths.logs / "course.json").write_text("{")
+    assert run(["exercise", "list"]) == OK
+    assert "damaged" in capsys.readouterr().err
+    assert list(paths.logs.glob("course.damaged-*.json"))
+
+
 def test_solve_waits_for_pcsd_and_reports_each_step(course, engine, seen):
     engine.calls.clear()
     seen.clear()

@@ -1,6 +1,7 @@
 """Lab.drill(): its options, its sequence of faults, and interruptions. The testbed is a stand-in."""
 
 import contextlib
+import json
 import time
 from types import SimpleNamespace
 
@@ -8,7 +9,7 @@ import pytest
 
 from labctl import Cancellation, Context, Lab
 from labctl.base.context import cancellation
-from labctl.base.errors import INTERRUPTED, USAGE, Cancelled
+from labctl.base.errors import INTERRUPTED, OK, USAGE, Cancelled
 from labctl.cli.main import run
 from labctl.trials.drills import cleanup, drill, plan, preflight, steps
 from labctl.trials.drills.actions import ClusterActions
@@ -56,6 +57,16 @@ def test_cts_runs_every_test_once_and_resumes_with_its_seed(cleaned):
     assert sequence(resumed) == sequence(result)[4:7]
 
 
+def test_the_command_continues_with_the_same_faults(cleaned, capsys):
+    def faults(*options):
+        assert run(["drill", "cts", "--seed", "3", "--json", *options]) == OK
+        report = json.loads(capsys.readouterr().out)
+        return [(fault["number"], fault["test"], fault["where"]) for fault in report["faults"]]
+
+    _, second = faults("--faults", "2")
+    assert faults("--faults", "1", "--from", "2") == [second]
+
+
 def test_failover_has_one_fault_and_no_seed(cleaned, tmp_path):
     result = Lab("x").drill("failover", junit=str(tmp_path / "drill.xml"))
     assert (sequence(result), result.seed) == ([(1, "failover", "node1")], None)
@@ -88,18 +99,25 @@ def test_a_cancelled_drill_cleans_up(cleaned, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "options",
+    ("words", "named"),
     [
-        ["--probe", "true", "--resource", ""],
-        ["--probe", "true"],
-        ["--resource", " "],
-        ["--probe", "", "--resource", "web"],
-        ["--probe", "'", "--resource", "web"],
-        ["--probe", "no-such-program", "--resource", "web"],
+        (["failover", "--probe", "true", "--resource", ""], "--resource"),
+        (["failover", "--probe", "true"], "--resource"),
+        (["failover", "--resource", ""], "--resource"),
+        (["failover", "--resource", " "], "--resource"),
+        (["failover", "--probe", "", "--resource", "web"], "--probe"),
+        (["failover", "--probe", "'", "--resource", "web"], "quotation"),
+        (["failover", "--probe", "no-such-program", "--resource", "web"], "no-such-program"),
     ],
 )
-def test_an_invalid_resource_or_probe_is_refused(cleaned, capsys, options):
-    refuses(capsys, ["drill", "failover", *options], USAGE, "drill.invalid_option")
+def test_an_invalid_option_is_refused(cleaned, capsys, words, named):
+    assert named in refuses(capsys, ["drill", *words], USAGE, "drill.invalid_option")
+
+
+@pytest.mark.parametrize(("name", "option"), [("cts", "--faults"), ("random", "--minutes")])
+def test_a_drill_without_faults_is_refused(cleaned, capsys, name, option):
+    assert run(["drill", name, option, "0"]) == USAGE
+    assert option in capsys.readouterr().err
 
 
 def test_invalid_arguments_of_python_callers(cleaned):

@@ -96,6 +96,22 @@ def test_invalid_durations(lab, duration):
         lab.inject_fault("freeze", "node2", duration=duration)
 
 
+@pytest.mark.parametrize(
+    ("words", "fix"),
+    [
+        ("frieze node1", "labctl fault list"),
+        ("freeze node9", "labctl fault inject freeze"),
+        ("freeze node1 --for soon", "labctl fault"),
+    ],
+)
+def test_a_refused_fault_changes_nothing(lab, engine, capsys, words, fix):
+    engine.script(["sh"], RunResult(("sh",), 0, "", ""))
+    first = lab.inject_fault("freeze", "node2").fault
+    assert run(["fault", "inject", *words.split()]) == USAGE
+    assert fix in capsys.readouterr().err.partition("fix:")[2]
+    assert [fault.id for fault in lab.list_faults().active] == [first.id]
+
+
 def test_a_misspelt_option_is_not_ignored(lab):
     with pytest.raises(TypeError):
         lab.inject_fault("freeze", "node2", seconds=5)

@@ -83,3 +83,10 @@ def test_the_table_lists_the_commands_that_a_module_registers(module):
     importlib.import_module(f"labctl.cli.{module}").register(part)
     listed = {name for name in MODULES if MODULES[name] == module}
     assert set(typer.main.get_group(part).commands) == listed
+
+
+@pytest.mark.parametrize("words", ["exec nod2 -- true", "ssh nod2", "logs nod2", "cp nod2:/etc/hosts x"])
+def test_an_unknown_node_is_refused_with_the_nearest_name(running_lab, capsys, words):
+    assert run(words.split()) == USAGE
+    stderr = capsys.readouterr().err
+    assert ("nod2" in stderr, "node2" in stderr) == (True, True)

@@ -149,10 +149,17 @@ def test_the_guest_uses_the_hosts_proxies() -> None:
     assert f"/dev/disk/by-id/virtio-{OUT_SERIAL} debian\n" in text
 
 
-@each_family
-def test_every_familys_packages_and_files_are_packed(family: str) -> None:
-    packed = payload(sources())
+@pytest.fixture(scope="module")
+def packed() -> bytes:
+    return payload(sources())
+
+
+def test_the_payload_is_reproducible(packed: bytes) -> None:
     assert packed == payload(sources())
+
+
+@each_family
+def test_every_familys_packages_and_files_are_packed(family: str, packed: bytes) -> None:
     with tarfile.open(fileobj=io.BytesIO(packed)) as tar:
         names = {member.name: member for member in tar}
         lists = [name for name in names if name.startswith(f"families/{family}/packages/")]

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
+from labctl.base.errors import USAGE, ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
@@ -32,7 +32,7 @@ from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.domain import Hardware
-from tests.rig.errors import raises_code
+from tests.rig.errors import raises_code, refuses
 
 NAME = "unit"
 IMAGE = "0123abcd"
@@ -48,8 +48,8 @@ def paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LabPaths:
         folder.mkdir(parents=True)
     (found.storage / "diff" / "motd").write_text("as it was")
     with (found.root / "disks" / "sdb.img").open("wb") as image:
-        image.truncate(64 * 1024**2)
-        image.seek(32 * 1024**2)
+        image.truncate(4 * 1024**2)
+        image.seek(2 * 1024**2)
         image.write(b"data")
     (found.logs / "podman.log").write_text("noise")
     lab = settled(load_lab(NAME), "debian", "userspace")
@@ -88,7 +88,7 @@ def test_a_snapshot_excludes_logs_and_runtime_state(lab: LabSpec, paths: LabPath
     assert snapshot.load(paths, "one") == made
     assert stat.S_IMODE(snapshot.folder(paths, "one").stat().st_mode) == 0o700
     image = snapshot.folder(paths, "one") / TREE / "disks" / "sdb.img"
-    assert image.stat().st_size == 64 * 1024**2
+    assert image.stat().st_size == 4 * 1024**2
     assert image.stat().st_blocks * 512 < 1024**2, "holes were filled"
     assert list(made.nodes) == [node.name for node in lab.nodes]
 
@@ -103,6 +103,19 @@ def test_names(lab: LabSpec, paths: LabPaths) -> None:
     dated = take(paths, None)
     assert dated.name.startswith("2")
     assert snapshot.names(paths) == sorted(["a.b_c-1", dated.name])
+
+
+def test_the_commands_refuse_wrong_names(paths: LabPaths, capsys: pytest.CaptureFixture[str]) -> None:
+    def refused(*words: str, error: str, fix: str = "", lab: str = NAME) -> str:
+        return refuses(capsys, ["snapshot", *words, "--lab", lab], USAGE, error, fix=fix)
+
+    take(paths, "base")
+    assert "base" in refused("restore", "bace", error="snapshot.not_found")
+    refused("delete", "base", "nothing", error="snapshot.not_found")
+    refused("create", "base", error="snapshot.exists", fix="snapshot delete base")
+    refused("create", "A b", error="snapshot.invalid_name")
+    refused("list", lab="nowhere", error="lab.not_found", fix="labctl up")
+    assert snapshot.names(paths) == ["base"]
 
 
 def test_a_full_disk_is_seen_before_anything_is_copied(

@@ -149,6 +149,7 @@ def test_no_module_knows_a_family_by_name():
     naming = {
         str(path.relative_to(package))
         for path in package.rglob("*.py")
+        if any(name in path.read_text() for name in names)
         for node in ast.walk(ast.parse(path.read_text()))
         if isinstance(node, ast.Constant) and node.value in names
     }

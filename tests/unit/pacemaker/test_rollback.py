@@ -1,4 +1,4 @@
-"""The states from which a rollback must not continue. tests/lab/api/test_cib_reset.py has the real clusters."""
+"""The states from which a rollback must not continue. tests/lab/api/test_cib_reset.py has real clusters."""
 
 from __future__ import annotations
 

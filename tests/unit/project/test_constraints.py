@@ -13,6 +13,8 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
+from tests.rig.source import source_nodes
+
 ROOT = Path(__file__).parents[3]
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())
 RUNTIME = PROJECT["project"]["dependencies"]
@@ -59,12 +61,13 @@ def test_every_imported_library_is_declared(with_plugin):
     plugin = set() if with_plugin else set(ROOT.glob("labctl/pytest_plugin/*.py"))
     required = [*RUNTIME, *(PROJECT["project"]["optional-dependencies"]["pytest"] if with_plugin else ())]
     in_nodes = {*ROOT.glob("labctl/guest/**/*.py"), *ROOT.glob("labctl/course/exercises/**/*.py")}
-    for path in set(ROOT.glob("labctl/**/*.py")) - in_nodes - plugin:
-        for node in ast.walk(ast.parse(path.read_text())):
-            if isinstance(node, ast.Import):
-                imported |= {alias.name.partition(".")[0] for alias in node.names}
-            elif isinstance(node, ast.ImportFrom):
-                imported.add(node.module.partition(".")[0])
+    exempt = in_nodes | plugin
+    for path, node in source_nodes(ast.Import):
+        if path not in exempt:
+            imported |= {alias.name.partition(".")[0] for alias in node.names}
+    for path, node in source_nodes(ast.ImportFrom):
+        if path not in exempt:
+            imported.add(node.module.partition(".")[0])
     # libvirt comes from the distribution; pydantic_core is a part of pydantic.
     imported -= {*sys.stdlib_module_names, "labctl", "libvirt", "pydantic_core"}
     declared, providers = applying(required, platform.python_version()), metadata.packages_distributions()

@@ -11,41 +11,40 @@ from ci.generate import messages
 from labctl.base.language import load
 from labctl.base.text import InlineTranslation, Joined, Language, MappedText, Text, recognised, translate
 from labctl.course.bilingual import HANGUL
+from tests.rig.source import source_nodes
 
 LABCTL = Path(__file__).parents[3] / "labctl"
 KOREAN = load("ko")
-CATALOGUE = messages.catalogue()
 VALUE = re.compile(r"{(\w*)([^{}]*)}")
 
 
-def test_every_template_has_korean():
-    missing = [message.id for message in CATALOGUE if message.id and not message.string]
+@pytest.fixture(scope="module")
+def catalogue():
+    return messages.catalogue()
+
+
+def test_every_template_has_korean(catalogue):
+    missing = [message.id for message in catalogue if message.id and not message.string]
     assert missing == [], "`./lab messages` puts them into labctl.po, for you to translate"
 
 
-def test_korean_has_the_same_values():
-    for message in CATALOGUE:
+def test_korean_has_the_same_values(catalogue):
+    for message in catalogue:
         assert set(VALUE.findall(message.id)) == set(VALUE.findall(message.string)) or not message.id, (
             message.id
         )
 
 
-def test_the_source_holds_what_is_said_and_nothing_else():
+def test_the_source_holds_what_is_said_and_nothing_else(catalogue):
     with messages.SOURCE.open("rb") as file:
         known = {message.id for message in read_po(file, locale="ko")}
-    assert known == {message.id for message in CATALOGUE}, "run ./lab messages"
+    assert known == {message.id for message in catalogue}, "run ./lab messages"
 
 
-def test_the_compiled_catalogue_fits_its_source():
+def test_the_compiled_catalogue_fits_its_source(catalogue):
     assert [
-        message.id for message in CATALOGUE if message.id and KOREAN.translate(message.id) != message.string
+        message.id for message in catalogue if message.id and KOREAN.translate(message.id) != message.string
     ] == [], "./lab messages"
-
-
-def calls():
-    for path in sorted(LABCTL.rglob("*.py")):
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-            yield path, node
 
 
 def is_text(node):
@@ -56,7 +55,7 @@ def test_a_template_is_a_literal():
     """What a program is for comes out of packages.txt, which the catalogue reads as well."""
     found = {
         f"{path.name}: {ast.unparse(node)}"
-        for path, node in calls()
+        for path, node in source_nodes(ast.Call)
         if is_text(node) and node.func.id == "Text" and not isinstance(node.args[0], ast.Constant)
     }
     assert found == {"packages.py: Text(fields[6])", "text.py: Text(template, **values)",
@@ -66,8 +65,8 @@ def test_a_template_is_a_literal():
 def test_no_text_is_lost_in_an_f_string():
     assert [
         f"{path.name}:{node.lineno}"
-        for path, node in calls()
-        if isinstance(node, ast.JoinedStr) and any(map(is_text, ast.walk(node)))
+        for path, node in source_nodes(ast.JoinedStr)
+        if any(map(is_text, ast.walk(node)))
     ] == []
 
 
@@ -116,9 +115,9 @@ def test_a_particle_in_a_value_is_the_users_text():
     assert "x1이(가)" in translate(Text("{node} lost power", node="x1이(가)"), KOREAN)
 
 
-def test_korean_is_korean():
+def test_korean_is_korean(catalogue):
     """But for what is nothing but values and names."""
     alike = [
-        VALUE.sub("", message.id) for message in CATALOGUE if message.id and not HANGUL.search(message.string)
+        VALUE.sub("", message.id) for message in catalogue if message.id and not HANGUL.search(message.string)
     ]
     assert [text for text in alike if len(re.findall(r"[a-z]{4,}", text)) > 3] == []

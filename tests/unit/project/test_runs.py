@@ -23,9 +23,7 @@ PASSED = "release has PASSED"
 # Each test appends its name and process to $EVENTS, and fails or is skipped if $FAIL or $SKIP name it.
 CONFTEST = """
 import os, pytest
-from labctl.host import packages
-pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs", "tests.rig.host_packages", "tests.rig.labs"]
-packages.install_missing = lambda groups: print("installing", sorted(groups), file=os.sys.stderr)
+pytest_plugins = ["labctl.pytest_plugin", "tests.rig.runs"]
 
 @pytest.fixture(autouse=True)
 def event(request):
@@ -35,7 +33,15 @@ def event(request):
         pytest.skip("on request")
     assert os.environ.get("FAIL") != request.node.name
 """
+# Importing these plugins takes longer than a run, so only the tests that need them load them.
+INSTALLING = ("-p", "tests.rig.host_packages", "-p", "tests.report_packages", "--install-packages")
+TAKING_TURNS = ("-p", "labctl.pytest_plugin", "-p", "tests.rig.labs")
 FILES = {
+    "report_packages.py": """
+        from labctl.host import packages
+        packages.install_missing = lambda groups: print("installing", sorted(groups))
+    """,
+    "lint/test_nothing.py": "",
     "unit/test_a.py": "def test_unit(): pass",
     "quick/test_b.py": """
         def test_quick(request):
@@ -90,6 +96,7 @@ class Repository:
         self._events.write_text("")
         env |= {"LABCTL_STATE": str(self.state), "EVENTS": str(self._events), "PYTHONPATH": str(ROOT)}
         env |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "LABCTL_SKIP_LAB_TESTS": ""}
+        env |= {"PYTHONDONTWRITEBYTECODE": ""}  # the next run in this repository reuses the bytecode
         argv = [sys.executable, "-m", "pytest", "-p", "xdist", "-p", "timeout", *words]
         if processes is not None:
             argv.append(f"-n{processes}")
@@ -110,9 +117,9 @@ def repo(tmp_path):
 
 
 def test_the_quick_run_takes_its_tests_and_installs_no_browser(repo):
-    result = repo.pytest("--install-packages")
+    result = repo.pytest(*INSTALLING)
     assert (result.rc, repo.ran) == (0, QUICK)
-    assert "installing ['debian', 'up']" in result.stderr
+    assert "installing ['debian', 'up']" in result.stdout
     assert re.search(r"seed .*\d", result.stdout)
 
 
@@ -121,7 +128,7 @@ def test_the_quick_run_takes_its_tests_and_installs_no_browser(repo):
     [("tests/unit", []), ("-kpage", ["browser", "debian", "up"]), ("tests/machines", ["debian", "up", "vm"])],
 )
 def test_a_selection_installs_only_what_it_needs(repo, selection, groups):
-    assert f"installing {groups}" in repo.pytest("--install-packages", selection).stderr
+    assert f"installing {groups}" in repo.pytest(*INSTALLING, selection).stdout
 
 
 def test_areas_at_several_commits_add_up_to_a_release(repo):
@@ -149,12 +156,13 @@ def test_neither_a_skip_nor_a_failure_is_a_pass(repo):
 def test_a_file_that_skips_itself_is_not_a_pass(repo):
     repo.write({"lab/web/test_f.py": "pytest.importorskip('no_such_module')"})
     repo.commit()
-    result = repo.pytest("--release", processes=2)
+    result = repo.pytest("--release")
     assert (result.rc, len(repo.ran), PASSED in result.stdout) == (1, 5, False)
 
 
 def test_results_of_a_changed_clone_and_of_tests_that_did_not_run_do_not_count(repo):
-    repo.write({"lab/web/test_f.py": "@pytest.mark.minutes(9)\ndef test_change(): open('tests/x', 'w').close()"})
+    first = "@pytest.mark.minutes(9)\ndef test_change(): open('tests/x', 'w').close()"
+    repo.write({"lab/web/test_f.py": first})
     repo.commit()
     assert repo.pytest("tests/lab", "--setup-only").ok
     for _ in ("changed during the run", "changed before it"):
@@ -173,15 +181,15 @@ def test_an_area_runs_in_two_processes_first_what_needs_the_host_and_then_the_lo
         for minutes in (5, 10, 20, 30)
     }
     alone = """
-        import os, time
+        import os, pathlib, time
         @pytest.mark.alone
         def test_alone():
-            before = open(os.environ["EVENTS"]).read()
+            before = pathlib.Path(os.environ["EVENTS"]).read_text()
             time.sleep(0.5)
-            assert open(os.environ["EVENTS"]).read() == before
+            assert pathlib.Path(os.environ["EVENTS"]).read_text() == before
     """
     repo.write({**files, "lab/up/test_alone.py": alone})
-    assert repo.pytest("tests/lab/up", processes=None).ok
+    assert repo.pytest(*TAKING_TURNS, "tests/lab/up", processes=None).ok
     by_process = {}
     for name, pid in repo.events:
         by_process.setdefault(pid, []).append(name.removeprefix("test_"))

@@ -3,12 +3,15 @@
 import json
 from pathlib import Path
 
+import pytest
 from junitparser import JUnitXml
 
 from labctl.base.errors import FAILED
 from labctl.base.paths import labs_root, students_root
 from tests.rig.course import LONG, write_variant
 from tests.rig.driver import FAMILY, labctl
+
+pytestmark = pytest.mark.minutes(1)
 
 
 def test_a_good_and_a_broken_exercise(image, tmp_path, monkeypatch):

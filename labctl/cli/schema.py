@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
@@ -29,7 +29,11 @@ def schema(
     if not command:
         console.document(lab_file_schema())
         return
-    name, models = " ".join(command), result_models(context.find_root().command)
+    root: Any = context.find_root().command
+    name = " ".join(command)
+    first_word = name.partition(" ")[0]
+    # Looking at every command would import all their modules.
+    models = result_models(root.commands[first_word], first_word) if first_word in root.commands else {}
     if name not in models:
-        raise unknown(Text("command with JSON output"), name, models, code="schema.not_found")
+        raise unknown(Text("command with JSON output"), name, result_models(root), code="schema.not_found")
     console.document(result_schema(*models[name]))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from functools import cache
 
 from labctl.api.handle import LabHandle
 from labctl.base.errors import BadFile
@@ -98,14 +99,20 @@ def refresh_advice(env: ExerciseEnv) -> None:
 
 def variable_names() -> frozenset[str]:
     """Every variable that an exercise may use in the built-in lab, over all families and scenarios."""
-    from labctl.labfile.load import load_lab
-    from labctl.labfile.sections import MAX_NODES
-
-    labs = [load_lab("default", nodes=MAX_NODES)]
-    labs += [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
+    labs = _largest_labs()
     machine = _machine_variables(labs[0], ClusterTimeouts())
     by_family = [_family_variables(family) for family in families()]
     return frozenset(name for lab in labs for family in by_family for name in of_lab(lab, family, machine))
+
+
+@cache
+def _largest_labs() -> tuple[LabSpec, ...]:
+    """Built-in labs that together have every machine. Each command of the course needs them."""
+    from labctl.labfile.load import load_lab
+    from labctl.labfile.sections import MAX_NODES
+
+    scenarios = [load_lab("default", scenario=name) for name in needs.NEED_SCENARIO]
+    return (load_lab("default", nodes=MAX_NODES), *scenarios)
 
 
 def printed_variables(family: str, scenario: str | None) -> dict[str, str]:

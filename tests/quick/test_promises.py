@@ -101,6 +101,8 @@ def test_up_again_changes_nothing(lab: Driver) -> None:
 
 
 def test_up_heals_a_removed_node(lab: Driver) -> None:
+    """It leaves the cluster first: tests/lab/up has the slower case, in which the others fence it."""
+    lab.on("node3", "systemctl", "stop", "pacemaker", "corosync")
     lab("podman", "--", "rm", "-f", "-t", "0", "node3")
     assert lab.state("node3") is State.MISSING
     assert ("create-node", "node3") in dos(lab.up_json())

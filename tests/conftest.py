@@ -45,3 +45,8 @@ def student_of_the_tests():
         yield name
     if os.geteuid() == 0:
         student.delete(name)
+
+
+def pytest_collection_finish():
+    """The collected tests stay until the end, where pytest would search them for garbage several times."""
+    gc.freeze()

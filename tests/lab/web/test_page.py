@@ -345,8 +345,12 @@ def test_a_drill_requests_the_learners_own_service(lab, server, tab):
     tab.press("drill")
     with tab.page.expect_response(re.compile("/operations")) as started:
         tab.agree("drill failover", "curl")
-    tab.finished("drill")
-    checks = server.get(f"operations/{started.value.json()['id']}")["result"]["checks"]
+    operation = started.value.json()["id"]
+    with server.events() as events:
+        tab.see(busy=True)
+        assert events.finished(server.start("snapshot.create"))["error"]["code"] == "lab.busy"
+        assert events.finished(operation)["state"] == "succeeded"
+    checks = server.get(f"operations/{operation}")["result"]["checks"]
     assert [check["status"] for check in checks if check["id"] == "drill.answers"] == ["passed"]
     lab.on("node1", "pcs", "resource", "delete", "own")
 
@@ -361,7 +365,6 @@ def test_a_drill_reports_each_fault_and_can_be_cancelled(lab, server, tab):
             drill, lambda operation: any(event["kind"] == "fault" for event in operation["log"]), 600
         )
         assert [event["data"]["number"] for event in running["log"] if event["kind"] == "fault"] == [1]
-        assert events.finished(server.start("snapshot.create"))["error"]["code"] == "lab.busy"
         tab.find(tab.see(running="drill"), do="cancel").click()
         assert events.finished(drill)["state"] == "cancelled"
         assert not lab.paths.drill.exists()

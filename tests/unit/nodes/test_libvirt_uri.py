@@ -6,7 +6,6 @@ import json
 import os
 import re
 import socket
-import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -587,10 +586,10 @@ def test_a_forwarded_socket_without_a_vm_is_retried_less_often(
 
     monkeypatch.setattr(wires, "reach", reach)
     monkeypatch.setattr(wires, "join", join)
-    monkeypatch.setattr(wires, "LOOK", 0.01)
+    monkeypatch.setattr(wires, "LOOK", 0)
+    monkeypatch.setattr(wires, "LOOK_FAR", 3600)
     relay = wires.Relay(tmp_path)
-    end = time.monotonic() + 0.3
-    while time.monotonic() < end:
+    for _ in range(30):
         relay.step()
     assert len(calls) == tried
     relay.close()

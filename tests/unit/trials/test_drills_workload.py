@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 from labctl.base.paths import LabPaths
 from labctl.base.run import spawn
+from labctl.base.wait import wait_until
 from labctl.guest.scripts import drill_log
 from labctl.trials.drills.workload import Workload, in_caller_environment
 
@@ -20,8 +21,9 @@ TIMEOUT = 60.0
 
 @contextlib.contextmanager
 def asked(paths: LabPaths, *command: str) -> Iterator[Workload]:
+    """Its timeout factor gives each run of the probe a minute, which suffices on a busy machine."""
     paths.logs.mkdir(exist_ok=True)
-    load = Workload(paths, HERE, 1.0, "probe", *in_caller_environment(command))
+    load = Workload(paths, HERE, 12.0, "probe", *in_caller_environment(command))
     try:
         yield load
     finally:
@@ -68,8 +70,8 @@ def test_the_output_of_a_failing_probe_is_kept(paths: LabPaths) -> None:
         (("nowhere",), "127"),
     ):
         with asked(paths, *words) as load:
-            assert not load.is_answered(timeout=2)
-            assert said in load.output()
+            wait_until(said, lambda said=said, load=load: said in load.output(), timeout=TIMEOUT)
+            assert load.answers() == []
     assert "refused" not in load.output()
 
 

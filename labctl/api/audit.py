@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import copy
-import math
 import shlex
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TypedDict, Unpack
+from typing import TYPE_CHECKING, Unpack
 from xml.etree import ElementTree as ET
 
-from labctl.api import audit_page, audit_report
+from labctl.api import audit_junit, audit_page
+from labctl.api.audit_options import AuditOptions, File, check_options, planned_scenarios
 from labctl.api.audit_result import Audit
 from labctl.api.audit_summary import AuditInput, AuditSummary
 from labctl.api.exam_rules import refuse_during_exam
@@ -24,11 +24,12 @@ from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline, has_status
-from labctl.diagnose.audit.failures import KINDS, Failures, InjectedFailure, pairs, single_failures
+from labctl.diagnose.audit.batches import BatchScheduler
+from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.proofs import FixProver
 from labctl.diagnose.audit.reproduce import QUORUM_DEVICE, FaultLab
-from labctl.diagnose.audit.run import AuditRun, BatchScheduler
-from labctl.diagnose.audit.weaknesses import read_waivers
+from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.waivers import read_waivers
 from labctl.image.sandbox import HOST, Sandbox
 from labctl.labfile.family import AUTO
 from labctl.labfile.twin import corosync, nodes
@@ -36,35 +37,15 @@ from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import xml_or_none
-from labctl.pacemaker.cibfile import unpack
 from labctl.pacemaker.scheduler.decision import scheduler_version
+
+if TYPE_CHECKING:
+    from labctl.diagnose.checks.roster import Roster
 
 __all__ = ["Audit", "AuditOptions", "audit", "audit_saved"]
 
-MOST_SCENARIOS = 5000
 LONG_PROOF_SECONDS = 10.0
 TWIN = "twin"
-File = Path | str
-
-
-class AuditOptions(TypedDict, total=False):
-    """The options of `labctl audit`. kinds, resources: --kind and --resource.
-
-    on_findings: gets the result without the proven fixes first, if the proofs will take long.
-    """
-
-    depth: int
-    kinds: Collection[str]
-    resources: Collection[str]
-    waivers: File | None
-    against: File | None
-    against_corosync_conf: File | None
-    junit: File | None
-    html: File | None
-    agents: Collection[File]
-    fixed_cib: File | None
-    proofs: bool
-    on_findings: Callable[[Audit], object]
 
 
 @unprivileged_operation
@@ -80,7 +61,7 @@ def audit_saved(
 
     After Ctrl-C it returns the results so far, with `.interrupted`. Raises BadFile, UsageError, HostLacks.
     """
-    _check(options, file, corosync_conf)
+    check_options(options, file, corosync_conf)
     source = _read(context, file, corosync_conf)
     sandbox = pacemaker_sandbox(context, family, source.cib.get("crm_feature_set", ""))
     # Another version of Pacemaker in the twin could decide differently.
@@ -92,6 +73,17 @@ def audit_saved(
 @operation
 def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[AuditOptions]) -> Audit:
     """As audit_saved(), for the CIB and corosync.conf of a lab. cluster: needed if it has several."""
+    check_options(options)
+    refuse_during_exam(lab)
+    lab.require_running()
+    known = lab.resolved()
+    source = _read_lab(lab, cluster)
+    sandbox = lab_sandbox(lab.context, known.lab.family, known.image)
+    return _audit(lab.context, source, sandbox, known.lab.family, options)
+
+
+def _read_lab(lab: LabHandle, cluster: str | None) -> AuditInput:
+    """Get the CIB and corosync.conf of a lab's cluster from one of its nodes."""
     # These take long to import, and a saved CIB does not need them.
     from labctl.diagnose.checks.roster import rosters
     from labctl.lab.examine import examine_resources
@@ -99,44 +91,49 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     from labctl.pacemaker.corosync_conf import COROSYNC_CONF
     from labctl.pacemaker.scheduler.simulation import live_cib
 
-    _check(options)
-    refuse_during_exam(lab)
-    lab.require_running()
     known = lab.resolved()
     with lab.engine() as engine:
         facts = examine_resources(engine, known, since=0).facts
         running = {
             roster.name: roster for roster in rosters(known.lab, facts) if roster.view and roster.reference
         }
-        if not running:
-            raise ActionFailed(
-                Text("No node of lab {lab} reports a running cluster.", lab=lab.name),
-                fix=f"labctl validate{lab.flag}",
-                code="audit.no_cluster",
-            )
-        if cluster is None and len(running) > 1:
-            raise UsageError(
-                Text("Lab {lab} has several clusters: {names}.", lab=lab.name, names=", ".join(running)),
-                fix=f"labctl audit --cluster {shlex.quote(min(running))}{lab.flag}",
-                code="audit.several_clusters",
-            )
-        if cluster is not None and cluster not in running:
-            raise unknown(Text("cluster"), cluster, running, code="audit.not_found")
-        roster = running[min(running) if cluster is None else cluster]
-        node, seen = engine.node(roster.reference or ""), facts.get(roster.reference or "")
-        cib = xml_or_none(seen.whole_cib) if isinstance(seen, NodeFacts) else None
-        cib = live_cib(node) if cib is None else cib
+        roster = _chosen_cluster(lab, running, cluster)
+        machine = roster.reference or ""
+        node, node_facts = engine.node(machine), facts.get(machine)
+        cib = xml_or_none(node_facts.whole_cib) if isinstance(node_facts, NodeFacts) else None
+        if cib is None:
+            cib = live_cib(node)
         conf = node.get(COROSYNC_CONF).decode(errors="replace")
     machines = {entry.name: entry.machine for entry in roster.entries if entry.machine}
-    servers = [machine.name for machine in known.lab.others if machine.role == "qnetd"]
-    if len(servers) == 1:
-        machines[QUORUM_DEVICE] = servers[0]
-    source = AuditInput(lab.name, cib, conf, FaultLab(lab.name, machines), machine=roster.reference or "")
-    sandbox = lab_sandbox(lab.context, known.lab.family, known.image)
-    return _audit(lab.context, source, sandbox, known.lab.family, options)
+    quorum_servers = [other.name for other in known.lab.others if other.role == "qnetd"]
+    if len(quorum_servers) == 1:
+        machines[QUORUM_DEVICE] = quorum_servers[0]
+    return AuditInput(lab.name, cib, conf, FaultLab(lab.name, machines), machine=machine)
+
+
+def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | None) -> Roster:
+    """Return the running cluster of this name, or the only one. Raises ActionFailed, UsageError."""
+    if not running:
+        raise ActionFailed(
+            Text("No node of lab {lab} reports a running cluster.", lab=lab.name),
+            fix=f"labctl validate{lab.flag}",
+            code="audit.no_cluster",
+        )
+    if name is None:
+        name = min(running)
+        if len(running) > 1:
+            raise UsageError(
+                Text("Lab {lab} has several clusters: {names}.", lab=lab.name, names=", ".join(running)),
+                fix=f"labctl audit --cluster {shlex.quote(name)}{lab.flag}",
+                code="audit.several_clusters",
+            )
+    if name not in running:
+        raise unknown(Text("cluster"), name, running, code="audit.not_found")
+    return running[name]
 
 
 def _read(context: Context, file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
+    """Read a saved cluster. default_conf: its corosync.conf if neither file provides one."""
     source = read_saved(context, Path(file), corosync_conf)
     conf = source.corosync_conf or default_conf
     return AuditInput(str(file), source.root, conf, None, source.notes, is_crmsh=source.syntax == "crmsh")
@@ -145,7 +142,7 @@ def _read(context: Context, file: File, corosync_conf: File | None, default_conf
 def _with_twin(
     source: AuditInput, corosync_conf: File | None, agents: Collection[File], family: str
 ) -> AuditInput:
-    """With the twin that reproduces its failures, if it can have one."""
+    """Add to a saved cluster the twin that reproduces its failures, if it can have one."""
     report, configuration = TwinReport(), CibConfiguration(copy.deepcopy(source.cib))
     conf = source.corosync_conf
     settings = corosync.read(conf, report) if conf else corosync.CorosyncSettings()
@@ -157,37 +154,42 @@ def _with_twin(
     if any(_is_stream(str(file)) for file in (source.name, corosync_conf, *agents) if file):
         note = Text("Save the input in a file to get the commands that reproduce a finding.")
         return replace(source, notes=[*source.notes, note])
-    words = ["labctl", "import", source.name, "--output", TWIN]
-    words += [word for path in agents for word in ("--agents", str(path))]
-    words += [] if family == AUTO else ["--family", family]
-    words += [] if corosync_conf is None else ["--corosync-conf", str(corosync_conf)]
+    setup = (
+        _import_command(source.name, corosync_conf, agents, family),
+        f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml",
+    )
     names = {QUORUM_DEVICE if node.role == "qnetd" else node.name: node.service for node in machines}
-    setup = (shlex.join(words), f"labctl up --lab {TWIN} --file {TWIN}/compose.yaml")
     return replace(source, fault_lab=FaultLab(TWIN, names, setup))
 
 
+def _import_command(file: str, corosync_conf: File | None, agents: Collection[File], family: str) -> str:
+    """Return the command that converts the audited files into the lab file of a twin."""
+    words = ["labctl", "import", file, "--output", TWIN]
+    for path in agents:
+        words += ["--agents", str(path)]
+    if family != AUTO:
+        words += ["--family", family]
+    if corosync_conf is not None:
+        words += ["--corosync-conf", str(corosync_conf)]
+    return shlex.join(words)
+
+
 def _is_stream(name: str) -> bool:
-    """Whether a later command cannot read it again."""
+    """Tell whether an input is a pipe or the standard input, which a later command cannot read again."""
     return name in (output_file.STANDARD_INPUT, "/dev/stdin") or Path(name).is_fifo()
 
 
 def _audit(
     context: Context, source: AuditInput, sandbox: Sandbox, family: str, options: AuditOptions
 ) -> Audit:
+    """Examine the scenarios of a cluster, prove the fixes, and write the requested files."""
     catalog = AgentCatalog(options.get("agents", ()))
     waivers = read_waivers(Path(path)) if (path := options.get("waivers")) else ()
-    against = options.get("against")
-    sources = [source]
-    if against:
-        old = _read(context, against, options.get("against_corosync_conf"), source.corosync_conf)
-        # The output of --fixed-cib lacks the corosync.conf that its input may have had.
-        is_same = CibConfiguration(old.cib).nodes().keys() == CibConfiguration(source.cib).nodes().keys()
-        if is_same and not (source.corosync_conf or options.get("against_corosync_conf")):
-            source = replace(source, corosync_conf=old.corosync_conf)
-        sources = [old, source]
-    scheduler, runs, interrupted = BatchScheduler(sandbox), [], False
+    sources = _with_old_cluster(context, source, options)
+    scheduler = BatchScheduler(sandbox)
 
     def prepare(cluster: AuditInput, cib: ET.Element) -> Baseline:
+        """Bring a cluster to rest with this CIB, which is its own or a changed copy."""
         saved = saved_cluster(copy.deepcopy(cib), cluster.name, sandbox, family, cluster.notes)
         baseline = Baseline(saved, cluster.corosync_conf, has_status=has_status(cib), catalog=catalog)
         scheduler.drive([baseline.prepare()])
@@ -195,98 +197,78 @@ def _audit(
 
     with blaming_the_image(sandbox):
         version = scheduler_version(sandbox)
+        runs = []
         for cluster in sources:
             context.say(Text("reading {path}", path=cluster.name))
             runs.append(AuditRun(prepare(cluster, cluster.cib), scheduler))
-        plans = [_plan(run.baseline, options, is_old=run is not runs[-1]) for run in runs]
-        count, began = sum(map(len, plans)), time.monotonic()
-        context.note(Text("Scenarios to examine: {count}", count=count))
-        try:
-            for run, plan in zip(runs, plans, strict=True):
-                run.examine(plan, context.say)
-        except KeyboardInterrupt:
-            interrupted = True
-        seconds_per_scenario = (time.monotonic() - began) / max(1, count)
-        summary = AuditSummary(sources, runs, plans, waivers)
-        prover = FixProver(runs[-1], source.cib, partial(prepare, source))
-        try:
-            if options.get("proofs", True) and not interrupted:
-                fixable = [finding for finding in summary.findings if finding.is_open and finding.changes]
-                if (
-                    "on_findings" in options
-                    and seconds_per_scenario * prover.scenario_count(fixable) > LONG_PROOF_SECONDS
-                ):
-                    options["on_findings"](summary.result(version, {}, interrupted=False))
-                prover.prove(fixable, context.say)
-        except KeyboardInterrupt:
-            interrupted = True
-    return _write(context, summary.result(version, prover.proofs, interrupted=interrupted), prover, options)
+        plans = [planned_scenarios(run.baseline, options, is_old=run is not runs[-1]) for run in runs]
+        began = time.monotonic()
+        interrupted = _is_interrupted(partial(_examine, context, runs, plans))
+        seconds_per_scenario = (time.monotonic() - began) / max(1, sum(map(len, plans)))
+        summary = AuditSummary(sources, runs, plans, waivers, version)
+        prover = FixProver(runs[-1], source.cib, partial(prepare, sources[-1]))
+        if options.get("proofs", True) and not interrupted:
+            interrupted = _is_interrupted(
+                partial(_prove, context, summary, prover, options, seconds_per_scenario)
+            )
+    return _write(context, summary.result(prover.proofs, interrupted=interrupted), prover, options)
+
+
+def _with_old_cluster(context: Context, source: AuditInput, options: AuditOptions) -> list[AuditInput]:
+    """Return the clusters to examine: that of --against if it is given, then the audited one."""
+    against, against_conf = options.get("against"), options.get("against_corosync_conf")
+    if not against:
+        return [source]
+    old = _read(context, against, against_conf, default_conf=source.corosync_conf)
+    # The output of --fixed-cib lacks the corosync.conf that its input may have had.
+    has_same_nodes = CibConfiguration(old.cib).nodes().keys() == CibConfiguration(source.cib).nodes().keys()
+    if has_same_nodes and not source.corosync_conf and not against_conf:
+        source = replace(source, corosync_conf=old.corosync_conf)
+    return [old, source]
+
+
+def _is_interrupted(step: Callable[[], None]) -> bool:
+    """Run a step whose partial results remain after Ctrl-C. Return whether the user has pressed that."""
+    try:
+        step()
+    except KeyboardInterrupt:
+        return True
+    return False
+
+
+def _examine(context: Context, runs: Sequence[AuditRun], plans: Sequence[Sequence[Failures]]) -> None:
+    """Examine the planned scenarios of each cluster."""
+    context.note(Text("Scenarios to examine: {count}", count=sum(map(len, plans))))
+    for run, plan in zip(runs, plans, strict=True):
+        run.examine(plan, context.say)
+
+
+def _prove(
+    context: Context,
+    summary: AuditSummary,
+    prover: FixProver,
+    options: AuditOptions,
+    seconds_per_scenario: float,
+) -> None:
+    """Prove the fixes of the open findings. If that will take long, hand over the findings first."""
+    fixable = [finding for finding in summary.findings if finding.is_open and finding.changes]
+    if "on_findings" in options:
+        expected_seconds = seconds_per_scenario * prover.scenario_count(fixable)
+        if expected_seconds > LONG_PROOF_SECONDS:
+            options["on_findings"](summary.result({}, interrupted=False))
+    prover.prove(fixable, context.say)
 
 
 def _write(context: Context, result: Audit, prover: FixProver, options: AuditOptions) -> Audit:
+    """Write the files of --fixed-cib, --junit and --html. Return the result with the fixed CIB's name."""
     if (path := options.get("fixed_cib")) and not result.interrupted:
         cib = prover.fixed(prover.proven)
         ET.indent(cib)
-        output_file.write(
-            path, ET.tostring(cib, encoding="unicode") + "\n", mode=0o600
-        )  # it has the passwords
+        text = ET.tostring(cib, encoding="unicode") + "\n"
+        output_file.write(path, text, mode=0o600)  # it has the passwords
         result = result.model_copy(update={"fixed_cib": str(path)})
     if junit := options.get("junit"):
-        audit_report.write_junit(result, Path(junit))
+        audit_junit.write_junit(result, Path(junit))
     if html := options.get("html"):
         audit_page.write_html(result, Path(html), context)
     return result
-
-
-def _check(options: AuditOptions, *files: File | None) -> None:
-    """files: the saved cluster. Raises UsageError."""
-    if wrong := options.keys() - AuditOptions.__annotations__.keys():
-        raise TypeError(f"audit() got an unexpected keyword argument {min(wrong)!r}")
-    if options.get("depth", 1) not in (1, 2):
-        raise UsageError(Text("--depth must be 1 or 2."), fix="labctl audit --help")
-    if options.get("against_corosync_conf") and not options.get("against"):
-        raise UsageError(Text("--against-corosync-conf requires --against."), fix="labctl audit --help")
-    if options.get("fixed_cib") and not options.get("proofs", True):
-        raise UsageError(Text("--fixed-cib cannot be combined with --no-proofs."), fix="labctl audit --help")
-    for kind in options.get("kinds", ()):
-        if kind not in KINDS:
-            raise unknown(Text("kind of failure"), kind, KINDS, code="audit.not_found")
-    inputs = (*files, options.get("waivers"), options.get("against"), options.get("against_corosync_conf"))
-    unpack.require_stdin_once(*inputs)
-    output_file.require_paths(
-        options.get("junit"),
-        options.get("html"),
-        options.get("fixed_cib"),
-        inputs=(*inputs, *options.get("agents", ())),
-    )
-
-
-def _plan(baseline: Baseline, options: AuditOptions, *, is_old: bool) -> list[Failures]:
-    """Raises UsageError."""
-    cluster, kinds, wanted = baseline.cluster, options.get("kinds") or KINDS, options.get("resources", ())
-    for name in () if is_old else wanted:
-        if name not in cluster.elements:
-            raise unknown(Text("resource"), name, cluster.elements, code="audit.not_found")
-
-    def is_wanted(failure: InjectedFailure) -> bool:
-        is_named = not (wanted and failure.instance) or any(
-            name in wanted for name in cluster.names(failure.target)
-        )
-        return failure.kind in kinds and is_named
-
-    singles = list(filter(is_wanted, single_failures(baseline)))
-    with_pairs = options.get("depth") == 2
-    count = len(singles)
-    if with_pairs:  # only an upper bound if counting would take long
-        count += sum(1 for _ in pairs(singles)) if count <= 1000 else math.comb(count, 2)
-    if count > MOST_SCENARIOS:
-        raise UsageError(
-            Text(
-                "The audit would have {count} scenarios; the limit is {limit}.",
-                count=count,
-                limit=MOST_SCENARIOS,
-            ),
-            fix=Text("Select failures with --kind or --resource, e.g. --kind node --kind fence-device."),
-            code="audit.too_many_scenarios",
-        )
-    return [*zip(singles), *(pairs(singles) if with_pairs else ())]

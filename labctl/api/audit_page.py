@@ -32,30 +32,40 @@ summary { color: #444; font-size: 9.5pt; cursor: pointer }
 
 
 def write_html(result: Audit, path: Path, context: Context) -> None:
-    """Raises LabError."""
+    """Write the result as one self-contained page. Raises LabError."""
     title = Text("Audit of {name}", name=result.lab or result.file)
     body = "\n".join(_AuditPage(result, context).parts(title))
     output_file.write(path, html_page.document(title, body, context, STYLE))
 
 
 def _commands(lines: Sequence[str]) -> str:
-    return "<pre>" + html.escape("\n".join(lines)) + "</pre>" if lines else ""
+    """Render commands as a block; empty if there are none."""
+    if not lines:
+        return ""
+    return "<pre>" + html.escape("\n".join(lines)) + "</pre>"
 
 
 class _AuditPage:
+    """Renders the parts of the page as HTML, in the user's language."""
+
     def __init__(self, result: Audit, context: Context) -> None:
         self._result, self._context = result, context
 
     def _tag(self, tag: str, words: str, style: str = "") -> str:
+        """Render an element with this text, translated and escaped, and with this CSS class."""
         attribute = f' class="{style}"' if style else ""
         return f"<{tag}{attribute}>{html_page.inline(words, self._context)}</{tag}>"
 
     def _table(self, heads: Sequence[str], rows: Sequence[str]) -> str:
+        """Render a table from its headings and its rows of rendered cells; empty without rows."""
+        if not rows:
+            return ""
         head = "".join(self._tag("th", words) for words in heads)
         body = "\n".join(f"<tr>{row}</tr>" for row in rows)
-        return f"<table><thead><tr>{head}</tr></thead>\n{body}</table>" if rows else ""
+        return f"<table><thead><tr>{head}</tr></thead>\n{body}</table>"
 
     def parts(self, title: str) -> Iterator[str]:
+        """Yield the body: the headline, the verdicts, the findings, the scenarios and the assumptions."""
         result = self._result
         yield self._tag("h1", title)
         yield self._tag("p", report.headline(result), f"headline {'survives' if result.ok else 'error'}")
@@ -75,6 +85,7 @@ class _AuditPage:
         yield "</ul>"
 
     def _verdicts(self) -> str:
+        """Render the table of the services' verdicts."""
         rows = [
             self._tag("th", listed(names, 12))
             + self._tag("td", service.message, service.verdict)
@@ -85,38 +96,46 @@ class _AuditPage:
         return self._table([Text("services"), Text("verdict"), Text("failover"), Text("outage")], rows)
 
     def _finding(self, finding: AuditFinding) -> str:
-        head = self._tag("b", report.label(finding), finding.severity if finding.is_open else "")
-        parts = [head, " ", self._tag("span", finding.message)]
+        """Render a finding as a list item, with its fix, its source and its failures."""
+        label = self._tag("b", report.label(finding), finding.severity if finding.is_open else "")
+        parts = [label, " ", self._tag("span", finding.message)]
         if others := report.other_failures(self._result, finding, 3):
             parts.append(self._tag("p", others))
         if finding.is_open:
-            parts.append(
-                self._tag("p", Joined(" ", ["→", report.advice(finding)])) + _commands(finding.commands)
-            )
-        facts = Joined(
-            " · ", filter(None, (report.ids(self._result, finding), finding.source, finding.waived))
-        )
-        parts.append(self._tag("p", facts, "facts"))
+            parts.append(self._tag("p", Joined(" ", ["→", report.advice(finding)])))
+            parts.append(_commands(finding.commands))
+        facts = (report.ids(self._result, finding), finding.source, finding.waived)
+        parts.append(self._tag("p", Joined(" · ", filter(None, facts)), "facts"))
         if finding.failures or finding.reproduce:
-            lines = [
-                Joined(" · ", [item.description, item.key, ", ".join(item.subjects)])
-                for item in finding.failures
-            ]
-            steps = [line for line in finding.reproduce if not line.startswith(report.TWIN_SETUP)]
-            title = Text("Failures, and the commands to reproduce the first")
-            summary = self._tag("summary", title if lines else Text("To reproduce it:"))
-            items = "".join(self._tag("p", line, "facts") for line in lines)
-            parts.append(f"<details>{summary}{items}{_commands(steps)}</details>")
+            parts.append(self._failure_details(finding))
         return f"<li>{''.join(parts)}</li>"
 
+    def _failure_details(self, finding: AuditFinding) -> str:
+        """Render a finding's failures, and the commands that reproduce it, as a collapsed block."""
+        if finding.failures:
+            parts = [self._tag("summary", Text("Failures, and the commands to reproduce the first"))]
+        else:
+            parts = [self._tag("summary", Text("To reproduce it:"))]
+        for failure in finding.failures:
+            line = Joined(" · ", [failure.description, failure.key, ", ".join(failure.subjects)])
+            parts.append(self._tag("p", line, "facts"))
+        # The page shows the twin's setup once, after all findings.
+        parts.append(
+            _commands([line for line in finding.reproduce if not line.startswith(report.TWIN_SETUP)])
+        )
+        return f"<details>{''.join(parts)}</details>"
+
     def _scenarios(self) -> str:
-        rows = [
-            self._tag("td", "" if number else description)
-            + self._tag("td", ", ".join(names))
-            + self._tag("td", service.message, service.outcome)
-            + self._tag("td", report.outage(service.outage))
-            for description, predictions in report.scenario_rows(self._result).items()
-            for number, (names, service) in enumerate(predictions)
-        ]
+        """Render the table of what each failure does to the services, and the list of harmless failures."""
+        rows = []
+        for description, predictions in report.scenario_rows(self._result).items():
+            for index, (names, service) in enumerate(predictions):
+                cells = [
+                    self._tag("td", description if index == 0 else ""),
+                    self._tag("td", ", ".join(names)),
+                    self._tag("td", service.message, service.outcome),
+                    self._tag("td", report.outage(service.outage)),
+                ]
+                rows.append("".join(cells))
         table = self._table([Text("failure"), Text("services"), Text("outcome"), Text("outage")], rows)
         return table + self._tag("p", report.harmless(self._result), "facts")

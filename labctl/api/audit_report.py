@@ -1,10 +1,10 @@
-"""An audit's result in words and rows, which the terminal and the page share, and as JUnit XML."""
+"""An audit's result in words and rows, which the terminal, the page and the JUnit file share."""
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Sequence
-from pathlib import Path
 from typing import TypeVar
 
 from labctl.api.audit_result import (
@@ -16,28 +16,27 @@ from labctl.api.audit_result import (
     ServiceSummary,
 )
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks.result import CheckResult, failed, not_judged, passed, skipped
 
 TWIN_SETUP = ("labctl import", "labctl up")
 Row = TypeVar("Row", ServicePrediction, ServiceSummary)
 
 
 def headline(result: Audit) -> str:
+    """Return the sentence that says whether the audit has passed."""
     errors = [finding for finding in result.findings if finding.fails]
     if errors and result.against:
         return Text("The change adds an error.")
+    if errors and errors[0].failure:
+        return Text("A single failure can harm a service.")
     if errors:
-        return (
-            Text("A single failure can harm a service.")
-            if errors[0].failure
-            else Text("A service cannot run.")
-        )
+        return Text("A service cannot run.")
     if not result.ok:
         return Text("The audit has no verdict.")
     return Text("The change adds no error.") if result.against else Text("The audit found no error.")
 
 
 def caveat(result: Audit) -> str:
+    """Return the note on how the predictions were made."""
     return Text(
         "Predicted with the scheduler of Pacemaker {version}. Add the services' start time to an outage.",
         version=result.scheduler,
@@ -45,6 +44,7 @@ def caveat(result: Audit) -> str:
 
 
 def outage(span: OutageRange | None) -> str:
+    """Describe the expected and the longest outage; empty if there is none."""
     if span is None:
         return ""
     return Text(
@@ -53,26 +53,29 @@ def outage(span: OutageRange | None) -> str:
 
 
 def _duration(seconds: float) -> str:
-    return (
-        Text("{count} s", count=int(seconds))
-        if seconds < 180
-        else Text("{count} min", count=-int(-seconds // 60))
-    )
+    """Write a duration in seconds, or from three minutes on in whole minutes."""
+    if seconds < 180:
+        return Text("{count} s", count=int(seconds))
+    return Text("{count} min", count=math.ceil(seconds / 60))
 
 
 def verdict_rows(result: Audit, most: int) -> list[tuple[list[str], ServiceSummary]]:
-    """Services with the same words share a row. With too many rows, those with the same verdict do."""
+    """Group the services that have the same verdict and failover into rows.
+
+    If more than `most` rows would have a failover, the failovers are left out.
+    """
     services = result.verdicts
-    if len({(service.message, service.failover) for service in services if service.failover}) > most:
+    rows_with_failover = {(service.message, service.failover) for service in services if service.failover}
+    if len(rows_with_failover) > most:
         services = [service.model_copy(update={"failover": ""}) for service in services]
     alike: dict[tuple[str, str], list[ServiceSummary]] = {}
     for service in services:
         alike.setdefault((service.message, service.failover), []).append(service)
-    return list(map(_row, alike.values()))
+    return [_row(group) for group in alike.values()]
 
 
 def scenario_rows(result: Audit) -> dict[str, list[tuple[list[str], ServicePrediction]]]:
-    """The affected services, by the description of each scenario that has some."""
+    """Return rows of the affected services, by the description of each scenario that affects any."""
     rows: dict[str, list[tuple[list[str], ServicePrediction]]] = {}
     for scenario in result.scenarios:
         alike: dict[str, list[ServicePrediction]] = {}
@@ -80,35 +83,35 @@ def scenario_rows(result: Audit) -> dict[str, list[tuple[list[str], ServicePredi
             if service.outcome != "unaffected":
                 alike.setdefault(service.message, []).append(service)
         if alike:
-            rows.setdefault(scenario.description, list(map(_row, alike.values())))
+            rows.setdefault(scenario.description, [_row(group) for group in alike.values()])
     return rows
 
 
 def _row(services: Sequence[Row]) -> tuple[list[str], Row]:
-    """The one with the longest outage stands for all."""
+    """Return the ids of services that share a row, and the one with the longest outage to stand for all."""
     slowest = max(services, key=lambda service: service.outage.max if service.outage else 0)
     return [service.id for service in services], slowest
 
 
 def harmless(result: Audit, most: int | None = None) -> str:
-    descriptions = [
-        scenario.description
-        for scenario in result.scenarios
-        if {service.outcome for service in scenario.services} == {"unaffected"}
-    ]
-    return (
-        Text("No service is affected if {failures}.", failures=_some(descriptions, most))
-        if descriptions
-        else ""
-    )
+    """Return a sentence that lists the failures that affect no service; empty if there are none."""
+    descriptions = []
+    for scenario in result.scenarios:
+        outcomes = {service.outcome for service in scenario.services}
+        if outcomes == {"unaffected"}:
+            descriptions.append(scenario.description)
+    if not descriptions:
+        return ""
+    return Text("No service is affected if {failures}.", failures=_first_clauses(descriptions, most))
 
 
 def leading(result: Audit) -> list[AuditFinding]:
-    """One finding for each cause."""
+    """Return one finding for each cause: those that are not part of another."""
     return [finding for finding in result.findings if finding.part_of is None]
 
 
 def _parts(result: Audit, finding: AuditFinding) -> list[AuditFinding]:
+    """Return the findings that are shown as part of this one."""
     return [
         other
         for other in result.findings
@@ -117,55 +120,68 @@ def _parts(result: Audit, finding: AuditFinding) -> list[AuditFinding]:
 
 
 def ids(result: Audit, finding: AuditFinding) -> str:
-    """Its id, and those of the findings that are part of it."""
+    """List the id of a finding, and those of the findings that are part of it."""
     return ", ".join(dict.fromkeys(part.id for part in (finding, *_parts(result, finding))))
 
 
 def other_failures(result: Audit, finding: AuditFinding, most: int) -> str:
-    """Those with the same cause that its message does not describe."""
-    sentences = [_also(finding, most)]
+    """Describe the failures that have the cause of a finding, but that its message does not mention."""
+    sentences = [_further_failures(finding, most)]
     for part in _parts(result, finding):
-        sentences += [part.message, _also(part, most)] if part.failure else []
+        if part.failure:
+            sentences += [part.message, _further_failures(part, most)]
     return Joined(" ", filter(None, sentences))
 
 
-def _also(finding: AuditFinding, most: int) -> str:
+def _further_failures(finding: AuditFinding, most: int) -> str:
+    """Return a sentence with a finding's failures after the first; empty if it has none, or is a rule's."""
     if not finding.failure:
         return ""
     first = finding.failures[0]
-    others = [
-        failure.description
-        if failure.subjects == first.subjects
-        else Joined("", [failure.description, " (", listed(failure.subjects, 3), ")"])
-        for failure in finding.failures
-        if failure.description != first.description
-    ]
-    return Text("Also if {failures}.", failures=_some(others, most)) if others else ""
+    clauses = []
+    for failure in finding.failures:
+        if failure.description == first.description:
+            continue
+        if failure.subjects == first.subjects:
+            clauses.append(failure.description)
+        else:
+            clauses.append(Joined("", [failure.description, " (", listed(failure.subjects, 3), ")"]))
+    return Text("Also if {failures}.", failures=_first_clauses(clauses, most)) if clauses else ""
 
 
-def _some(clauses: Sequence[str], most: int | None) -> str:
+def _first_clauses(clauses: Sequence[str], most: int | None) -> str:
+    """Join at most so many distinct clauses, and say how many are left out."""
     distinct = list(dict.fromkeys(clauses))
-    more = len(distinct) - len(distinct[:most])
-    return Joined("; ", [*distinct[:most], *([Text("and {count} more", count=more)] if more else [])])
+    shown = distinct[:most]
+    if len(shown) < len(distinct):
+        shown.append(Text("and {count} more", count=len(distinct) - len(shown)))
+    return Joined("; ", shown)
 
 
 def advice(finding: AuditFinding) -> str:
+    """Return a finding's advice, with the words that introduce its commands if it has any."""
     return Joined(" ", [finding.advice, Text("Proven on a copy:")]) if finding.commands else finding.advice
 
 
 def twin_setup(result: Audit) -> list[str]:
-    lines = (line for finding in result.findings for line in finding.reproduce)
-    return list(dict.fromkeys(line for line in lines if line.startswith(TWIN_SETUP)))
+    """Return the commands that create the twin, with which every finding's reproduction begins."""
+    lines = []
+    for finding in result.findings:
+        lines += [line for line in finding.reproduce if line.startswith(TWIN_SETUP)]
+    return list(dict.fromkeys(lines))
 
 
 def label(finding: AuditFinding) -> str:
-    """What precedes a finding's message."""
-    severity = {"error": Text("error"), "warning": Text("warning"), "info": Text("note")}[finding.severity]
-    change = {"worse": Text("worse"), "better": Text("no longer"), None: ""}[finding.change]
-    return Joined(", ", filter(None, (change, severity if finding.waived is None else Text("waived"))))
+    """Return the words that precede a finding's message, e.g. "error" or "worse, waived"."""
+    severities = {"error": Text("error"), "warning": Text("warning"), "info": Text("note")}
+    changes = {"worse": Text("worse"), "better": Text("no longer")}
+    words = [changes[finding.change]] if finding.change else []
+    words.append(severities[finding.severity] if finding.waived is None else Text("waived"))
+    return Joined(", ", words)
 
 
 def summary(result: Audit) -> str:
+    """Return the closing line, which counts the scenarios and the findings."""
     if result.examined < result.planned:
         return Text(
             "Incomplete: only {done} of {count} scenarios were examined.",
@@ -185,31 +201,3 @@ def summary(result: Audit) -> str:
         warnings=counts["warning"],
         waived=counts["waived"],
     )
-
-
-def write_junit(result: Audit, path: Path) -> None:
-    """A case for each scenario and each rule's finding. Only errors fail. Raises OSError."""
-    from labctl.diagnose.checks import report
-
-    cases: dict[str, list[AuditFinding]] = {scenario.key: [] for scenario in result.scenarios}
-    for finding in result.findings:
-        by_rule = [f"{finding.id}:{subject}" for subject in finding.subjects] or [finding.id]
-        for name in (*(() if finding.failure else by_rule), *(failure.key for failure in finding.failures)):
-            cases.setdefault(name, []).extend([finding] if finding.change != "better" else [])
-    text = summary(result)
-    whole = failed("complete", None, text, "") if result.interrupted else passed("complete", None, text)
-    if result.not_judged:
-        whole = not_judged("complete", None, result.not_judged)
-    results = [*(_case(name, findings) for name, findings in cases.items()), whole]
-    report.write_junit(results, path, f"labctl audit {result.lab or result.file}", class_name="audit")
-
-
-def _case(name: str, findings: list[AuditFinding]) -> CheckResult:
-    if errors := [finding for finding in findings if finding.fails]:
-        hints = dict.fromkeys(line for error in errors for line in (error.fix, *error.reproduce))
-        return failed(name, None, " ".join(error.message for error in errors), "\n".join(hints))
-    lines = (
-        " ".join(filter(None, (f"{label(finding)}: {finding.message}", finding.waived)))
-        for finding in findings
-    )
-    return skipped(name, None, " ".join(lines)) if findings else passed(name, None, "")

@@ -9,8 +9,8 @@ from pydantic import Field
 from labctl.api.result import Message, Result, optional
 from labctl.base.not_judged import NotJudged
 from labctl.diagnose.audit.failures import FailureKind
-from labctl.diagnose.audit.outcome import ServiceOutcome
 from labctl.diagnose.audit.rules.rule import Severity
+from labctl.diagnose.audit.verdicts import ServiceOutcome
 
 OUTCOMES: tuple[ServiceOutcome, ...] = ("at-risk", "down", "uncertain", "recovers", "unaffected")
 OverallVerdict = Literal["stopped", "at-risk", "down", "not-judged", "uncertain", "auxiliary", "survives"]
@@ -99,10 +99,12 @@ class AuditFinding(Result):
 
     @property
     def is_open(self) -> bool:
+        """Whether it counts: it is neither waived nor gone."""
         return self.waived is None and self.change != "better"
 
     @property
     def fails(self) -> bool:
+        """Whether it makes the audit fail."""
         return self.severity == "error" and self.is_open
 
 

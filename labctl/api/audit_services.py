@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from labctl.api.audit_result import (
     VERDICTS,
@@ -18,29 +18,15 @@ from labctl.api.audit_result import (
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.outcome import ServiceVerdict
-from labctl.diagnose.audit.partition import Span
-from labctl.diagnose.audit.run import AuditRun, ScenarioVerdict
+from labctl.diagnose.audit.failures import InjectedFailure
+from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.timing import Span
+from labctl.diagnose.audit.verdicts import ScenarioVerdict, ServiceVerdict
 from labctl.diagnose.audit.weaknesses import AT_RISK, DOWN, EVEN_SPLIT, UNCERTAIN, Weakness
-
-_BY_FINDING: dict[str, OverallVerdict] = {AT_RISK: "at-risk", DOWN: "down", UNCERTAIN: "uncertain"}
-_UNCHANGED = Text("unaffected")
 
 
 def scenario_result(baseline: Baseline, scenario: ScenarioVerdict) -> AuditScenario:
-    services = [
-        ServicePrediction(
-            id=verdict.service,
-            outcome=verdict.outcome,
-            nodes=list(verdict.nodes),
-            outage=_outage(verdict.outage),
-            causes=[AuditCause(code=cause.code, id=cause.id, message=cause.text) for cause in verdict.causes],
-            alternatives=list(verdict.alternatives),
-            conditions=list(verdict.conditions),
-            message=_words(baseline, verdict),
-        )
-        for verdict in scenario.services
-    ]
+    """Convert the verdict of a scenario into its part of the result."""
     return AuditScenario(
         key=scenario.key,
         description=advice.description(baseline, scenario.failures),
@@ -48,27 +34,39 @@ def scenario_result(baseline: Baseline, scenario: ScenarioVerdict) -> AuditScena
             AuditFailure(kind=failure.kind, target=failure.target, nodes=list(failure.nodes))
             for failure in scenario.failures
         ],
-        services=services,
+        services=[_prediction(baseline, verdict) for verdict in scenario.services],
+    )
+
+
+def _prediction(baseline: Baseline, verdict: ServiceVerdict) -> ServicePrediction:
+    """Convert the verdict on a service in one scenario into its part of the result."""
+    return ServicePrediction(
+        id=verdict.service,
+        outcome=verdict.outcome,
+        nodes=list(verdict.nodes),
+        outage=_outage(verdict.outage),
+        causes=[AuditCause(code=cause.code, id=cause.id, message=cause.text) for cause in verdict.causes],
+        alternatives=list(verdict.alternatives),
+        conditions=list(verdict.conditions),
+        message=_outcome_in_words(baseline, verdict),
     )
 
 
 def service_summaries(
     run: AuditRun, weaknesses: Sequence[Weakness], *, is_whole: bool
 ) -> list[ServiceSummary]:
-    """The worst first. is_whole: every single failure was tried."""
-    harmed: dict[str, list[Weakness]] = {}
+    """Give each service one verdict, and sort the worst first. is_whole: every single failure was tried."""
+    by_service: dict[str, list[Weakness]] = {}
     for weakness in weaknesses:
-        if weakness.scenario and len(weakness.scenario.failures) == 1:
-            harmed.setdefault(weakness.subject, []).append(weakness)
+        if weakness.scenario and not weakness.scenario.is_pair:
+            by_service.setdefault(weakness.subject, []).append(weakness)
     summaries = {
-        service.id: _summary(run, service, harmed.get(service.id, []), is_whole=is_whole)
+        service.id: _summary(run, service, by_service.get(service.id, []), is_whole=is_whole)
         for service in run.baseline.services
     }
     for stopped in run.stopped:
         if stopped.kind == "not-judged":
-            summaries[stopped.id] = ServiceSummary(
-                id=stopped.id, verdict="not-judged", message=Text("not judged")
-            )
+            summaries[stopped.id] = _not_judged(stopped.id)
         elif stopped.kind == "broken" or stopped.id not in summaries:
             summaries[stopped.id] = ServiceSummary(
                 id=stopped.id, verdict="stopped", message=Text("does not run")
@@ -76,65 +74,92 @@ def service_summaries(
     return sorted(summaries.values(), key=lambda summary: VERDICTS.index(summary.verdict))
 
 
+def _not_judged(service: str) -> ServiceSummary:
+    return ServiceSummary(id=service, verdict="not-judged", message=Text("not judged"))
+
+
 def _summary(
-    run: AuditRun, service: AuditedService, harmed: Sequence[Weakness], *, is_whole: bool
+    run: AuditRun, service: AuditedService, weaknesses: Sequence[Weakness], *, is_whole: bool
 ) -> ServiceSummary:
-    causes = (cause for weakness in harmed if weakness.verdict for cause in weakness.verdict.causes)
-    if not run.verdicts or any(cause.code == "not-examined" for cause in causes):
-        return ServiceSummary(id=service.id, verdict="not-judged", message=Text("not judged"))
-    ids = {weakness.id for weakness in harmed if not weakness.is_by_design}
-    verdict: OverallVerdict = next((_BY_FINDING[name] for name in _BY_FINDING if name in ids), "survives")
-    if verdict == "survives" and any(weakness.is_by_design for weakness in harmed):
-        verdict = "auxiliary"
+    """Summarize the single failures for a running service, with its failover if it has one node."""
+    if not run.verdicts or any(map(_scheduler_has_failed, weaknesses)):
+        return _not_judged(service.id)
+    verdict, message = _worst_outcome(weaknesses, is_whole=is_whole)
+    loss = _loss_of_its_node(run, service)
+    outcome = loss.of(service.id) if loss else None
+    if loss is None or outcome is None:
+        return ServiceSummary(id=service.id, verdict=verdict, message=message)
+    failover = Text(
+        "If {failure}: {outcome}.",
+        failure=advice.description(run.baseline, loss.failures),
+        outcome=_outcome_in_words(run.baseline, outcome),
+    )
+    return ServiceSummary(
+        id=service.id, verdict=verdict, message=message, failover=failover, outage=_outage(outcome.outage)
+    )
+
+
+def _scheduler_has_failed(weakness: Weakness) -> bool:
+    """Tell whether a weakness only says that its scenario could not be examined."""
+    causes = weakness.verdict.causes if weakness.verdict else ()
+    return any(cause.code == "not-examined" for cause in causes)
+
+
+def _worst_outcome(weaknesses: Sequence[Weakness], *, is_whole: bool) -> tuple[OverallVerdict, str]:
+    """Return the verdict on a service that has these weaknesses, and its words."""
+    ids = {weakness.id for weakness in weaknesses if not weakness.is_by_design}
+    if AT_RISK in ids:
+        return "at-risk", Text("can be active on both sides of a split")
+    if DOWN in ids:
+        return "down", Text("can stay down after a single failure")
+    if UNCERTAIN in ids:
+        return "uncertain", Text("has an uncertain outcome for some failures")
+    if any(weakness.is_by_design for weakness in weaknesses):
+        return "auxiliary", Text("can stay down, but only supports another service")
     survives = Text("survives every single failure") if is_whole else Text("survives the examined failures")
-    message = {
-        "at-risk": Text("can be active on both sides of a split"),
-        "down": Text("can stay down after a single failure"),
-        "uncertain": Text("has an uncertain outcome for some failures"),
-        "auxiliary": Text("can stay down, but only supports another service"),
-        "survives": Text("{verdict}, except an even split", verdict=survives)
-        if EVEN_SPLIT in ids
-        else survives,
-    }[verdict]
-    for scenario, outcome in _losses_of_its_node(run, service):
-        failure = advice.description(run.baseline, scenario.failures)
-        failover = Text("If {failure}: {outcome}.", failure=failure, outcome=_words(run.baseline, outcome))
-        return ServiceSummary(
-            id=service.id, verdict=verdict, message=message, failover=failover, outage=_outage(outcome.outage)
-        )
-    return ServiceSummary(id=service.id, verdict=verdict, message=message)
+    if EVEN_SPLIT in ids:
+        return "survives", Text("{verdict}, except an even split", verdict=survives)
+    return "survives", survives
 
 
-def _losses_of_its_node(
-    run: AuditRun, service: AuditedService
-) -> Iterator[tuple[ScenarioVerdict, ServiceVerdict]]:
+def _loss_of_its_node(run: AuditRun, service: AuditedService) -> ScenarioVerdict | None:
+    """Return the scenario in which the one node of a service, or of its primary, loses power."""
     home = run.baseline.home(service)
-    for failures, scenario in run.verdicts.items() if len(home) == 1 else ():
-        if len(failures) == 1 and failures[0].kind == "node" and failures[0].nodes == home:
-            yield from ((scenario, verdict) for verdict in scenario.services if verdict.service == service.id)
+    if len(home) != 1:
+        return None
+    power_loss = InjectedFailure("node", home[0], home)
+    return run.verdicts.get((power_loss,))
 
 
-def _words(baseline: Baseline, verdict: ServiceVerdict) -> str:
-    if verdict.outcome == "unaffected":
-        return _UNCHANGED
+def _outcome_in_words(baseline: Baseline, verdict: ServiceVerdict) -> str:
+    """Describe what a scenario does to a service; for a recovery, also where and under which conditions."""
     if verdict.outcome != "recovers":
-        return {"at-risk": Text("can run twice"), "down": Text("stays down"), "uncertain": Text("uncertain")}[
-            verdict.outcome
-        ]
-    nodes, others = (
-        listed(list(map(baseline.cluster.short, names))) for names in (verdict.nodes, verdict.alternatives)
-    )
-    where = Text("{first} or {second}", first=nodes, second=others) if others else nodes
+        words = {
+            "unaffected": Text("unaffected"),
+            "at-risk": Text("can run twice"),
+            "down": Text("stays down"),
+            "uncertain": Text("uncertain"),
+        }
+        return words[verdict.outcome]
+    nodes = listed([baseline.cluster.short(node) for node in verdict.nodes])
+    if verdict.alternatives:
+        alternatives = listed([baseline.cluster.short(node) for node in verdict.alternatives])
+        nodes = Text("{first} or {second}", first=nodes, second=alternatives)
     if not verdict.conditions:
-        return Text("recovers on {nodes}", nodes=where)
-    *earlier, last = verdict.conditions
-    condition = (
-        Text("{conditions} and {last}", conditions=Joined(", ", earlier), last=last) if earlier else last
-    )
-    return Text("recovers on {nodes}, if {condition}", nodes=where, condition=condition)
+        return Text("recovers on {nodes}", nodes=nodes)
+    return Text("recovers on {nodes}, if {condition}", nodes=nodes, condition=_all_of(verdict.conditions))
+
+
+def _all_of(conditions: Sequence[str]) -> str:
+    """Join clauses as in "A, B and C"."""
+    *earlier, last = conditions
+    if not earlier:
+        return last
+    return Text("{conditions} and {last}", conditions=Joined(", ", earlier), last=last)
 
 
 def _outage(span: Span | None) -> OutageRange | None:
+    """Round the times of a recovery to whole seconds."""
     if span is None:
         return None
     return OutageRange(

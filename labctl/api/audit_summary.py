@@ -3,23 +3,28 @@
 from __future__ import annotations
 
 import shlex
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
-from labctl.api.audit_result import OUTCOMES, Audit, AuditFinding, FindingFailure, ServiceSummary
+from labctl.api.audit_result import Audit, AuditFinding, FindingFailure, ServiceSummary
 from labctl.api.audit_services import scenario_result, service_summaries
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
+from labctl.diagnose.audit.assumptions import assumptions
+from labctl.diagnose.audit.comparison import Direction, changes
 from labctl.diagnose.audit.failures import Failures, single_failures
 from labctl.diagnose.audit.findings import CauseGroup, grouped
 from labctl.diagnose.audit.proofs import FixProof
 from labctl.diagnose.audit.reproduce import FaultLab
-from labctl.diagnose.audit.rules.resources import STOPPED
-from labctl.diagnose.audit.run import AuditRun, ScenarioVerdict
-from labctl.diagnose.audit.weaknesses import Direction, Waiver, Weakness, changes, weaknesses
+from labctl.diagnose.audit.rules.stopped import STOPPED
+from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.verdicts import ScenarioVerdict
+from labctl.diagnose.audit.waivers import Waiver
+from labctl.diagnose.audit.weaknesses import Weakness, weaknesses
 from labctl.diagnose.checks.result import in_node
 from labctl.image.sandbox import version
 from labctl.pacemaker.cib.changes import CibChange
@@ -27,9 +32,12 @@ from labctl.pacemaker.cib.changes import CibChange
 
 @dataclass(frozen=True)
 class AuditInput:
-    """name: of the file or lab.  fault_lab: None if no lab can reproduce its failures.
+    """A cluster as it was read from a file or a lab.
 
-    machine: in a lab, the node that runs the commands of fixes.  is_crmsh: the file has crmsh's syntax.
+    name: of the file or lab.
+    fault_lab: None if no lab can reproduce its failures.
+    machine: in a lab, the node that runs the commands of fixes.
+    is_crmsh: the file has crmsh's syntax.
     """
 
     name: str
@@ -41,14 +49,18 @@ class AuditInput:
     is_crmsh: bool = False
 
     def command(self, change: CibChange) -> str:
+        """Return the command line that makes a change: on a node of the lab, or in the file's syntax."""
         words = change.command(crmsh=self.is_crmsh)
-        return for_lab(self.name, in_node(self.machine, *words)) if self.machine else shlex.join(words)
+        if self.machine:
+            return for_lab(self.name, in_node(self.machine, *words))
+        return shlex.join(words)
 
 
 class AuditSummary:
-    """sources, runs, plans: the last is the audited cluster's, and the one before it that of --against.
+    """Collects the findings of examined clusters, and builds the result. Raises LabError.
 
-    Raises LabError.
+    sources, runs, plans: the last is the audited cluster's, and the one before it that of --against.
+    scheduler_version: of the Pacemaker that has made the predictions.
     """
 
     def __init__(
@@ -57,28 +69,28 @@ class AuditSummary:
         runs: Sequence[AuditRun],
         plans: Sequence[Sequence[Failures]],
         waivers: Sequence[Waiver],
+        scheduler_version: str,
     ) -> None:
         for run, plan in zip(runs, plans, strict=True):  # threads have finished them in any order
             run.verdicts = {failures: run.verdicts[failures] for failures in plan if failures in run.verdicts}
-        self._source, self._old, self._run, self._waivers = sources[-1], runs[0], runs[-1], waivers
+        self._source, self._run = sources[-1], runs[-1]
+        self._old = runs[0]  # without --against, the audited cluster's again
         self._against = sources[0].name if len(sources) > 1 else None
-        self._planned, self._examined = sum(map(len, plans)), sum(len(run.verdicts) for run in runs)
+        self._waivers, self._scheduler_version = waivers, scheduler_version
+        self._planned = sum(len(plan) for plan in plans)
+        self._examined = sum(len(run.verdicts) for run in runs)
+        self._is_complete = self._examined == self._planned
         self._weaknesses = list(weaknesses(self._run))
-        self._reported: list[tuple[Direction | None, Weakness]] = (
-            list(changes(self._old, self._run, is_complete=self._examined == self._planned))
-            if self._against
-            else [(None, weakness) for weakness in self._weaknesses]
-        )
+        self._reported: list[tuple[Direction | None, Weakness]]
+        if self._against:
+            self._reported = list(changes(self._old, self._run, is_complete=self._is_complete))
+        else:
+            self._reported = [(None, weakness) for weakness in self._weaknesses]
         self.findings = grouped(self._reported, self._old.baseline, self._run.baseline, waivers)
 
-    def result(self, scheduler: str, proofs: Mapping[CauseGroup, FixProof], *, interrupted: bool) -> Audit:
+    def result(self, proofs: Mapping[CauseGroup, FixProof], *, interrupted: bool) -> Audit:
+        """Build the audit's result, with the commands of the fixes that these proofs accept."""
         run, source = self._run, self._source
-        scenarios = [
-            verdict for verdict in run.verdicts.values() if verdict.services or len(verdict.failures) == 1
-        ]
-        if self._against:
-            changed = {weakness.failure for _, weakness in self._reported}
-            scenarios = [scenario for scenario in scenarios if scenario.key in changed]
         is_whole = all((failure,) in run.verdicts for failure in single_failures(run.baseline))
         verdicts = service_summaries(run, self._weaknesses, is_whole=is_whole)
         return Audit(
@@ -88,36 +100,57 @@ class AuditSummary:
             interrupted=interrupted,
             planned=self._planned,
             examined=self._examined,
-            assumptions=list(self._notes(scheduler)),
-            scheduler=scheduler,
+            assumptions=[*self._version_note(), *self._assumptions(), *self._unused_waivers()],
+            scheduler=self._scheduler_version,
             not_judged=None if interrupted else self._not_judged(verdicts),
             services=[service.id for service in run.baseline.services],
             verdicts=verdicts,
-            scenarios=[scenario_result(run.baseline, scenario) for scenario in sorted(scenarios, key=_harm)],
+            scenarios=[scenario_result(run.baseline, scenario) for scenario in self._listed_scenarios()],
             findings=[self._finding(group, proofs) for group in self.findings],
         )
 
-    def _notes(self, scheduler: str) -> Iterator[str]:
+    def _listed_scenarios(self) -> list[ScenarioVerdict]:
+        """Return the scenarios of the result, the worst first; with --against, only the changed ones."""
+        # A pair without services adds nothing to its two failures.
+        scenarios = [
+            scenario for scenario in self._run.verdicts.values() if scenario.services or not scenario.is_pair
+        ]
+        if self._against:
+            changed_keys = {weakness.failure for _, weakness in self._reported}
+            scenarios = [scenario for scenario in scenarios if scenario.key in changed_keys]
+        return sorted(scenarios, key=_worst_first)
+
+    def _version_note(self) -> Iterator[str]:
+        """Yield a note if the cluster runs another version of Pacemaker than the predictions have used."""
         running = self._run.baseline.cluster.properties.get("dc-version", "")
-        if running and version(running)[:3] != version(scheduler)[:3]:
+        if running and version(running)[:3] != version(self._scheduler_version)[:3]:
             yield Text(
                 "The cluster runs Pacemaker {running}, which may decide differently from {scheduler}.",
                 running=running.partition("-")[0],
-                scheduler=scheduler,
+                scheduler=self._scheduler_version,
             )
-        yield from self._run.baseline.assumptions
-        for note in self._old.baseline.assumptions:
-            if note not in self._run.baseline.assumptions:
+
+    def _assumptions(self) -> Iterator[str]:
+        """Yield the assumptions about the audited cluster, then any further ones about that of --against."""
+        notes = list(assumptions(self._run.baseline))
+        yield from notes
+        for note in assumptions(self._old.baseline):
+            if note not in notes:
                 yield Text("{path}: {note}", path=self._against, note=note)
-        every = [*self._weaknesses, *(weakness for change, weakness in self._reported if change == "worse")]
-        for waiver in self._waivers if self._examined == self._planned else ():
-            if not any(map(waiver.covers, every)):
+
+    def _unused_waivers(self) -> Iterator[str]:
+        """Yield a note for each waiver that matches no finding. An incomplete audit cannot tell."""
+        if not self._is_complete:
+            return
+        worse = [weakness for change, weakness in self._reported if change == "worse"]
+        for waiver in self._waivers:
+            if not any(waiver.covers(weakness) for weakness in (*self._weaknesses, *worse)):
                 yield Text(
                     "A waiver of {name} matches no finding ({reason}).", name=waiver.id, reason=waiver.reason
                 )
 
     def _not_judged(self, verdicts: Sequence[ServiceSummary]) -> NotJudged | None:
-        """A waiver of resource.stopped accepts that its service is not examined."""
+        """Say why the audit has no verdict on some service, or on any; None if it has judged all."""
         baseline = self._run.baseline
         if not baseline.members:
             message = Text("The cluster has no node that is online, so nothing was examined.")
@@ -127,78 +160,101 @@ class AuditSummary:
             return NotJudged(
                 code="audit.no_scenarios", message=message, fix=Text("Change --kind or --resource.")
             )
-        waived = {
-            weakness.subject
-            for weakness in self._weaknesses
-            if weakness.id == STOPPED and any(waiver.covers(weakness) for waiver in self._waivers)
-        }
-        if names := [
-            service.id for service in verdicts if service.verdict == "not-judged" and service.id not in waived
-        ]:
+        if names := self._unexamined_services(verdicts):
             message = Text("These services could not be examined: {names}.", names=listed(names))
             fix = "" if baseline.has_status else advice.SUPPLY_STATUS
             return NotJudged(code="audit.not_examined", message=message, fix=fix)
-        if not baseline.services and not any(
-            group.is_open and group.first.severity == "error" for group in self.findings
-        ):
+        has_error = any(group.is_open and group.first.severity == "error" for group in self.findings)
+        if not baseline.services and not has_error:
             message = Text("No service runs, so nothing was examined.")
             return NotJudged(
                 code="audit.no_services", message=message, fix=Text("Create or enable a resource.")
             )
         return None
 
-    def _commands(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> list[str]:
-        is_proven = group in proofs and not proofs[group].objection
-        return list(map(self._source.command, group.changes)) if is_proven else []
+    def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
+        """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""
+        accepted = set()
+        for weakness in self._weaknesses:
+            if weakness.id == STOPPED and any(waiver.covers(weakness) for waiver in self._waivers):
+                accepted.add(weakness.subject)
+        unexamined = [service.id for service in verdicts if service.verdict == "not-judged"]
+        return [name for name in unexamined if name not in accepted]
 
     def _finding(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> AuditFinding:
-        first, fault_lab, is_past = group.first, self._source.fault_lab, group.change == "better"
-        proof, leader, commands = proofs.get(group), group.part_of, self._commands(group, proofs)
-        if leader and not set(commands) <= set(self._commands(leader, proofs)):
-            leader = None  # its fix would not be shown
-        sentences = [] if is_past else [group.advice]
-        if proof and proof.objection:
-            sentences += [Text("The audit tried this on a copy."), proof.objection]
-        elif proof and proof.interrupts:
-            sentences.append(Text("Applying it restarts or moves {names}.", names=listed(proof.interrupts)))
-        harmed: dict[str, list[str]] = {}
-        for weakness in group.weaknesses:
-            harmed.setdefault(weakness.failure, []).append(weakness.subject)
-        scenarios = group.scenarios
+        """Convert a group of weaknesses into a finding of the result."""
+        first, commands = group.first, self._commands(group, proofs)
+        full_advice = _advice(group, proofs.get(group))
         return AuditFinding(
             id=first.id,
             severity=first.severity,
             message=group.message,
             subjects=group.subjects,
             failure=first.failure,
-            failures=[
-                FindingFailure(
-                    key=scenario.key,
-                    description=advice.description(group.baseline, scenario.failures),
-                    subjects=harmed[scenario.key],
-                )
-                for scenario in scenarios
-            ],
-            fix=" && ".join(commands) or Joined(" ", sentences),
-            advice=Joined(" ", sentences),
+            failures=[_finding_failure(group, scenario) for scenario in group.scenarios],
+            fix=" && ".join(commands) if commands else full_advice,
+            advice=full_advice,
             commands=commands,
-            part_of=self.findings.index(leader) if leader else None,
-            reproduce=fault_lab.commands(group.baseline, group.example)
-            if fault_lab and group.example and not is_past
-            else [],
+            part_of=self._index_of_leader(group, proofs),
+            reproduce=self._reproduction(group),
             source=first.source,
             waived=group.waived,
             change=group.change,
         )
 
+    def _commands(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> list[str]:
+        """Return the commands of a finding's fix; none unless that is proven."""
+        if group not in proofs or proofs[group].objection:
+            return []
+        return [self._source.command(change) for change in group.changes]
 
-def _harm(scenario: ScenarioVerdict) -> tuple[int, ...]:
-    """Sorts the worst first. An even split is safe, and a pair of failures is unlikely."""
-    counts = [sum(verdict.outcome == outcome for verdict in scenario.services) for outcome in OUTCOMES[:-1]]
-    is_harmful = any(counts[:2])
+    def _index_of_leader(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> int | None:
+        """Return the index of the finding that this one is shown as part of, if there is one."""
+        leader = group.part_of
+        if leader is None:
+            return None
+        # Only the leader's commands are shown, so a finding with further ones must stand alone.
+        further_commands = set(self._commands(group, proofs)) - set(self._commands(leader, proofs))
+        return None if further_commands else self.findings.index(leader)
+
+    def _reproduction(self, group: CauseGroup) -> list[str]:
+        """Return the commands that reproduce a finding; none if it is gone, or no lab can show it."""
+        fault_lab = self._source.fault_lab
+        if fault_lab is None or not group.example or group.change == "better":
+            return []
+        return fault_lab.commands(group.baseline, group.example)
+
+
+def _advice(group: CauseGroup, proof: FixProof | None) -> str:
+    """Return a finding's advice, and what the proof of its fix has shown."""
+    sentences = [] if group.change == "better" else [group.advice]
+    if proof and proof.objection:
+        sentences += [Text("The audit tried this on a copy."), proof.objection]
+    elif proof and proof.interrupts:
+        sentences.append(Text("Applying it restarts or moves {names}.", names=listed(proof.interrupts)))
+    return Joined(" ", sentences)
+
+
+def _finding_failure(group: CauseGroup, scenario: ScenarioVerdict) -> FindingFailure:
+    """Describe one scenario of a finding, with the services that it harms."""
+    key = scenario.key
+    return FindingFailure(
+        key=key,
+        description=advice.description(group.baseline, scenario.failures),
+        subjects=[weakness.subject for weakness in group.weaknesses if weakness.failure == key],
+    )
+
+
+def _worst_first(scenario: ScenarioVerdict) -> tuple[int, ...]:
+    """Return the sort key of a scenario. A pair of failures is unlikely, and an even split is safe."""
+    counts = Counter(verdict.outcome for verdict in scenario.services)
+    is_harmful = counts["at-risk"] + counts["down"] > 0
     return (
         not is_harmful,
-        len(scenario.failures),
+        scenario.is_pair,
         is_harmful and scenario.is_even_split,
-        *(-n for n in counts),
+        -counts["at-risk"],
+        -counts["down"],
+        -counts["uncertain"],
+        -counts["recovers"],
     )

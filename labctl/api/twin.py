@@ -17,7 +17,7 @@ from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved,
 from labctl.base.callers import caller_account
 from labctl.base.context import Context
 from labctl.diagnose.audit.baseline import Baseline, has_status
-from labctl.diagnose.audit.run import BatchScheduler
+from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.image.sandbox import HOST, Sandbox
 from labctl.labfile.family import AUTO, families_with
 from labctl.labfile.twin import output as twin_output

@@ -7,11 +7,12 @@ from collections.abc import Sequence
 from labctl.base.text import Joined, Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures
+from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.constraints import BY_COMMAND
 
 SUPPLY_STATUS = Text("Audit a CIB from the running cluster, or describe its agents with --agents.")
-# By the codes of causes. The first that applies is given.
+# By the codes of causes, separated by spaces. The first that applies is given.
 ADVICE = {
     "fencing-disabled": Text("Configure and test a fence device for each node, then enable fencing."),
     "no-fencing": Text("Configure a fence device for each node."),
@@ -42,15 +43,24 @@ ADVICE = {
 
 
 def description(baseline: Baseline, failures: Failures) -> str:
-    first, *second = (failure.clause(baseline) for failure in failures)
-    return Text("{first} and {second}", first=first, second=second[0]) if second else first
+    """Describe the one or two failures of a scenario in words that can follow "If"."""
+    first = failures[0].clause(baseline)
+    if len(failures) == 1:
+        return first
+    return Text("{first} and {second}", first=first, second=failures[1].clause(baseline))
 
 
 def clauses(causes: Sequence[Suspect]) -> str:
-    return Joined("; ", dict.fromkeys(cause.text for cause in causes)) or Text("the cause is unknown")
+    """Join the texts of some causes, each once."""
+    if not causes:
+        return UNKNOWN_CAUSE.text
+    return Joined("; ", dict.fromkeys(cause.text for cause in causes))
 
 
 def for_causes(causes: Sequence[Suspect]) -> str:
+    """Return the advice for the most important of these causes."""
     codes = {"ban" if cause.id.startswith(BY_COMMAND) else cause.code for cause in causes}
-    otherwise = Text("Try the failure on a cluster that has the real agents.")
-    return next((text for names, text in ADVICE.items() if codes.intersection(names.split())), otherwise)
+    for advised_codes, text in ADVICE.items():
+        if codes.intersection(advised_codes.split()):
+            return text
+    return Text("Try the failure on a cluster that has the real agents.")

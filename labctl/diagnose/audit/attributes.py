@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from labctl.diagnose.why.cluster import ExplainedCluster
@@ -12,102 +12,167 @@ from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import score
 from labctl.pacemaker.scheduler.history import SimulatedCib
 
+NO_DESCRIPTION = AgentBehavior()
+
 
 class AgentAttributes:
-    """cluster: as the file has it. Its values take precedence over the descriptions.
+    """The node attributes and promotion scores that the agents of a cluster set.
 
-    setters: for each described attribute, the primitives that set it.  unknown: those with typical scores.
+    cluster: as the file has it. Its values take precedence over the descriptions.
+    setters: for each described attribute, the primitives that set it.
+    unknown: the promotable primitives whose agent has no description, and gets typical scores.
     """
 
     def __init__(self, cluster: ExplainedCluster, behaviors: Mapping[str, AgentBehavior]) -> None:
-        self._cluster, self.behaviors = cluster, behaviors
-        self.promotions = {
-            name: self._observed(name, behavior.promotion)
-            for name, behavior in behaviors.items()
-            if behavior.promotion
-        }
-        self.unknown = {name for name, promotion in self.promotions.items() if promotion.is_typical}
+        self._cluster = cluster
+        self.behaviors = behaviors
+        self.promotions: dict[str, AgentPromotion] = {}
         self.setters: dict[str, set[str]] = {}
         for name, behavior in behaviors.items():
+            if behavior.promotion:
+                self.promotions[name] = self._with_given_scores(name, behavior.promotion)
             for attribute in behavior.all_attributes:
                 self.setters.setdefault(attribute, set()).add(name)
+        self.unknown = {name for name, promotion in self.promotions.items() if promotion.is_typical}
         # Their attributes may belong to the container's host, and are left as they are.
         self._bundled = {name for name in behaviors if cluster.is_bundle(cluster.top(name))}
 
+    def behavior(self, name: str) -> AgentBehavior:
+        """Return what a resource's agent does; nothing special if it is not a configured primitive."""
+        return self.behaviors.get(name, NO_DESCRIPTION)
+
     def with_other_scores(self) -> AgentAttributes:
-        """The same, but with the second set of typical values for the unknown agents."""
+        """Return a copy in which the unknown agents have the second set of typical scores."""
         other = copy.copy(self)
-        others = {name: self._observed(name, typical_promotions(name)[1]) for name in self.unknown}
-        other.promotions = self.promotions | others
+        other.promotions = dict(self.promotions)
+        for name in self.unknown:
+            _, second_set = typical_promotions(name)
+            other.promotions[name] = self._with_given_scores(name, second_set)
         return other
 
     def has_given_score(self, name: str) -> bool:
-        return any(self._given(f"master-{name}", self._cluster.nodes))
+        """Tell whether the file has a promotion score for a primitive on any node."""
+        return self._is_given(f"master-{name}")
 
     def preset_bundles(self, cib: SimulatedCib) -> None:
+        """Give all nodes the attributes of the agents in bundles, unless the file has values for them."""
         for name in sorted(self._bundled):
             for attribute, values in self.behaviors[name].all_attributes.items():
-                for node in () if any(self._given(attribute, self._cluster.nodes)) else self._cluster.nodes:
+                if self._is_given(attribute):
+                    continue
+                for node in self._cluster.nodes:
                     cib.set_attribute(node, attribute, values.started)
 
     def fail_primary(self, cib: SimulatedCib, name: str, node: str) -> None:
-        if (promotion := self.promotions.get(name)) and promotion.failed and name not in self._bundled:
+        """Set the promotion score of a primary whose monitor has failed, if its agent has one for that."""
+        promotion = self.promotions.get(name)
+        if promotion and promotion.failed and name not in self._bundled:
             cib.set_attribute(node, promotion.attribute, promotion.failed)
 
     def follow(
         self, cib: SimulatedCib, operation: str, resource: str, node: str, *, is_failed_primary: bool
     ) -> bool:
-        """An operation has succeeded. Returns whether its new score can change the planned promotion."""
+        """Set the attributes that an agent sets in a successful operation.
+
+        Return whether a new score can change the planned promotion.
+        """
         name = primitive_of(resource)
         if name not in self.behaviors or name in self._bundled:
             return False
         promotion = self.promotions.get(name)
-        is_restart = operation == "start" and is_failed_primary
-        if promotion and is_restart and not promotion.rejoins:
+        restarts_primary = operation == "start" and is_failed_primary
+        if promotion and restarts_primary and not promotion.rejoins:
             return False
-        was_started = node in self._replicas(name)
-        for attribute, (started, promoted, stopped) in self.behaviors[name].attributes.items():
-            running = next(self._given(attribute, [node] if was_started else []), started)
-            values = {"start": running, "demote": running, "promote": promoted, "stop": stopped}
-            if operation in values:
-                cib.set_attribute(node, attribute, values[operation])
-        if promotion and is_restart and promotion.restarted:
+        self._set_attributes(cib, operation, name, node)
+        if promotion is None:
+            return False
+        if restarts_primary and promotion.restarted:
             cib.set_attribute(node, promotion.attribute, promotion.restarted)
             return True
-        return promotion is not None and self._set_score(cib, operation, resource, node, promotion)
-
-    def _set_score(
-        self, cib: SimulatedCib, operation: str, resource: str, node: str, promotion: AgentPromotion
-    ) -> bool:
-        attribute, scores, name = f"master-{resource}", promotion.scores, primitive_of(resource)
-        current = cib.attribute(node, attribute)
-        if operation == "stop" and not promotion.survives_stop:
-            cib.set_attribute(node, attribute, scores.stopped)
-            return current != scores.stopped
-        if operation == "start" and current in ("", scores.stopped):
-            is_valid = promotion.survives_stop or node not in self._cluster.now.nodes(name, promoted=True)
-            given = self._given(attribute, [node] if is_valid else [])
-            cib.set_attribute(node, attribute, next(given, scores.started))
+        if operation == "stop":
+            return self._withdraw_score(cib, resource, node, promotion)
+        if operation == "start":
+            self._set_replica_score(cib, resource, node, promotion)
         elif operation == "promote":
-            for other in self._cluster.nodes if self._cluster.most_promoted(name) == 1 else ():
-                if cib.attribute(other, attribute) == scores.promoted:
-                    cib.set_attribute(other, attribute, scores.started)
-            cib.set_attribute(node, attribute, max(scores.promoted, current, key=score))
+            self._set_primary_score(cib, resource, node, promotion)
         return False
 
-    def _replicas(self, name: str) -> list[str]:
-        now = self._cluster.now
-        return [node for node in now.nodes(name) if node not in now.nodes(name, promoted=True)]
+    def _set_attributes(self, cib: SimulatedCib, operation: str, name: str, node: str) -> None:
+        """Set the attributes other than the promotion score to their values after an operation."""
+        for attribute, values in self.behaviors[name].attributes.items():
+            if operation == "stop":
+                cib.set_attribute(node, attribute, values.stopped)
+            elif operation == "promote":
+                cib.set_attribute(node, attribute, values.promoted)
+            elif operation in ("start", "demote"):
+                # A node that had a replica gets the value back that it has in the file.
+                given = self._given(attribute, [node]) if node in self._replica_nodes(name) else []
+                cib.set_attribute(node, attribute, given[0] if given else values.started)
 
-    def _given(self, attribute: str, nodes: Collection[str]) -> Iterator[str]:
-        known = (self._cluster.attributes(node) for node in nodes if node in self._cluster.nodes)
-        return (values[attribute] for values in known if attribute in values)
+    def _withdraw_score(self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion) -> bool:
+        """Set the promotion score of an instance that has stopped. Return whether it has changed."""
+        if promotion.survives_stop:
+            return False
+        attribute = f"master-{resource}"
+        previous = cib.attribute(node, attribute)
+        cib.set_attribute(node, attribute, promotion.scores.stopped)
+        return previous != promotion.scores.stopped
 
-    def _observed(self, name: str, promotion: AgentPromotion) -> AgentPromotion:
-        def best(nodes: Collection[str], default: str) -> str:
-            usable = [value for value in self._given(promotion.attribute, nodes) if score(value) > 0]
-            return max(usable, key=score, default=default)
+    def _set_replica_score(
+        self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion
+    ) -> None:
+        """Give an instance that has started a promotion score, unless it still has one."""
+        attribute = f"master-{resource}"
+        if cib.attribute(node, attribute) not in ("", promotion.scores.stopped):
+            return
+        # The node's score in the file applies again, unless it was that of the primary.
+        was_primary = node in self._cluster.now.nodes(primitive_of(resource), promoted=True)
+        given = self._given(attribute, [node]) if promotion.survives_stop or not was_primary else []
+        cib.set_attribute(node, attribute, given[0] if given else promotion.scores.started)
 
-        promoted = best(self._cluster.now.nodes(name, promoted=True), promotion.scores.promoted)
-        started = best(self._replicas(name), min(promotion.scores.started, promoted, key=score))
-        return replace(promotion, scores=promotion.scores._replace(started=started, promoted=promoted))
+    def _set_primary_score(
+        self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion
+    ) -> None:
+        """Raise the score of an instance that was promoted. A former single primary gets a replica's."""
+        attribute, scores = f"master-{resource}", promotion.scores
+        previous = cib.attribute(node, attribute)
+        if self._cluster.most_promoted(primitive_of(resource)) == 1:
+            for other in self._cluster.nodes:
+                if cib.attribute(other, attribute) == scores.promoted:
+                    cib.set_attribute(other, attribute, scores.started)
+        cib.set_attribute(node, attribute, max(scores.promoted, previous, key=score))
+
+    # -- the values in the file ---------------------------------------------------------------------
+
+    def _replica_nodes(self, name: str) -> list[str]:
+        """Return the nodes on which the file has a primitive running, but not promoted."""
+        placement = self._cluster.now
+        return [node for node in placement.nodes(name) if node not in placement.nodes(name, promoted=True)]
+
+    def _given(self, attribute: str, nodes: Collection[str]) -> list[str]:
+        """Return the values that the file has for an attribute on these nodes."""
+        cluster = self._cluster
+        return [
+            cluster.attributes(node)[attribute]
+            for node in nodes
+            if node in cluster.nodes and attribute in cluster.attributes(node)
+        ]
+
+    def _is_given(self, attribute: str) -> bool:
+        """Tell whether the file has a value for an attribute on any node."""
+        return any(self._given(attribute, self._cluster.nodes))
+
+    def _with_given_scores(self, name: str, promotion: AgentPromotion) -> AgentPromotion:
+        """Replace the described scores of the primary and of a replica with the best ones in the file."""
+        attribute, described = promotion.attribute, promotion.scores
+        primary_nodes = self._cluster.now.nodes(name, promoted=True)
+        promoted = self._best_score(attribute, primary_nodes) or described.promoted
+        started = self._best_score(attribute, self._replica_nodes(name))
+        if not started:
+            started = min(described.started, promoted, key=score)  # a replica must not outrank the primary
+        return replace(promotion, scores=described._replace(started=started, promoted=promoted))
+
+    def _best_score(self, attribute: str, nodes: Collection[str]) -> str:
+        """Return the highest positive value of an attribute on these nodes; empty if there is none."""
+        positive = [value for value in self._given(attribute, nodes) if score(value) > 0]
+        return max(positive, key=score, default="")

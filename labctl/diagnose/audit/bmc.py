@@ -13,24 +13,28 @@ AGENTS = re.compile(
 
 
 def bmc_devices(baseline: Baseline) -> list[str]:
+    """Return the fence devices whose agent talks to a BMC."""
     return [name for name, agent in baseline.fencer.agents.items() if AGENTS.match(agent)]
 
 
 def depends_on_bmc(baseline: Baseline, node: str) -> bool:
-    """Whether the node can be fenced, but only while its BMC works."""
-    fencer, others = baseline.fencer, baseline.members - {node}
-    is_fenced = fencer.attempt(node, others).succeeds
-    return bool(is_fenced) and fencer.attempt(node, others, bmc_devices(baseline)).succeeds is False
+    """Tell whether a node can be fenced, but only while its BMC works."""
+    others = baseline.members - {node}
+    with_bmc = baseline.fencer.attempt(node, others)
+    if not with_bmc.succeeds:
+        return False
+    without_bmc = baseline.fencer.attempt(node, others, broken=bmc_devices(baseline))
+    return without_bmc.succeeds is False
 
 
 def power_loss(baseline: Baseline, node: str) -> Failures:
-    """The failure of a node together with its BMC; empty if no service would show it."""
-    if not (
-        baseline.fencer.setup.enabled
-        and any(baseline.home(service) == (node,) for service in baseline.services)
-    ):
+    """Return the failures of a node together with its BMC; none if no service would show the harm."""
+    hosts_a_service = any(baseline.home(service) == (node,) for service in baseline.services)
+    if not (baseline.fencer.setup.enabled and hosts_a_service):
         return ()
-    devices = [name for name in bmc_devices(baseline) if node.lower() in baseline.fencer.targets[name]]
-    return *(InjectedFailure("fence-device", name) for name in devices), InjectedFailure(
-        "node", node, (node,)
-    )
+    device_failures = [
+        InjectedFailure("fence-device", name)
+        for name in bmc_devices(baseline)
+        if node.lower() in baseline.fencer.targets[name]
+    ]
+    return (*device_failures, InjectedFailure("node", node, (node,)))

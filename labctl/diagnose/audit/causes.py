@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from typing import NamedTuple
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.baseline import AuditedService
-from labctl.diagnose.audit.partition import ClusterSide, reason
+from labctl.diagnose.audit.partition import ClusterSide
+from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason
 from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import Inquiry
-from labctl.diagnose.why.links import Reach, describe_link
+from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach, describe_link
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.search import ConfirmedCause, Goal
 from labctl.diagnose.why.suspect import Suspect
@@ -23,138 +24,210 @@ from labctl.pacemaker.scheduler import placement
 from labctl.pacemaker.scheduler.decision import Transition
 
 
+class DownExplanation(NamedTuple):
+    """is_certain: the service stays down until an operator acts."""
+
+    causes: tuple[Suspect, ...]
+    is_certain: bool
+
+
 class DownCauses:
-    """The services of one scenario share the scheduler's answers."""
+    """Explains the first ending of a scenario. Its services share the scheduler's answers."""
 
     def __init__(self, played: PlayedScenario, runner: CommandRunner) -> None:
-        self._played, self._runner = played, runner
+        self._played, self._baseline, self._runner = played, played.baseline, runner
         self._inquiry: Inquiry | None = None
 
-    def of(self, service: AuditedService, ending: ScenarioEnding) -> tuple[tuple[Suspect, ...], bool]:
-        """The causes, and whether it is certain that they last. Always pass the same ending."""
+    def explain(self, service: AuditedService) -> DownExplanation:
+        """Find out why a service is down at the end of the scenario. Raises LabError."""
+        ending = self._played.endings[0]
         side = next((side for side in ending.sides if side.members), None)
         if side is None or side.last is None:
-            if any(not side.is_quorate for side in ending.sides):
-                return (reason("quorum", Text("the nodes lose quorum and fence themselves")),), True
-            return (reason("offline", Text("no node is left")),), True
-        inquiry = self._inquiry = self._inquiry or self._inquire(side, side.last)
-        missing = tuple(part for part in service.parts if not ending.nodes(part))
-        goal = Goal(missing or service.parts[:1], promoted=not missing and bool(service.most_promoted))
+            return DownExplanation((_why_no_node_is_left(ending),), is_certain=True)
+        inquiry = self._shared_inquiry(side, side.last)
+        missing_parts = tuple(part for part in service.parts if not ending.nodes(part))
+        if missing_parts:
+            goal = Goal(missing_parts)
+        else:
+            goal = Goal(service.parts[:1], promoted=bool(service.most_promoted))
         if goal.is_reached(inquiry.cluster.after):
-            causes = side.blockers or self._held(inquiry, service)
-            if not causes:
-                return (_unknown(),), False
-            expiry = self._expires(causes)
-            return (*causes, *filter(None, [expiry])), not expiry
+            return self._explain_blocked(inquiry, side, service)
+        return self._explain_unplaced(inquiry, side, goal, missing_parts)
+
+    def _shared_inquiry(self, side: ClusterSide, last: Transition) -> Inquiry:
+        """Return the inquiry into a side's final state, which is created on first use."""
+        if self._inquiry is None:
+            cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
+            self._inquiry = Inquiry(cluster, {}, self._runner)
+        return self._inquiry
+
+    def _explain_blocked(
+        self, inquiry: Inquiry, side: ClusterSide, service: AuditedService
+    ) -> DownExplanation:
+        """Explain a service that the scheduler counts as running or starting, although it does not work."""
+        causes = side.blockers or _reasons_to_leave_alone(inquiry, service)
+        if not causes:
+            return DownExplanation((UNKNOWN_CAUSE,), is_certain=False)
+        if expiry := self._expiry(causes):
+            return DownExplanation((*causes, expiry), is_certain=False)
+        return DownExplanation(tuple(causes), is_certain=True)
+
+    def _explain_unplaced(
+        self, inquiry: Inquiry, side: ClusterSide, goal: Goal, missing_parts: Sequence[str]
+    ) -> DownExplanation:
+        """Explain a service that the scheduler does not start or promote anywhere."""
         finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
-        if by_agent := [cause for cause in finding.causes if self._needs_only_agents(inquiry, cause)]:
-            return tuple(merged(cause.suspect for cause in by_agent)), False
-        # The loss of a node is the scenario itself.
-        suspects = [cause.suspect for cause in finding.causes]
-        lost = self._played.baseline.members - side.members
-        causes = [cause for cause in suspects if not _is_consequence(cause, lost)] or suspects
+        up_to_agents = [cause.suspect for cause in finding.causes if self._is_up_to_agents(inquiry, cause)]
+        if up_to_agents:
+            return DownExplanation(tuple(merged(up_to_agents)), is_certain=False)
         if finding.error:
             causes = [reason("not-examined", finding.error)]
+        else:
+            causes = self._without_lost_nodes([cause.suspect for cause in finding.causes], side)
+        # A failure alone does not explain why the service avoids the other nodes.
         if all(cause.code == "failed" for cause in causes) and not self._forbids_recovery():
-            causes += self._ties(inquiry.cluster, missing, causes)
-        if expiry := self._expires(causes):
-            return (*merged(causes), expiry), False
-        return tuple(merged([*side.blockers, *causes])) or (_unknown(),), True
-
-    def _inquire(self, side: ClusterSide, last: Transition) -> Inquiry:
-        cluster = ExplainedCluster(side.cib.element(), last.view, placement.after(last.view, last.graph))
-        return Inquiry(cluster, {}, self._runner)
-
-    def _ties(
-        self, cluster: ExplainedCluster, missing: Sequence[str], failures: Sequence[Suspect]
-    ) -> list[Suspect]:
-        """The colocations that keep a service from avoiding the node of a failure."""
-        links, failed = self._played.baseline.links, {node for cause in failures for node in cause.nodes}
-        reach = Reach(cluster, missing)
-        reach.extend(
-            lambda name: (
-                step
-                for step in links.primaries(name)
-                if step.link.is_needed and not cluster.runs(cluster.top(step.primary))
+            colocation = _colocation_with_failure(
+                inquiry.cluster, self._baseline.links, missing_parts, causes
             )
-        )
-        for name in reach.steps:
-            steps = [
-                step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
-            ]
-            places = {step: set(cluster.where(step.primary, promoted=step.link.promoted)) for step in steps}
-            for step, nodes in places.items():
-                if not (nodes and nodes <= failed):
-                    continue
-                link = describe_link(step.link, step.dependent, step.primary)
-                values = {"link": link, "where": listed(sorted(map(cluster.short, nodes)))}
-                if others := [other for other in steps if places[other] and places[other].isdisjoint(nodes)]:
-                    text = Text(
-                        "{link}, which stays on {where}, and with {other}, which runs elsewhere",
-                        other=others[0].primary,
-                        **values,
-                    )
-                    return [
-                        Suspect(
-                            "diverging",
-                            text,
-                            (),
-                            (step.primary, others[0].primary),
-                            id=step.link.id,
-                            promotion=others[0].link.promoted,
-                        )
-                    ]
-                return [
-                    Suspect("with", Text("{link}, which stays on {where}", **values), (), id=step.link.id)
-                ]
-        return []
+            if colocation:
+                causes.append(colocation)
+        if expiry := self._expiry(causes):
+            return DownExplanation((*merged(causes), expiry), is_certain=False)
+        all_causes = merged([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
+        return DownExplanation(tuple(all_causes), is_certain=True)
+
+    def _without_lost_nodes(self, causes: list[Suspect], side: ClusterSide) -> list[Suspect]:
+        """Drop the causes that only restate the scenario's loss of nodes, unless there are no others."""
+        lost_nodes = self._baseline.members - side.members
+
+        def restates_the_loss(cause: Suspect) -> bool:
+            return cause.code in ("offline", "promotion") and lost_nodes.issuperset(cause.nodes)
+
+        return [cause for cause in causes if not restates_the_loss(cause)] or causes
 
     def _forbids_recovery(self) -> bool:
-        """Whether the response to an injected failure is to leave the resource as it is."""
-        return any(
-            failure.kind == "stop"
-            or failure.on_fail(self._played.baseline, failure.kind) in ("block", "stop", "ignore")
-            for failure in self._played.failures
-            if failure.instance
-        )
+        """Tell whether the response to an injected failure is to leave the resource as it is."""
+        for failure in self._played.failures:
+            if failure.kind == "stop":
+                return True
+            if not failure.is_operation:
+                continue
+            if failure.on_fail(self._baseline, failure.kind) in ("block", "stop", "ignore"):
+                return True
+        return False
 
-    def _held(self, inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
-        """The scheduler counts the service as running, and leaves it alone."""
-        suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
-        causes = [
-            suspect for suspect in suspects if suspect.code in (*HELD, "failed", "quorum", "no-fencing")
-        ]
-        return merged(causes)
-
-    def _needs_only_agents(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
-        """Whether the service would run if agents set other attributes."""
-        baseline = self._played.baseline
-        rules = {
+    def _is_up_to_agents(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
+        """Tell whether agents could remove a cause by themselves, by setting other node attributes."""
+        baseline = self._baseline
+        rules_on_unknown_attributes = {
             location.id
             for location in inquiry.suspects.locations
             if any(map(baseline.is_undescribed, location.attributes))
         }
-        scores = {
-            promotion.attribute for promotion in baseline.agents.promotions.values() if promotion.elects
-        }
-        return all(
-            suspect.id in (scores if suspect.code == "promotion" else rules) for suspect in cause.remedy
-        )
+        promotions = baseline.agents.promotions.values()
+        elected_scores = {promotion.attribute for promotion in promotions if promotion.elects}
+        for obstacle in cause.remedy:
+            changeable_ids = elected_scores if obstacle.code == "promotion" else rules_on_unknown_attributes
+            if obstacle.id not in changeable_ids:
+                return False
+        return True
 
-    def _expires(self, causes: Sequence[Suspect]) -> Suspect | None:
-        """Pacemaker Explained, "Failure Response"."""
+    def _expiry(self, causes: Sequence[Suspect]) -> Suspect | None:
+        """Return a further cause if a failure among these has a failure-timeout, and so may not last.
+
+        Pacemaker Explained, "Failure Response".
+        """
         for cause in causes:
-            for name in map(primitive_of, cause.resources if cause.code == "failed" else ()):
-                timeout = self._played.baseline.cluster.meta(name, "failure-timeout")
+            if cause.code != "failed":
+                continue
+            for name in map(primitive_of, cause.resources):
+                timeout = self._baseline.cluster.meta(name, "failure-timeout")
                 if seconds(timeout):
                     text = Text("the cluster may try again after failure-timeout={value}", value=timeout)
-                    return replace(reason("failure-timeout", text), resources=(name,))
+                    return Suspect("failure-timeout", text, edits=(), resources=(name,))
         return None
 
 
-def _is_consequence(cause: Suspect, lost: frozenset[str]) -> bool:
-    return cause.code in ("offline", "promotion") and set(cause.nodes) <= lost
+def _why_no_node_is_left(ending: ScenarioEnding) -> Suspect:
+    """Return the cause of an ending in which no node runs."""
+    if any(not side.is_quorate for side in ending.sides):
+        return reason("quorum", Text("the nodes lose quorum and fence themselves"))
+    return reason("offline", Text("no node is left"))
 
 
-def _unknown() -> Suspect:
-    return reason("unknown", Text("the cause is unknown"))
+def _reasons_to_leave_alone(inquiry: Inquiry, service: AuditedService) -> list[Suspect]:
+    """Return the settings and states that keep the scheduler from recovering a service."""
+    codes = (*HELD, "failed", "quorum", "no-fencing")
+    suspects = [*inquiry.suspects.general, *inquiry.suspects.of(service.parts)]
+    return merged([suspect for suspect in suspects if suspect.code in codes])
+
+
+def _colocation_with_failure(
+    cluster: ExplainedCluster,
+    links: DependencyGraph,
+    missing_parts: Sequence[str],
+    failures: Sequence[Suspect],
+) -> Suspect | None:
+    """Find a mandatory colocation that holds the missing parts of a service on the node of a failure."""
+    failed_nodes: set[str] = set()
+    for failure in failures:
+        failed_nodes.update(failure.nodes)
+    for name in _with_stopped_primaries(cluster, links, missing_parts):
+        colocations = [
+            step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
+        ]
+        for step in colocations:
+            nodes = _nodes_of_primary(cluster, step)
+            if nodes and nodes <= failed_nodes:
+                return _describe_colocation(cluster, step, colocations)
+    return None
+
+
+def _with_stopped_primaries(
+    cluster: ExplainedCluster, links: DependencyGraph, primitives: Sequence[str]
+) -> list[str]:
+    """Return these primitives, and the stopped ones that they need, the nearest first."""
+
+    def steps_to_stopped(name: str) -> list[DependencyStep]:
+        needed = [step for step in links.primaries(name) if step.link.is_needed]
+        return [step for step in needed if not cluster.runs(cluster.top(step.primary))]
+
+    reach = Reach(cluster, primitives)
+    reach.extend(steps_to_stopped)
+    return list(reach.steps)
+
+
+def _nodes_of_primary(cluster: ExplainedCluster, step: DependencyStep) -> set[str]:
+    """Return the nodes on which the primary of a colocation has the role that the colocation names."""
+    return set(cluster.where(step.primary, promoted=step.link.promoted))
+
+
+def _describe_colocation(
+    cluster: ExplainedCluster, step: DependencyStep, colocations: Sequence[DependencyStep]
+) -> Suspect:
+    """Create the cause that a colocation holds a resource on some nodes.
+
+    If another of the resource's colocations leads elsewhere, the cause names both.
+    """
+    nodes = _nodes_of_primary(cluster, step)
+    values = {
+        "link": describe_link(step.link, step.dependent, step.primary),
+        "where": listed(sorted(map(cluster.short, nodes))),
+    }
+    for other in colocations:
+        other_nodes = _nodes_of_primary(cluster, other)
+        if other_nodes and other_nodes.isdisjoint(nodes):
+            text = Text(
+                "{link}, which stays on {where}, and with {other}, which runs elsewhere",
+                other=other.primary,
+                **values,
+            )
+            return Suspect(
+                "diverging",
+                text,
+                edits=(),
+                resources=(step.primary, other.primary),
+                id=step.link.id,
+                promotion=other.link.promoted,
+            )
+    return Suspect("with", Text("{link}, which stays on {where}", **values), edits=(), id=step.link.id)

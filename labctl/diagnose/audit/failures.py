@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 from typing import Literal, get_args
@@ -14,15 +14,16 @@ from labctl.pacemaker.cib.elements import score
 
 FailureKind = Literal["node", "split", "monitor", "start", "stop", "fence-device", "quorum-device"]
 KINDS: tuple[FailureKind, ...] = get_args(FailureKind)
-OPERATIONS: tuple[FailureKind, ...] = ("monitor", "start", "stop")
 ALL_SPLITS = 6  # up to so many nodes; the number of splits doubles with each
 
 
 @dataclass(frozen=True)
 class InjectedFailure:
-    """nodes: the one that fails, those that are cut off, or the one on which the operation fails.
+    """One failure of a node, the network, an operation or a device.
 
-    instance: the resource's name in the history.  is_cloned: the target has further instances.
+    nodes: the one that fails, those that are cut off, or the one on which the operation fails.
+    instance: for an operation, the resource's name in the history; otherwise empty.
+    is_cloned: the target has further instances.
     """
 
     kind: FailureKind
@@ -32,26 +33,38 @@ class InjectedFailure:
     is_cloned: bool = False
 
     @property
+    def is_operation(self) -> bool:
+        """Whether it is the failure of a resource's monitor, start or stop."""
+        return bool(self.instance)
+
+    @property
     def key(self) -> str:
         """Its name in waivers and reports, which does not depend on where a primitive runs."""
-        return f"{self.kind}:{self.target}" + (f"@{self.nodes[0]}" if self.is_cloned else "")
+        if self.is_cloned:
+            return f"{self.kind}:{self.target}@{self.nodes[0]}"
+        return f"{self.kind}:{self.target}"
 
     def on_fail(self, baseline: Baseline, operation: str) -> str:
-        """The response if this operation of the instance fails; the default is that with fencing."""
+        """Return the on-fail setting of an operation of the instance. The default is that with fencing."""
         cluster = baseline.cluster
-        interval = (
-            baseline.cib.monitor_interval(self.nodes[0], self.instance) if operation == "monitor" else 0
-        )
+        interval = 0
+        if operation == "monitor":
+            interval = baseline.cib.monitor_interval(self.nodes[0], self.instance)
         options = cluster.configuration.operation(cluster.element_of(self.target), operation, interval)
         return options.get("on-fail", "fence" if operation == "stop" else "restart")
 
     def clause(self, baseline: Baseline) -> Text:
-        values = {"name": self.target, "nodes": ", ".join(map(baseline.cluster.short, self.nodes))}
+        """Describe the failure in words that can follow "If"."""
         if self.kind == "split" and (len(self.nodes) > 1 or len(baseline.members) == 2):
-            sides = sorted([sorted(self.nodes), sorted(baseline.members - set(self.nodes))])
-            first, second = (", ".join(map(baseline.cluster.short, side)) for side in sides)
-            return Text("the network separates {nodes} from {others}", nodes=first, others=second)
-        return {
+            other_nodes = baseline.members - set(self.nodes)
+            first_side, second_side = sorted([sorted(self.nodes), sorted(other_nodes)])
+            return Text(
+                "the network separates {nodes} from {others}",
+                nodes=_short_names(baseline, first_side),
+                others=_short_names(baseline, second_side),
+            )
+        values = {"name": self.target, "nodes": _short_names(baseline, self.nodes)}
+        clauses = {
             "node": Text("{nodes} loses power", **values),
             "split": Text("the network cuts off {nodes}", **values),
             "monitor": Text("{name} fails on {nodes}", **values),
@@ -59,65 +72,92 @@ class InjectedFailure:
             "stop": Text("{name} fails to stop on {nodes}", **values),
             "fence-device": Text("fence device {device} fails", device=self.target),
             "quorum-device": Text("the quorum device fails"),
-        }[self.kind]
+        }
+        return clauses[self.kind]
 
 
 Failures = tuple[InjectedFailure, ...]
+"""The failures of one scenario, which happen at the same moment."""
+
+
+def scenario_key(failures: Failures) -> str:
+    """Return the name of a scenario in waivers and reports."""
+    return "+".join(sorted(failure.key for failure in failures))
+
+
+def _short_names(baseline: Baseline, nodes: Iterable[str]) -> str:
+    return ", ".join(baseline.cluster.short(node) for node in nodes)
 
 
 def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield each failure that the cluster can have."""
     cluster = baseline.cluster
     for node in cluster.nodes.values():
         if node.online and node.name not in cluster.guests:  # a guest fails with its resource
             yield InjectedFailure("node", node.name, (node.name,))
-    for nodes in _splits([node for node in cluster.nodes if node in baseline.members]):
+    ordered_members = [node for node in cluster.nodes if node in baseline.members]
+    for nodes in _splits(ordered_members):
         yield InjectedFailure("split", ",".join(nodes), nodes)
-    yield from _operations(baseline)
+    yield from _operation_failures(baseline)
     if baseline.fencer.setup.enabled:
-        yield from (InjectedFailure("fence-device", name) for name in baseline.fencer.devices)
+        for name in baseline.fencer.devices:
+            yield InjectedFailure("fence-device", name)
     if baseline.quorum.has_device:
         yield InjectedFailure("quorum-device", baseline.quorum.conf.value("quorum.device.net", "host"))
 
 
 def pairs(singles: Sequence[InjectedFailure]) -> Iterator[Failures]:
-    """Those that can happen at the same moment, and are not the same as one of the two."""
+    """Yield the pairs of failures that can happen at the same moment, and differ from each of the two."""
     for first, second in combinations(singles, 2):
-        is_same_place = first.nodes == second.nodes
-        if first.kind == second.kind == "split" or (first.kind == "node" and is_same_place):
+        if first.kind == second.kind == "split":
             continue
-        if not (first.instance and first.instance == second.instance and is_same_place):
-            yield first, second
+        has_same_nodes = first.nodes == second.nodes
+        if has_same_nodes and first.kind == "node":  # nothing else can fail on a node without power
+            continue
+        if has_same_nodes and first.is_operation and first.instance == second.instance:
+            continue
+        yield first, second
 
 
 def _splits(members: Sequence[str]) -> Iterator[tuple[str, ...]]:
-    """One side of each split: every node alone, then the larger groups."""
+    """Yield the smaller side of each split: every node alone, then the larger groups."""
     count = len(members)
-    yield from zip(members if count > 1 else ())
-    if count > ALL_SPLITS:
-        yield from (tuple(members[-size:]) for size in range(2, count // 2 + 1))
+    if count < 2:
         return
+    for node in members:
+        yield (node,)
     for size in range(2, count // 2 + 1):
-        yield from combinations(members[1:] if 2 * size == count else members, size)
+        if count > ALL_SPLITS:
+            yield tuple(members[-size:])
+        elif 2 * size == count:  # of two halves, take the one without the first node
+            yield from combinations(members[1:], size)
+        else:
+            yield from combinations(members, size)
 
 
-def _operations(baseline: Baseline) -> Iterator[InjectedFailure]:
+def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield a failed monitor, start and stop for each running instance of a resource."""
     cluster = baseline.cluster
     for resource in cluster.view.resources:
         name = primitive_of(resource.id)
         top = cluster.top(name)
-        is_connection = name in cluster.nodes and cluster.nodes[name].remote  # it fails with its node
-        if resource.fences or is_connection or top not in cluster.elements:
+        # Fence devices and the connections to remote nodes have their own kinds of failure.
+        if resource.fences or baseline.is_remote_node(name) or top not in cluster.elements:
             continue
         is_cloned = cluster.is_clone(top) or (cluster.is_bundle(top) and name in cluster.elements)
         instance = resource.id if cluster.is_unique(top) else name
         for node in set(resource.nodes) & set(baseline.side.nodes(instance)):
-            is_monitored = baseline.cib.monitor_interval(node, instance)
-            for kind in OPERATIONS if is_monitored else OPERATIONS[1:]:
-                yield InjectedFailure(kind, name, (node,), instance, is_cloned)
+            if baseline.cib.monitor_interval(node, instance):
+                yield InjectedFailure("monitor", name, (node,), instance, is_cloned)
+            yield InjectedFailure("start", name, (node,), instance, is_cloned)
+            yield InjectedFailure("stop", name, (node,), instance, is_cloned)
 
 
 def is_last_failure(baseline: Baseline, name: str, node: str) -> bool:
-    """Whether one more failure reaches the migration-threshold."""
-    attributes = baseline.cluster.attributes(node)
-    count = sum(score(value) for key, value in attributes.items() if key.startswith(f"fail-count-{name}#"))
-    return 0 < baseline.cluster.number(name, "migration-threshold", default=0) <= count + 1
+    """Tell whether one more failure of a resource on a node reaches its migration-threshold."""
+    fail_count = 0
+    for attribute, value in baseline.cluster.attributes(node).items():
+        if attribute.startswith(f"fail-count-{name}#"):
+            fail_count += score(value)
+    threshold = baseline.cluster.number(name, "migration-threshold", default=0)
+    return threshold > 0 and fail_count + 1 >= threshold

@@ -2,32 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.comparison import Direction
 from labctl.diagnose.audit.failures import Failures
-from labctl.diagnose.audit.outcome import fencing_disabled
-from labctl.diagnose.audit.rules.resources import STOPPED
-from labctl.diagnose.audit.run import ScenarioVerdict
-from labctl.diagnose.audit.weaknesses import (
-    AT_RISK,
-    EVEN_SPLIT,
-    SEVERITIES,
-    UNCERTAIN,
-    Direction,
-    Waiver,
-    Weakness,
-)
+from labctl.diagnose.audit.root_causes import CauseKey, cause_key, root_causes
+from labctl.diagnose.audit.rules.rule import RuleBreach
+from labctl.diagnose.audit.rules.stopped import STOPPED
+from labctl.diagnose.audit.verdicts import ScenarioVerdict, ServiceVerdict
+from labctl.diagnose.audit.waivers import Waiver
+from labctl.diagnose.audit.weaknesses import AT_RISK, DOWN, EVEN_SPLIT, SEVERITIES, UNCERTAIN, Weakness
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import CibChange
+
+OTHER_RULES = "other rules"
+ORDER_OF_IDS = (STOPPED, AT_RISK, DOWN, OTHER_RULES, EVEN_SPLIT, UNCERTAIN)  # within one severity
 
 
 @dataclass(eq=False)
 class CauseGroup:
-    """baseline: of the cluster that has the weaknesses.  part_of: a worse finding with the same cause."""
+    """One finding: the weaknesses that have the same cause.
+
+    baseline: of the cluster that has the weaknesses.
+    change: with --against, whether they are new or gone.
+    waived: the reason of their waiver.
+    part_of: a worse finding with the same cause.
+    """
 
     baseline: Baseline
     weaknesses: list[Weakness] = field(default_factory=list)
@@ -37,88 +41,104 @@ class CauseGroup:
 
     @property
     def first(self) -> Weakness:
+        """The weakness that gives the finding its id and severity."""
         return self.weaknesses[0]
 
     @property
     def is_open(self) -> bool:
+        """Whether it counts: it is neither waived nor gone."""
         return self.waived is None and self.change != "better"
 
     @property
     def subjects(self) -> list[str]:
-        names = (weakness.subject for weakness in self.weaknesses if weakness.id == self.first.id)
-        return list(filter(None, dict.fromkeys(names)))
+        """The names that the finding is about, each once."""
+        names = [weakness.subject for weakness in self.weaknesses if weakness.id == self.first.id]
+        return [name for name in dict.fromkeys(names) if name]
+
+    @property
+    def breaches(self) -> list[RuleBreach]:
+        """The breaches of a rule among its weaknesses."""
+        return [weakness.breach for weakness in self.weaknesses if weakness.breach]
 
     @property
     def scenarios(self) -> list[ScenarioVerdict]:
-        return list(
-            {
-                weakness.failure: weakness.scenario for weakness in self.weaknesses if weakness.scenario
-            }.values()
-        )
+        """The scenarios that show its weaknesses, each once."""
+        by_key = {weakness.failure: weakness.scenario for weakness in self.weaknesses if weakness.scenario}
+        return list(by_key.values())
 
     @property
     def example(self) -> Failures:
         """The failures that reproduce it; empty for most rules."""
-        breaches = [weakness.breach for weakness in self.weaknesses if weakness.breach]
-        examples = [scenario.failures for scenario in self.scenarios] + [
-            breach.failures for breach in breaches
-        ]
-        return next(filter(None, examples), ())
+        if scenarios := self.scenarios:
+            return scenarios[0].failures
+        for breach in self.breaches:
+            if breach.failures:
+                return breach.failures
+        return ()
 
     @property
     def causes(self) -> list[Suspect]:
-        return [cause for weakness in self.weaknesses for cause in _root_causes(self.baseline, weakness)]
+        """The root causes of all its weaknesses."""
+        causes: list[Suspect] = []
+        for weakness in self.weaknesses:
+            causes += root_causes(self.baseline, weakness)
+        return causes
 
     @property
     def changes(self) -> tuple[CibChange, ...]:
-        """The candidate for a fix."""
+        """The changes that may fix it. They remain to be proven."""
+        changes: list[CibChange] = []
         if self.first.breach:
-            changes = [
-                change
-                for weakness in self.weaknesses
-                if weakness.breach
-                for change in weakness.breach.changes
-            ]
+            for breach in self.breaches:
+                changes += breach.changes
         else:
-            causes = {(_key(cause), cause.resources): cause for cause in self.causes}.values()
-            changes = [change for cause in causes for change in remedies.of_cause(self.baseline, cause)]
+            distinct_causes = {(cause_key(cause), cause.resources): cause for cause in self.causes}
+            for cause in distinct_causes.values():
+                changes += remedies.of_cause(self.baseline, cause)
         return tuple(dict.fromkeys(changes))
 
     @property
     def advice(self) -> str:
-        first = self.first
+        """What the user can do about it, in words."""
+        first, causes = self.first, self.causes
         if first.breach:
             return first.breach.advice
         if first.is_by_design:
             return Text(
                 "This follows from the design. Repair the failure soon, because the redundancy is gone."
             )
-        if (
-            not self.causes
-            and first.verdict
-            and any(cause.code == "failed" for cause in first.verdict.causes)
-        ):
+        has_failure = first.verdict and any(cause.code == "failed" for cause in first.verdict.causes)
+        if has_failure and not causes:  # the injected failure alone keeps the service down
             return Text("Unless an operator is meant to decide, change the operation's on-fail.")
-        return advice.for_causes(self.causes)
+        return advice.for_causes(causes)
 
     @property
     def message(self) -> str:
-        """Of several failures, it describes the first."""
+        """The sentence that states the finding. Of several scenarios, it describes the first."""
         first = self.first
-        if not (first.scenario and first.verdict):
-            return _merged([weakness.breach.message for weakness in self.weaknesses if weakness.breach])
-        services = [weakness.subject for weakness in self.weaknesses if weakness.scenario is first.scenario]
+        if first.scenario and first.verdict:
+            return self._scenario_message(first.scenario, first.verdict)
+        messages = [breach.message for breach in self.breaches]
+        all_subjects = dict.fromkeys(_subjects_in(message) for message in messages)
+        return _with_subjects(messages[0], listed(list(all_subjects)))
+
+    def _scenario_message(self, scenario: ScenarioVerdict, verdict: ServiceVerdict) -> Text:
+        """Say what the first scenario does to the services of this finding, and why."""
+        finding_id = self.first.id
+        services = [weakness.subject for weakness in self.weaknesses if weakness.scenario is scenario]
+        causes = root_causes(self.baseline, self.first)
+        if finding_id == UNCERTAIN or not causes:
+            causes = verdict.causes
         values = {
-            "failure": advice.description(self.baseline, first.scenario.failures),
+            "failure": advice.description(self.baseline, scenario.failures),
             "names": listed(services),
-            "cause": advice.clauses(_root_causes(self.baseline, first) or first.verdict.causes),
+            "cause": advice.clauses(causes),
         }
-        if first.id == AT_RISK:
+        if finding_id == AT_RISK:
             return Text("If {failure}, {names} can be active on both sides: {cause}.", **values)
-        if first.id == UNCERTAIN:
-            values["cause"] = advice.clauses(first.verdict.causes)
+        if finding_id == UNCERTAIN:
             return Text("If {failure}, the outcome for {names} is uncertain: {cause}.", **values)
-        if first.id == EVEN_SPLIT:
+        if finding_id == EVEN_SPLIT:
             return Text("If {failure}, neither half has quorum, and both stop {names}.", **values)
         if len(services) > 1:
             return Text("If {failure}, {names} stay down: {cause}.", **values)
@@ -131,20 +151,30 @@ def grouped(
     new: Baseline,
     waivers: Sequence[Waiver],
 ) -> list[CauseGroup]:
-    """The worst first. Waivers apply before the grouping, so one can cover a part of a finding."""
-    groups: dict[object, CauseGroup] = {}
+    """Group weaknesses into findings, the worst first.
+
+    Waivers apply before the grouping, so one can cover a part of a finding.
+    """
+    groups: dict[Hashable, CauseGroup] = {}
     for change, weakness in reported:
         baseline = old if change == "better" else new
         waived = next((waiver.reason for waiver in waivers if waiver.covers(weakness)), None)
         key = (change, waived, weakness.id, weakness.severity, _identity(baseline, weakness))
-        groups.setdefault(key, CauseGroup(baseline, [], change, waived)).weaknesses.append(weakness)
-    causes = {group: set(map(_key, group.causes)) for group in groups.values()}
+        if key not in groups:
+            groups[key] = CauseGroup(baseline, change=change, waived=waived)
+        groups[key].weaknesses.append(weakness)
+    return _connected(sorted(groups.values(), key=_rank))
+
+
+def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
+    """Make each group part of an earlier one that has the same causes, and return the findings.
+
+    An uncertain outcome that a rule explains is no finding by itself; it joins that of the rule.
+    """
+    cause_keys = {group: {cause_key(cause) for cause in group.causes} for group in groups}
     findings: list[CauseGroup] = []
-    for group in sorted(groups.values(), key=_rank):
-        alike = (other for other in findings if (other.change, other.waived) == (group.change, group.waived))
-        # A rule adds nothing to a scenario that shows its consequence.
-        is_same = causes[group].issubset if group.first.breach else causes[group].__eq__
-        leader = next((other for other in alike if causes[group] and is_same(causes[other])), None)
+    for group in groups:
+        leader = _leader(group, findings, cause_keys)
         if leader and leader.first.breach and group.first.id == UNCERTAIN:
             leader.weaknesses += group.weaknesses
             continue
@@ -154,62 +184,54 @@ def grouped(
     return findings
 
 
+def _leader(
+    group: CauseGroup, earlier: Sequence[CauseGroup], cause_keys: Mapping[CauseGroup, set[CauseKey]]
+) -> CauseGroup | None:
+    """Return the first of the earlier findings that has the causes of this group, if there is one."""
+    causes = cause_keys[group]
+    if not causes:
+        return None
+    for other in earlier:
+        if other.change != group.change or other.waived != group.waived:
+            continue
+        # A rule adds nothing to a scenario that shows its consequence, even if that has further causes.
+        if causes == cause_keys[other] or (group.first.breach and causes < cause_keys[other]):
+            return other
+    return None
+
+
 def _rank(group: CauseGroup) -> tuple[int, ...]:
+    """Return the sort key of a finding, by which the open and worst ones come first."""
     first = group.first
-    is_pair = bool(first.scenario and len(first.scenario.failures) > 1)
-    kind = {STOPPED: -2, AT_RISK: -1, EVEN_SPLIT: 2, UNCERTAIN: 3}.get(first.id, int(bool(first.breach)))
+    is_gone, is_waived = group.change == "better", group.waived is not None
+    needs_two_failures = bool(first.scenario and first.scenario.is_pair)
+    position_of_id = ORDER_OF_IDS.index(first.id if first.id in ORDER_OF_IDS else OTHER_RULES)
     severity = SEVERITIES.index(first.severity)
-    return group.change == "better", group.waived is not None, severity, is_pair, kind, -len(group.subjects)
+    return is_gone, is_waived, severity, needs_two_failures, position_of_id, -len(group.subjects)
 
 
-def _root_causes(baseline: Baseline, weakness: Weakness) -> Sequence[Suspect]:
-    """Without the injected failure and what follows from it, which no fix can prevent."""
-    if not (weakness.scenario and weakness.verdict):
-        return weakness.breach.causes if weakness.breach else ()
-    failures = weakness.scenario.failures
-    targets = {failure.target for failure in failures}
-    nodes = {node for failure in failures for node in failure.nodes}
-
-    def is_injected(cause: Suspect) -> bool:
-        is_there = not nodes.isdisjoint(cause.nodes)
-        if cause.code == "failed":
-            return not targets.isdisjoint(cause.resources) and (is_there or not nodes)
-        return cause.code == "failure-timeout" or (is_there and (cause.code == "offline" or cause.follows))
-
-    causes = [cause for cause in weakness.verdict.causes if not is_injected(cause)]
-    if unfenceable := [cause for cause in causes if cause.code == "unfenceable"]:
-        return unfenceable
-    if not baseline.fencer.setup.enabled and all(failure.kind == "stop" for failure in failures):
-        return [fencing_disabled(baseline)]
-    return causes
-
-
-def _key(cause: Suspect) -> tuple[str, ...]:
-    is_of_node = cause.code in ("unfenceable", "standby", "node-maintenance", "offline")
-    is_of_resource = cause.code in ("failed", "unmanaged", "disabled", "limit")
-    return cause.code, cause.id, *(cause.nodes if is_of_node else cause.resources if is_of_resource else ())
-
-
-def _identity(baseline: Baseline, weakness: Weakness) -> object:
-    """What the weaknesses of one finding have in common."""
-    if weakness.breach:
-        message = weakness.breach.message
-        return str(_with_subjects(message, "")), weakness.breach.advice, bool(weakness.breach.changes)
-    kinds = tuple(failure.kind for failure in weakness.scenario.failures) if weakness.scenario else ()
+def _identity(baseline: Baseline, weakness: Weakness) -> Hashable:
+    """Return a value that is equal for the weaknesses of one id that belong in the same finding."""
+    if breach := weakness.breach:
+        message_without_subjects = str(_with_subjects(breach.message, ""))
+        return message_without_subjects, breach.advice, bool(breach.changes)
+    failures = weakness.scenario.failures if weakness.scenario else ()
     if weakness.id == EVEN_SPLIT or weakness.is_by_design:
-        return len(kinds)
-    return len(kinds), frozenset(map(_key, _root_causes(baseline, weakness))) or kinds
+        return len(failures)
+    if causes := root_causes(baseline, weakness):
+        return len(failures), frozenset(cause_key(cause) for cause in causes)
+    return len(failures), tuple(failure.kind for failure in failures)
 
 
-def _subjects(message: str) -> str:
-    return str(message.values.get("subjects", "")) if type(message) is Text else ""
+def _subjects_in(message: str) -> str:
+    """Return the value of the placeholder {subjects} in a message; empty if it has none."""
+    if type(message) is Text:  # its subclasses have no values
+        return str(message.values.get("subjects", ""))
+    return ""
 
 
 def _with_subjects(message: str, names: str) -> str:
-    return (
-        message.with_values(subjects=names) if isinstance(message, Text) and _subjects(message) else message
-    )
-
-
-def _merged(messages: Sequence[str]) -> str:
-    return _with_subjects(messages[0], listed(list(dict.fromkeys(map(_subjects, messages)))))
+    """Return a message with these names for its placeholder {subjects}, if it has that."""
+    if isinstance(message, Text) and _subjects_in(message):
+        return message.with_values(subjects=names)
+    return message

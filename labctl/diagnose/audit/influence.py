@@ -2,99 +2,79 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
-from dataclasses import replace
+from collections.abc import Collection, Iterator, Mapping
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, is_last_failure
-from labctl.diagnose.audit.partition import ROLE_CHANGES, ClusterSide, reason
+from labctl.diagnose.audit.controller import ROLE_CHANGES
+from labctl.diagnose.audit.failures import Failures, InjectedFailure, is_last_failure
+from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import INFINITY, score
+from labctl.pacemaker.cib.elements import score
 
 
 class AgentInfluence:
-    """needs: for each service, its primitives and those that it depends on."""
+    """Says where the real agents may do something else than the simulation.
+
+    needs: for each service, its primitives and those that it depends on.
+    """
 
     def __init__(self, baseline: Baseline) -> None:
-        self._baseline, cluster = baseline, baseline.cluster
-        read: dict[str, set[str]] = {}
-        for location in baseline.suspects.locations:
-            for name in location.resources:
-                read.setdefault(name, set()).update(location.attributes)
-        for link in baseline.links.all:
-            if link.element is not None and (attribute := link.element.get("node-attribute")):
-                for name in link.dependents:
-                    read.setdefault(name, set()).add(attribute)
+        self._baseline = baseline
         self.needs: dict[str, set[str]] = {}
-        self._undescribed: dict[str, list[str]] = {}
+        self._undescribed_attributes: dict[str, list[str]] = {}
+        attributes_by_resource = _attributes_in_constraints(baseline)
         for service in baseline.services:
-            reach = Reach(cluster, service.parts)
+            reach = Reach(baseline.cluster, service.parts)
             reach.extend(baseline.links.primaries)
-            self.needs[service.id] = set(reach.steps)
-            names = (name for primitive in reach.steps for name in cluster.names(primitive))
-            attributes = {attribute for name in names for attribute in read.get(name, ())}
-            self._undescribed[service.id] = sorted(filter(baseline.is_undescribed, attributes))
-        self._scaled_out = [
-            name
-            for name, behavior in baseline.agents.behaviors.items()
-            if behavior.most_nodes and self._node_count(name) > behavior.most_nodes
-        ]
-
-    def _node_count(self, name: str) -> int:
-        """The nodes that run a clone, or would if they were available."""
-        baseline, cluster = self._baseline, self._baseline.cluster
-        absent = {node.name for node in cluster.nodes.values() if node.standby or not node.online}
-        count = len({*baseline.side.nodes(name), *(absent - self._banned(cluster.names(name)))})
-        return min(count, cluster.number(cluster.top(name), "clone-max", default=count))
-
-    def _banned(self, resources: Collection[str]) -> set[str]:
-        return {
-            node
-            for location in self._baseline.suspects.locations
-            if any(name in location.resources for name in resources)
-            for node, value in location.scores.items()
-            if value <= -INFINITY
-        }
+            needed = set(reach.steps)
+            self.needs[service.id] = needed
+            self._undescribed_attributes[service.id] = _undescribed(baseline, needed, attributes_by_resource)
+        self._scaled_out = [name for name in baseline.agents.behaviors if _is_scaled_out(baseline, name)]
 
     def scale_out_doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
-        """If the instances are not all replicas, the loss of any of them may stop the primary."""
-        changed = {primitive_of(name) for action in ROLE_CHANGES for name, _ in side.finished.get(action, ())}
-        for name in filter(self.needs[service].__contains__, self._scaled_out):
-            if name in changed or set(side.nodes(name)) != set(self._baseline.side.nodes(name)):
+        """Yield a doubt for each scale-out clone that a service needs, if any of its instances is affected.
+
+        Such instances are not all replicas, so the loss of any of them may stop the primary.
+        """
+        baseline = self._baseline
+        for name in self._scaled_out:
+            if name not in self.needs[service]:
+                continue
+            has_other_nodes = set(side.nodes(name)) != set(baseline.side.nodes(name))
+            if has_other_nodes or _has_changed_role(side, name):
                 text = Text(
                     "{name} has more than {count} nodes (scale-out), and the audit does not know their roles",
                     name=name,
-                    count=self._baseline.agents.behaviors[name].most_nodes,
+                    count=baseline.agents.behaviors[name].most_nodes,
                 )
                 yield _promotion_doubt(name, text)
 
     def doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
-        """For a service that the failure affects."""
-        if side.finished.keys() & ROLE_CHANGES:
-            yield from map(by_agent, self._undescribed[service])
+        """Yield the doubts about an affected service: unknown attributes, and replicas that may lack data."""
+        if any(operation in side.finished for operation in ROLE_CHANGES):
+            for attribute in self._undescribed_attributes[service]:
+                yield unknown_attribute_doubt(attribute)
+        started = side.finished.get("start", {})
         for name, node in self._takeovers(service, side):
-            if (name, node) in side.finished.get("start", ()):
+            if (name, node) in started:
                 text = Text(
                     "the replica of {name} restarts without its primary, and may lack data", name=name
                 )
                 yield _promotion_doubt(name, text)
 
     def switchover_doubts(self, service: str, side: ClusterSide, failures: Failures) -> Iterator[Suspect]:
-        """Pacemaker repeats a refused promotion, unless that failure bans the replica."""
-        behaviors = self._baseline.agents.behaviors
-        if not any(
-            failure.instance
-            and failure.target in behaviors
-            and behaviors[failure.target].is_address
-            and failure.nodes[0] not in side.fenced
-            for failure in failures
-        ):
+        """Yield a doubt for a replica that refuses its first promotion after an address has failed.
+
+        Pacemaker repeats the promotion, so this matters only if that failure bans the replica.
+        """
+        if not any(self._breaks_address(failure, side) for failure in failures):
             return
         for name, node in self._takeovers(service, side):
-            if behaviors[name].switchover_needs_address and is_last_failure(self._baseline, name, node):
+            behavior = self._baseline.agents.behaviors[name]
+            if behavior.switchover_needs_address and is_last_failure(self._baseline, name, node):
                 text = Text(
                     "a replica of {name} that uses the failed address refuses its first promotion,"
                     " and migration-threshold allows no second",
@@ -102,31 +82,46 @@ class AgentInfluence:
                 )
                 yield _promotion_doubt(name, text)
 
-    def conditions(self, service: str, side: ClusterSide) -> Iterator[str]:
+    def _breaks_address(self, failure: InjectedFailure, side: ClusterSide) -> bool:
+        """Tell whether an address fails on a node that keeps running."""
+        is_address = failure.is_operation and self._baseline.agents.behavior(failure.target).is_address
+        return is_address and failure.nodes[0] not in side.fenced
+
+    def conditions(self, service: str, side: ClusterSide) -> list[str]:
+        """Return a clause for each promotion that a service needs, such as that the replica is in sync."""
         promotions = self._baseline.agents.promotions
-        return (promotions[name].condition for name, _ in self._takeovers(service, side))
+        return [promotions[name].condition for name, _ in self._takeovers(service, side)]
 
     def other_replicas(self, service: str, side: ClusterSide, nodes: tuple[str, ...]) -> Iterator[str]:
-        """Without real scores, any replica may be the one that is furthest ahead.
-
-        A primary that is restarted may also have its score back before the replica is promoted.
-        """
-        baseline = self._baseline
-        for name, chosen in self._takeovers(service, side):
-            promotion = baseline.agents.promotions[name]
-            if nodes == (chosen,) and promotion.rejoins and not (promotion.failed or promotion.survives_stop):
-                yield from (node for node in side.nodes(name) if (name, node) in side.failed_primaries)
-            if nodes != (chosen,) or baseline.agents.has_given_score(name):
+        """Yield the nodes that may be promoted instead, if a service ends on the node of a new primary."""
+        agents = self._baseline.agents
+        for name, promoted_node in self._takeovers(service, side):
+            if nodes != (promoted_node,):
                 continue
-            excluded = set(baseline.side.nodes(name, promoted=True))
-            excluded |= self._banned([service, *baseline.cluster.names(name)])
-            for node in side.nodes(name):
-                if node not in excluded and score(side.cib.attribute(node, f"master-{name}")) > 0:
-                    yield node
+            promotion = agents.promotions[name]
+            # A primary that is restarted may have its score back before the replica is promoted.
+            if promotion.rejoins and not promotion.failed and not promotion.survives_stop:
+                yield from (node for node in side.nodes(name) if (name, node) in side.failed_primaries)
+            # Without real scores, any replica may be the one that is furthest ahead.
+            if not agents.has_given_score(name):
+                yield from self._promotable_replicas(service, name, side)
+
+    def _promotable_replicas(self, service: str, name: str, side: ClusterSide) -> Iterator[str]:
+        """Yield the nodes on which a replica has a positive score, and no constraint bans the service."""
+        baseline = self._baseline
+        former_primaries = baseline.side.nodes(name, promoted=True)
+        banned = baseline.banned_nodes([service, *baseline.cluster.names(name)])
+        for node in side.nodes(name):
+            has_score = score(side.cib.attribute(node, f"master-{name}")) > 0
+            if has_score and node not in former_primaries and node not in banned:
+                yield node
 
     def _takeovers(self, service: str, side: ClusterSide) -> Iterator[tuple[str, str]]:
-        """The replicas that are promoted, if their agent has a condition for that."""
-        for instance, node in side.finished.get("promote", ()):
+        """Yield the primitive and node of each new primary that a service needs.
+
+        A primary whose agent has no condition for a promotion is left out.
+        """
+        for instance, node in side.finished.get("promote", {}):
             name = primitive_of(instance)
             promotion = self._baseline.agents.promotions.get(name)
             is_new = node not in self._baseline.side.nodes(name, promoted=True)
@@ -134,10 +129,57 @@ class AgentInfluence:
                 yield name, node
 
 
+def _attributes_in_constraints(baseline: Baseline) -> dict[str, set[str]]:
+    """Return, by resource, the node attributes that its location rules and colocations read."""
+    attributes: dict[str, set[str]] = {}
+    for location in baseline.suspects.locations:
+        for name in location.resources:
+            attributes.setdefault(name, set()).update(location.attributes)
+    for link in baseline.links.all:
+        if link.element is not None and (attribute := link.element.get("node-attribute")):
+            for name in link.dependents:
+                attributes.setdefault(name, set()).add(attribute)
+    return attributes
+
+
+def _undescribed(
+    baseline: Baseline, primitives: Collection[str], attributes_by_resource: Mapping[str, set[str]]
+) -> list[str]:
+    """Return the attributes that decide where these primitives run, and that an unknown agent may set."""
+    attributes: set[str] = set()
+    for primitive in primitives:
+        for name in baseline.cluster.names(primitive):
+            attributes.update(attributes_by_resource.get(name, ()))
+    return sorted(attribute for attribute in attributes if baseline.is_undescribed(attribute))
+
+
+def _is_scaled_out(baseline: Baseline, name: str) -> bool:
+    """Tell whether a clone has more nodes than its agent's description covers, counting unavailable ones."""
+    most_nodes, cluster = baseline.agents.behaviors[name].most_nodes, baseline.cluster
+    if not most_nodes:
+        return False
+    unavailable = {node.name for node in cluster.nodes.values() if node.standby or not node.online}
+    would_run_it = unavailable - baseline.banned_nodes(cluster.names(name))
+    node_count = len(would_run_it.union(baseline.side.nodes(name)))
+    clone_max = cluster.number(cluster.top(name), "clone-max", default=node_count)
+    return min(node_count, clone_max) > most_nodes
+
+
+def _has_changed_role(side: ClusterSide, name: str) -> bool:
+    """Tell whether any instance of a primitive was started, stopped, promoted or demoted."""
+    for operation in ROLE_CHANGES:
+        for instance, _ in side.finished.get(operation, {}):
+            if primitive_of(instance) == name:
+                return True
+    return False
+
+
 def _promotion_doubt(primitive: str, text: Text) -> Suspect:
-    return replace(reason("attribute", text), id=f"master-{primitive}", resources=(primitive,))
+    """Create a doubt about the promotion score of a primitive."""
+    return Suspect("attribute", text, edits=(), resources=(primitive,), id=f"master-{primitive}")
 
 
-def by_agent(attribute: str) -> Suspect:
+def unknown_attribute_doubt(attribute: str) -> Suspect:
+    """Create the doubt that an outcome depends on an attribute that an unknown agent sets."""
     text = Text("it depends on the node attribute {name}, which an unknown agent sets", name=attribute)
-    return replace(reason("attribute", text), id=attribute)
+    return Suspect("attribute", text, edits=(), id=attribute)

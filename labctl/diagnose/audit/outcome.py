@@ -4,215 +4,217 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
-from typing import Literal
+from dataclasses import replace
+from itertools import chain, product
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.baseline import AuditedService
 from labctl.diagnose.audit.bmc import depends_on_bmc
 from labctl.diagnose.audit.causes import DownCauses
-from labctl.diagnose.audit.influence import AgentInfluence, by_agent
-from labctl.diagnose.audit.partition import ClusterSide, Span, last_of, reason
+from labctl.diagnose.audit.double_activity import risk_verdict
+from labctl.diagnose.audit.influence import AgentInfluence, unknown_attribute_doubt
+from labctl.diagnose.audit.reasons import reason
 from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.audit.ties import equal_nodes
+from labctl.diagnose.audit.timing import Span, last_of
+from labctl.diagnose.audit.verdicts import ServiceVerdict
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.schema import CommandRunner
 
-ServiceOutcome = Literal["at-risk", "down", "uncertain", "recovers", "unaffected"]
-SURVIVED = ("recovers", "unaffected")
-
-
-@dataclass(frozen=True)
-class ServiceVerdict:
-    """nodes: where it runs in the end; a promotable clone, where it is promoted.
-
-    outage: of a recovery; None if another instance keeps running, or a timer is unknown.
-    conditions: clauses; what a recovery requires.  alternatives: other nodes on which it may end.
-    """
-
-    service: str
-    outcome: ServiceOutcome
-    nodes: tuple[str, ...] = ()
-    outage: Span | None = None
-    causes: tuple[Suspect, ...] = ()
-    conditions: tuple[str, ...] = ()
-    alternatives: tuple[str, ...] = ()
-    is_stopped: bool = False  # in every ending; it is uncertain if that may not last
-
 
 class ScenarioJudge:
+    """Derives the verdict on each service from the endings of one scenario."""
+
     def __init__(self, played: PlayedScenario, influence: AgentInfluence, runner: CommandRunner) -> None:
         self._played, self._baseline, self._influence = played, played.baseline, influence
         self._causes = DownCauses(played, runner)
 
     def verdict(self, service: AuditedService, earlier: ServiceVerdict | None = None) -> ServiceVerdict:
-        """earlier: the verdict before a fix, which spares the search for causes. Raises LabError."""
+        """Judge a service, and search for the causes if it stays down. Raises LabError.
+
+        earlier: the verdict before a fix. If the service was down then, too, the search is not repeated.
+        """
         verdict = self.outcome(service)
         if verdict.outcome != "down":
             return verdict
         if earlier and earlier.is_stopped:
             return earlier
-        causes, is_certain = self._causes.of(service, self._played.endings[0])
+        causes, is_certain = self._causes.explain(service)
         return replace(verdict, outcome="down" if is_certain else "uncertain", causes=causes, is_stopped=True)
 
     def outcome(self, service: AuditedService) -> ServiceVerdict:
-        """The verdict without the causes of `down`, which may yet make it uncertain."""
-        verdict = self._in_all(service, self._played.endings)
-        if self._played.other_endings and verdict.outcome not in ("at-risk", "uncertain"):
-            other = self._in_all(service, self._played.other_endings)
-            if other.outcome != verdict.outcome:
-                unknown = self._baseline.agents.unknown
-                names = sorted(unknown & self._influence.needs[service.id] or unknown)
-                return _uncertain([verdict, other], [by_agent(f"master-{name}") for name in names])
-            verdict = _either([verdict, other])
-        return verdict
+        """Judge a service without searching for the causes of `down`, which may yet make it uncertain."""
+        verdict = self._in_all_endings(service, self._played.endings)
+        if not self._played.other_endings or verdict.outcome in ("at-risk", "uncertain"):
+            return verdict
+        with_other_scores = self._in_all_endings(service, self._played.other_endings)
+        if with_other_scores.outcome == verdict.outcome:
+            return _merged([verdict, with_other_scores])
+        return _uncertain([verdict, with_other_scores], self._unknown_score_doubts(service))
 
-    def _in_all(self, service: AuditedService, endings: Sequence[ScenarioEnding]) -> ServiceVerdict:
+    def _unknown_score_doubts(self, service: AuditedService) -> list[Suspect]:
+        """Blame the scores of the unknown agents that a service needs; of all, if it needs none."""
+        unknown = self._baseline.agents.unknown
+        needed = unknown & self._influence.needs[service.id]
+        return [unknown_attribute_doubt(f"master-{name}") for name in sorted(needed or unknown)]
+
+    def _in_all_endings(self, service: AuditedService, endings: Sequence[ScenarioEnding]) -> ServiceVerdict:
+        """Combine the verdicts of a service in several endings. A risk counts first, then any doubt."""
         verdicts = [self._in_ending(service, ending) for ending in endings]
-        if risky := [verdict for verdict in verdicts if verdict.outcome == "at-risk"]:
-            return risky[0]
-        doubts = [doubt for verdict in verdicts for doubt in verdict.causes]
+        doubts: list[Suspect] = []
+        for verdict in verdicts:
+            if verdict.outcome == "at-risk":
+                return verdict
+            doubts += verdict.causes
         outcomes = {verdict.outcome for verdict in verdicts}
         if outcomes != {"down"}:
-            doubts += [doubt for ending in endings for doubt in ending.doubts]
+            for ending in endings:
+                doubts += ending.doubts
             if "down" in outcomes and not doubts:
                 doubts.append(reason("race", Text("a random delay decides which side is fenced")))
-        return _uncertain(verdicts, doubts) if doubts else _either(verdicts)
+        if doubts:
+            return _uncertain(verdicts, doubts)
+        return _merged(verdicts)
 
     def _in_ending(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
-        """Unless it is at risk, the verdict's causes are doubts about it."""
-        fenced = set(ending.sides[0].fenced) if len(ending.sides) > 1 else set()
-        sides = [side for index, side in enumerate(ending.sides) if not index or side.members - fenced]
-        if unexamined := [doubt for side in sides for doubt in side.doubts if doubt.code != "fencing"]:
-            return ServiceVerdict(service.id, "uncertain", causes=tuple(unexamined))
-        if risk := self._risk(service, ending.unfenced):
+        """Judge one service in one ending. Unless it is at risk, the causes are doubts about the verdict."""
+        general_doubts = []  # a doubt about fencing only concerns the services that must recover
+        for side in ending.surviving_sides():
+            general_doubts += [doubt for doubt in side.doubts if doubt.code != "fencing"]
+        if general_doubts:
+            return ServiceVerdict(service.id, "uncertain", causes=tuple(general_doubts))
+        if risk := risk_verdict(self._played, ending, service):
             return risk
-        verdict = self._state(service, ending, sides)
-        is_affected = verdict.outcome != "unaffected"
-        doubts = [doubt for side in sides for doubt in side.doubts if is_affected]
-        for side in sides:
-            if names := sorted(side.unstable & self._influence.needs[service.id]):
-                text = Text("the scheduler acts on {names} again in every transition", names=listed(names, 5))
-                doubts.append(reason("unstable", text))
-            if is_affected and (side.is_quorate or verdict.outcome != "down"):
-                doubts += self._influence.doubts(service.id, side)
-                doubts += self._influence.switchover_doubts(service.id, side, self._played.failures)
-        if verdict.outcome != "down":
-            doubts += self._influence.scale_out_doubts(service.id, sides[0])
+        verdict = self._final_state(service, ending)
+        if doubts := tuple(self._doubts(verdict, ending)):
+            verdict = replace(verdict, causes=doubts)
         if verdict.outcome == "recovers":
-            others = [
-                *self._influence.other_replicas(service.id, sides[0], verdict.nodes),
-                *equal_nodes(self._baseline, service, sides[0], verdict.nodes[0]),
-            ]
-            verdict = replace(
-                verdict,
-                conditions=tuple(dict.fromkeys(self._conditions(service, ending))),
-                alternatives=tuple(node for node in dict.fromkeys(others) if node not in verdict.nodes),
-            )
-        return replace(verdict, causes=tuple(doubts)) if doubts else verdict
+            conditions = tuple(dict.fromkeys(self._conditions(service, ending)))
+            alternatives = self._alternatives(service, ending, verdict.nodes)
+            verdict = replace(verdict, conditions=conditions, alternatives=alternatives)
+        return verdict
+
+    def _doubts(self, verdict: ServiceVerdict, ending: ScenarioEnding) -> Iterator[Suspect]:
+        """Yield the reasons why the final state of a service may be another on the real cluster."""
+        influence, service, sides = self._influence, verdict.service, ending.surviving_sides()
+        is_affected, is_down = verdict.outcome != "unaffected", verdict.outcome == "down"
+        if is_affected:
+            for side in sides:
+                yield from side.doubts
+        for side in sides:
+            if unstable := sorted(side.unstable & influence.needs[service]):
+                text = Text("the scheduler acts on {names} again in every transition", names=listed(unstable))
+                yield reason("unstable", text)
+            is_down_without_quorum = is_down and not side.is_quorate  # no agent can change that
+            if is_affected and not is_down_without_quorum:
+                yield from influence.doubts(service, side)
+                yield from influence.switchover_doubts(service, side, self._played.failures)
+        if not is_down:
+            yield from influence.scale_out_doubts(service, ending.recovering_side)
+
+    def _alternatives(
+        self, service: AuditedService, ending: ScenarioEnding, nodes: tuple[str, ...]
+    ) -> tuple[str, ...]:
+        """Return the nodes on which a service may recover instead of the predicted ones."""
+        side = ending.recovering_side
+        candidates = [
+            *self._influence.other_replicas(service.id, side, nodes),
+            *equal_nodes(self._baseline, service, side, nodes[0]),
+        ]
+        return tuple(node for node in dict.fromkeys(candidates) if node not in nodes)
 
     def _conditions(self, service: AuditedService, ending: ScenarioEnding) -> Iterator[str]:
-        yield from self._influence.conditions(service.id, ending.sides[0])
-        if any(depends_on_bmc(self._baseline, node) for node in self._played.off & ending.sides[0].fenced):
+        """Yield a clause for each thing that the recovery of a service requires."""
+        baseline, side = self._baseline, ending.recovering_side
+        yield from self._influence.conditions(service.id, side)
+        fenced_without_power = self._played.off & side.fenced
+        if any(depends_on_bmc(baseline, node) for node in fenced_without_power):
             yield Text("the BMC still has power")
         for failure in self._played.failures:
-            behavior = self._baseline.agents.behaviors.get(failure.target)
-            if failure.kind == "start" and behavior and behavior.fatal_configuration:
+            if failure.kind == "start" and baseline.agents.behavior(failure.target).fatal_configuration:
                 yield Text("the error is not in the configuration file, which would stop it on all nodes")
         if ending.is_random:
             yield Text("the random fencing delays differ")
 
-    def _state(
-        self, service: AuditedService, ending: ScenarioEnding, sides: Sequence[ClusterSide]
-    ) -> ServiceVerdict:
-        promoted, parts = bool(service.most_promoted), service.parts
-        running = [ending.nodes(part) for part in parts]
-        if self._baseline.cluster.is_bundle(service.id):
-            running = [[node for nodes in running for node in nodes]]
-        nodes = list(dict.fromkeys(node for hosts in running for node in hosts))
-        if service.is_cloned:
-            nodes = [node for node in nodes if all(node in hosts for hosts in running)]
-        if promoted:
-            nodes = [node for node in nodes if any(node in ending.nodes(p, promoted=True) for p in parts)]
-        if not (nodes and all(running)):
+    def _final_state(self, service: AuditedService, ending: ScenarioEnding) -> ServiceVerdict:
+        """Tell whether a service is down, unaffected or recovered in an ending, and where it runs."""
+        nodes = self._serving_nodes(service, ending)
+        if not nodes:
             return ServiceVerdict(service.id, "down")
-        events = [
-            (node, end)
-            for side in sides
-            for operation in ("start", "promote")
-            for (name, node), end in side.finished.get(operation, {}).items()
-            if primitive_of(name) in parts and node in ending.nodes(primitive_of(name))
-        ]
-        if not events:
-            return ServiceVerdict(service.id, "unaffected", tuple(nodes))
-        if service.is_cloned and not set(nodes) <= {node for node, _ in events}:
-            return ServiceVerdict(service.id, "recovers", tuple(nodes))
-        outage = last_of(*(end for node, end in events if node in nodes))
-        before = {node for part in parts for node in self._baseline.side.nodes(part, promoted=promoted)}
-        if not before <= self._played.off or not before <= self._baseline.members:
+        start_times = _start_times(service, ending)
+        if not start_times:
+            return ServiceVerdict(service.id, "unaffected", nodes)
+        has_undisturbed_instance = service.is_cloned and any(node not in start_times for node in nodes)
+        if has_undisturbed_instance:
+            return ServiceVerdict(service.id, "recovers", nodes)
+        outage = last_of(*(start_times[node] for node in nodes if node in start_times))
+        if not self._loses_power(service):
             outage = outage._replace(least=0)  # it may have worked until it was stopped or fenced
-        return ServiceVerdict(
-            service.id, "recovers", tuple(nodes), outage if outage.most < math.inf else None
-        )
+        return ServiceVerdict(service.id, "recovers", nodes, outage if outage.most < math.inf else None)
 
-    def _risk(self, service: AuditedService, sides: Sequence[ClusterSide]) -> ServiceVerdict | None:
-        """One side starts or promotes it without waiting for the fencing of the other."""
-        cluster, promoted = self._baseline.cluster, bool(service.most_promoted)
-        # A remote node accepts one connection, and the services on it are judged by themselves.
-        parts = [part for part in service.parts if not (part in cluster.nodes and cluster.nodes[part].remote)]
-        if service.is_cloned and not promoted:
-            is_unique = cluster.is_unique(service.id)
-            parts = [
-                instance.id
-                for instance in cluster.view.resources
-                if is_unique and service.id in instance.parents
-            ]
-        for part in parts if sides else ():
-            before = self._baseline.side.nodes(part, promoted=promoted)
-            active = [
-                {node for node in before if self._host(node) in nodes}
-                | set(side.nodes(part, promoted=promoted))
-                for side, nodes in zip(sides, self._played.partitions, strict=True)
-            ]
-            nodes = tuple(sorted(active[0] | active[1]))
-            # Both sides can run a guest node of the same name.
-            count = len(nodes) + len(active[0] & active[1] & cluster.guests.keys())
-            if all(active) and count > max(1, service.most_promoted):
-                return ServiceVerdict(service.id, "at-risk", nodes, causes=(self._unprotected(part),))
-        return None
+    def _serving_nodes(self, service: AuditedService, ending: ScenarioEnding) -> tuple[str, ...]:
+        """Return the nodes that provide a service in the end; none if any part of it is missing."""
+        nodes_by_part = [ending.nodes(part) for part in service.parts]
+        nodes = list(dict.fromkeys(chain.from_iterable(nodes_by_part)))
+        if not self._baseline.cluster.is_bundle(service.id):  # any part of a bundle is enough
+            if not all(nodes_by_part):
+                return ()
+            if service.is_cloned:  # an instance needs all parts on its node
+                for part_nodes in nodes_by_part:
+                    nodes = [node for node in nodes if node in part_nodes]
+        if service.most_promoted:
+            promoted_nodes = set()
+            for part in service.parts:
+                promoted_nodes.update(ending.nodes(part, promoted=True))
+            nodes = [node for node in nodes if node in promoted_nodes]
+        return tuple(nodes)
 
-    def _host(self, node: str) -> str:
-        """The cluster node that a remote or guest node is connected to; any other node itself."""
-        is_remote = self._baseline.cluster.nodes[node].remote
-        return next(iter(self._baseline.side.nodes(node)), node) if is_remote else node
-
-    def _unprotected(self, part: str) -> Suspect:
-        name, setup = primitive_of(part), self._baseline.fencer.setup
-        if not setup.enabled:
-            return fencing_disabled(self._baseline)
-        text = Text("{name} does not wait for fencing (meta-attribute requires)", name=name)
-        return Suspect("requires", text, (), (name,), id="requires")
+    def _loses_power(self, service: AuditedService) -> bool:
+        """Tell whether a service ran only on cluster nodes that lose power, so that it fails at once."""
+        baseline = self._baseline
+        powerless_members = self._played.off & baseline.members
+        for part in service.parts:
+            nodes = baseline.side.nodes(part, promoted=bool(service.most_promoted))
+            if not powerless_members.issuperset(nodes):
+                return False
+        return True
 
 
-def fencing_disabled(baseline: Baseline) -> Suspect:
-    return Suspect("fencing-disabled", Text("fencing is disabled"), (), id=baseline.fencer.setup.switch)
+def _start_times(service: AuditedService, ending: ScenarioEnding) -> dict[str, Span]:
+    """Return, by node, when a part of the service that still runs there was last started or promoted."""
+    times: dict[str, Span] = {}
+    for side, operation in product(ending.surviving_sides(), ("start", "promote")):
+        for (instance, node), end in side.finished.get(operation, {}).items():
+            part = primitive_of(instance)
+            if part in service.parts and node in ending.nodes(part):
+                times[node] = last_of(end, times.get(node, end))
+    return times
 
 
 def _uncertain(verdicts: Sequence[ServiceVerdict], doubts: Sequence[Suspect]) -> ServiceVerdict:
-    nodes = tuple(dict.fromkeys(node for verdict in verdicts for node in verdict.nodes))
-    distinct = tuple({doubt.text: doubt for doubt in doubts}.values())
-    return ServiceVerdict(verdicts[0].service, "uncertain", nodes, causes=distinct)
+    """Combine the possible verdicts on a service into `uncertain`, with all their nodes and these doubts."""
+    nodes = dict.fromkeys(chain.from_iterable(verdict.nodes for verdict in verdicts))
+    doubts_by_text = {doubt.text: doubt for doubt in doubts}
+    return ServiceVerdict(
+        verdicts[0].service, "uncertain", tuple(nodes), causes=tuple(doubts_by_text.values())
+    )
 
 
-def _either(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
-    """Of several possible endings the one with an interruption, and the nodes of the others."""
+def _merged(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
+    """Combine the possible verdicts on a service into the one with an interruption, if any has one.
+
+    The nodes of the others become its alternatives, and its outage covers theirs.
+    """
     if len(verdicts) == 1:
         return verdicts[0]
-    worst = next((verdict for verdict in verdicts if verdict.outcome == "recovers"), verdicts[0])
-    nodes = dict.fromkeys(node for verdict in verdicts for node in (*verdict.nodes, *verdict.alternatives))
-    spans = [verdict.outage for verdict in verdicts if verdict.outage]
-    outage = last_of(*spans)._replace(least=min(span.least for span in spans)) if spans else None
-    return replace(
-        worst, outage=outage, alternatives=tuple(node for node in nodes if node not in worst.nodes)
-    )
+    recoveries = [verdict for verdict in verdicts if verdict.outcome == "recovers"]
+    worst = recoveries[0] if recoveries else verdicts[0]
+    all_nodes: list[str] = []
+    for verdict in verdicts:
+        all_nodes += [*verdict.nodes, *verdict.alternatives]
+    alternatives = tuple(node for node in dict.fromkeys(all_nodes) if node not in worst.nodes)
+    outage = None
+    if outages := [verdict.outage for verdict in verdicts if verdict.outage]:
+        outage = last_of(*outages)._replace(least=min(span.least for span in outages))
+    return replace(worst, outage=outage, alternatives=alternatives)

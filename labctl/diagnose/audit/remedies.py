@@ -5,8 +5,6 @@ Deleting a constraint that somebody wrote is never one: the CIB does not say why
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.scenario import LEAD_SECONDS
 from labctl.diagnose.why.suspect import Suspect
@@ -27,56 +25,84 @@ from labctl.pacemaker.fencer import seconds
 DELAY_SECONDS = 15
 
 
-def of_cause(baseline: Baseline, cause: Suspect) -> Iterator[CibChange]:
-    name = next(filter(baseline.cluster.elements.__contains__, cause.resources), "")
-    options = {
-        "requires": ("requires", "fencing"),
-        "retries": ("migration-threshold", "3"),
-        "unmanaged": (cause.id, "true" if cause.id == "is-managed" else "false"),
-    }
+def of_cause(baseline: Baseline, cause: Suspect) -> list[CibChange]:
+    """Return the changes that may remove a cause; none if only a person can decide."""
     if cause.code == "fencing-disabled":
-        yield from enable_fencing(baseline)
-    elif cause.code in ("maintenance", "stop-all"):
-        yield SetProperty(cause.id, "false")
-    elif cause.code in ("standby", "node-maintenance"):
-        yield ResumeNode(cause.nodes[0], "standby" if cause.code == "standby" else "maintenance")
-    elif cause.code == "diverging":
-        follower, leader = map(baseline.cluster.top, cause.resources)
-        if not baseline.cluster.is_clone(follower):
-            yield AddColocation(follower, leader, INFINITY, baseline.promoted_role if cause.promotion else "")
-    elif name and cause.id.startswith(BY_COMMAND):
-        yield ClearMoves(name)
-    elif name and cause.code == "failed":
-        yield CleanUp(name, name in baseline.fencer.devices)
-    elif name and cause.code in options:
-        yield SetMeta(name, *options[cause.code])
+        return enable_fencing(baseline)
+    if cause.code in ("maintenance", "stop-all"):
+        return [SetProperty(cause.id, "false")]
+    if cause.code == "standby":
+        return [ResumeNode(cause.nodes[0], "standby")]
+    if cause.code == "node-maintenance":
+        return [ResumeNode(cause.nodes[0], "maintenance")]
+    if cause.code == "diverging":
+        return _colocate(baseline, cause)
+    configured = [name for name in cause.resources if name in baseline.cluster.elements]
+    return _change_resource(baseline, cause, configured[0]) if configured else []
 
 
-def enable_fencing(baseline: Baseline) -> Iterator[CibChange]:
-    """Nothing unless every node has a device."""
-    if all(baseline.fencer.attempt(node, baseline.members - {node}).succeeds for node in baseline.members):
-        yield from fence_delay(baseline) if has_fence_race(baseline) else ()
-        yield SetProperty(baseline.fencer.setup.switch, "true")
+def _colocate(baseline: Baseline, cause: Suspect) -> list[CibChange]:
+    """Return a colocation for the two resources of a cause that end on different nodes."""
+    follower, leader = (baseline.cluster.top(name) for name in cause.resources)
+    if baseline.cluster.is_clone(follower):  # it would be confined to one node
+        return []
+    role = baseline.promoted_role if cause.promotion else ""
+    return [AddColocation(follower, leader, INFINITY, role)]
+
+
+def _change_resource(baseline: Baseline, cause: Suspect, name: str) -> list[CibChange]:
+    """Return the change to one resource that may remove a cause, if there is such a change."""
+    if cause.id.startswith(BY_COMMAND):
+        return [ClearMoves(name)]
+    if cause.code == "failed":
+        return [CleanUp(name, is_device=name in baseline.fencer.devices)]
+    if cause.code == "requires":
+        return [SetMeta(name, "requires", "fencing")]
+    if cause.code == "retries":
+        return [SetMeta(name, "migration-threshold", "3")]
+    if cause.code == "unmanaged":  # its id is the option: is-managed or maintenance
+        return [SetMeta(name, cause.id, "true" if cause.id == "is-managed" else "false")]
+    return []
+
+
+def enable_fencing(baseline: Baseline) -> list[CibChange]:
+    """Return the changes that enable fencing without a race; none unless every node can be fenced."""
+    for node in baseline.members:
+        if not baseline.fencer.attempt(node, baseline.members - {node}).succeeds:
+            return []
+    delays = fence_delay(baseline) if has_fence_race(baseline) else []
+    return [*delays, SetProperty(baseline.fencer.setup.switch, "true")]
 
 
 def has_fence_race(baseline: Baseline) -> bool:
-    """Whether two nodes would fence each other at the same time."""
-    cluster, fencer, nodes = baseline.cluster, baseline.fencer, list(baseline.quorum.nodes)
-    keeps_quorum = baseline.quorum.is_two_node or cluster.properties.get("no-quorum-policy") == "ignore"
-    if len(nodes) != 2 or not keeps_quorum or fencer.is_diskless:
+    """Tell whether the nodes of a two-node cluster would fence each other at the same time in a split."""
+    cluster, fencer = baseline.cluster, baseline.fencer
+    both_may_fence = baseline.quorum.is_two_node or cluster.properties.get("no-quorum-policy") == "ignore"
+    if len(baseline.quorum.nodes) != 2 or not both_may_fence or fencer.is_diskless:
         return False
-    first, second = (fencer.attempt(node, [other]) for node, other in (nodes, nodes[::-1]))
-    lead = max(first.latest - second.earliest, second.latest - first.earliest)
-    if any(cluster.number(name, "priority", default=0) for name in cluster.parents):
-        lead = max(lead, seconds(cluster.properties.get("priority-fencing-delay")))
-    return bool(first.succeeds and second.succeeds) and lead < LEAD_SECONDS
+    first_node, second_node = baseline.quorum.nodes
+    first = fencer.attempt(first_node, [second_node])
+    second = fencer.attempt(second_node, [first_node])
+    if not (first.succeeds and second.succeeds):
+        return False
+    greatest_lead = max(first.latest - second.earliest, second.latest - first.earliest)
+    has_priorities = any(cluster.number(name, "priority", default=0) for name in cluster.parents)
+    if has_priorities:
+        greatest_lead = max(greatest_lead, seconds(cluster.properties.get("priority-fencing-delay")))
+    return greatest_lead < LEAD_SECONDS
 
 
-def fence_delay(baseline: Baseline) -> Iterator[CibChange]:
-    """Spares the node with the most services. A device for both nodes gets a random delay."""
-    homes = [node for service in baseline.services for node in baseline.home(service)]
-    spared, fencer = max(baseline.quorum.nodes, key=homes.count), baseline.fencer
-    for name in filter(fencer.is_sufficient, fencer.enabled_for(spared)):
+def fence_delay(baseline: Baseline) -> list[CibChange]:
+    """Return the changes that delay the fencing of the node with the most services."""
+    fencer = baseline.fencer
+    service_nodes = [node for service in baseline.services for node in baseline.home(service)]
+    busiest_node = max(baseline.quorum.nodes, key=service_nodes.count)
+    changes: list[CibChange] = []
+    for name in fencer.enabled_for(busiest_node):
+        if not fencer.is_sufficient(name):
+            continue
         delay = seconds(fencer.devices[name].options.get("pcmk_delay_base")) + DELAY_SECONDS
+        # A fixed delay would hold up the fencing of both nodes alike, so a shared device gets a random one.
         option = "pcmk_delay_max" if len(fencer.targets[name]) > 1 else "pcmk_delay_base"
-        yield SetDeviceOption(name, option, f"{delay:.0f}s")
+        changes.append(SetDeviceOption(name, option, f"{delay:.0f}s"))
+    return changes

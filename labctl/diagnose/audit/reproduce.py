@@ -24,130 +24,168 @@ RESTART = ("--set-parameter=labctl_restart", "--parameter-value=1")  # any chang
 class FaultLab:
     """The lab in which failures can be reproduced.
 
-    machines: by their names in the cluster.  setup: the commands that create a twin; empty for a lab.
+    machines: by their names in the cluster.
+    setup: the commands that create a twin; empty for a lab.
     """
 
     lab: str
     machines: Mapping[str, str]
     setup: tuple[str, ...] = ()
 
+    @property
+    def is_twin(self) -> bool:
+        return bool(self.setup)
+
     def commands(self, baseline: Baseline, failures: Failures) -> list[str]:
-        """Empty if the lab cannot have one of the failures."""
-        ordered = sorted(failures, key=lambda failure: ORDER.index(failure.kind))
-        if all(failure.kind == "node" for failure in failures):  # at the same moment
-            ordered = [replace(failures[0], nodes=tuple(failure.target for failure in failures))]
+        """Return the commands that reproduce a scenario; none if the lab cannot have one of its failures."""
+        ordered = _in_order_of_injection(failures)
         alive = baseline.members - {failure.target for failure in failures if failure.kind == "node"}
-        steps = [list(self._inject(baseline, failure, alive)) for failure in ordered]
-        if not all(steps):
-            return []
-        lines = list(self._prepare_twin(baseline)) if self.setup else []
-        if any(self._lets_node_return(baseline, failure) for failure in failures):
-            lines.append(
-                in_node(self._member(baseline), "crm_attribute", "--name=stonith-action", "--update=off")
-            )
-        if lines:
-            lines.append("labctl wait idle")
+        injections = []
+        for failure in ordered:
+            lines = list(self._inject(baseline, failure, alive))
+            if not lines:
+                return []
+            injections += lines
         # The recovery from the first failure of a pair must already meet the second.
-        lines += [
+        broken_operations = [
             in_node(self.machines[failure.nodes[0]], "labctl-stub", "fail", failure.target, failure.kind)
             for failure in ordered
             if failure.kind in ("start", "stop")
         ]
-        lines += [line for step in steps for line in step]
+        lines = [*self._preparation(baseline, failures), *broken_operations, *injections]
         return [*self.setup, *(for_lab(self.lab, line) for line in lines)]
 
+    def _preparation(self, baseline: Baseline, failures: Failures) -> list[str]:
+        """Return the commands that bring the lab into the state that the audit has assumed."""
+        lines = list(self._prepare_twin(baseline)) if self.is_twin else []
+        if any(self._lets_node_return(baseline, failure) for failure in failures):
+            lines.append(
+                self._on_a_member(baseline, "crm_attribute", "--name=stonith-action", "--update=off")
+            )
+        if lines:
+            lines.append("labctl wait idle")
+        return lines
+
     def _lets_node_return(self, baseline: Baseline, failure: InjectedFailure) -> bool:
-        """In the audit, a fenced node stays off. After a split it only returns to its own side."""
-        if failure.instance:
-            may_fence = failure.on_fail(baseline, failure.kind) == "fence"
-        else:
-            may_fence = failure.kind == "split" and bool(self.setup)
-        return may_fence and baseline.fencer.setup.enabled
+        """Tell whether a failure gets a node rebooted, which in the audit would stay off."""
+        if not baseline.fencer.setup.enabled:
+            return False
+        if failure.is_operation:
+            return failure.on_fail(baseline, failure.kind) == "fence"
+        # After a split a node only returns to its own side, so a user's lab is left as it is.
+        return failure.kind == "split" and self.is_twin
 
     def _prepare_twin(self, baseline: Baseline) -> Iterator[str]:
-        """A new twin has no failures, and all its nodes are online."""
-        cluster, machine = baseline.cluster, self._member(baseline)
-        for name, node in cluster.nodes.items():
+        """Yield the commands that give a new twin the fail counts and offline nodes of the cluster."""
+        for name, node in baseline.cluster.nodes.items():
             if node.online:
-                for attribute, value in cluster.attributes(name).items():
-                    if attribute.startswith("fail-count-") and value != "0":
-                        yield in_node(
-                            machine,
-                            "attrd_updater",
-                            f"--node={name}",
-                            f"--name={attribute}",
-                            f"--update={value}",
-                        )
+                yield from self._set_fail_counts(baseline, name)
             elif name in self.machines and not node.remote:
                 yield in_node(self.machines[name], "systemctl", "stop", "pacemaker", "corosync")
 
-    def _member(self, baseline: Baseline) -> str:
-        """The machine of a cluster node that is online."""
-        return self.machines[max(self.machines, key=lambda node: node in baseline.members)]
+    def _set_fail_counts(self, baseline: Baseline, node: str) -> Iterator[str]:
+        """Yield a command for each fail count that a node has in the audited cluster."""
+        for attribute, value in baseline.cluster.attributes(node).items():
+            if attribute.startswith("fail-count-") and value != "0":
+                yield self._on_a_member(
+                    baseline, "attrd_updater", f"--node={node}", f"--name={attribute}", f"--update={value}"
+                )
+
+    def _on_a_member(self, baseline: Baseline, *words: str) -> str:
+        """Return the command that runs these words on the first cluster node that is online."""
+        online = [node for node in self.machines if node in baseline.members]
+        node = online[0] if online else next(iter(self.machines))
+        return in_node(self.machines[node], *words)
 
     def _is_stub(self, baseline: Baseline, name: str) -> bool:
-        """Whether labctl-stub can make a resource or device fail."""
+        """Tell whether labctl-stub can make a resource or device fail."""
         agent = baseline.cluster.configuration.agent(baseline.cluster.element_of(name))
-        return bool(self.setup) or agent == FENCE_AGENT or agent.provider == STUB_PROVIDER
+        return self.is_twin or agent == FENCE_AGENT or agent.provider == STUB_PROVIDER
 
     def _inject(self, baseline: Baseline, failure: InjectedFailure, alive: frozenset[str]) -> Iterator[str]:
-        """alive: the cluster nodes that keep their power; only those can be cut off."""
+        """Yield the commands that cause one failure; none if the lab cannot have it.
+
+        alive: the cluster nodes that keep their power.
+        """
         nodes = (QUORUM_DEVICE,) if failure.kind == "quorum-device" else failure.nodes
-        if not set(nodes) <= self.machines.keys():
+        if any(node not in self.machines for node in nodes):
             return
-        machines = [self.machines[node] for node in nodes]
         if failure.kind == "fence-device":
             yield from self._fail_device(baseline, failure.target)
         elif failure.kind == "split":
-            sides = [sorted(alive.intersection(nodes)), sorted(alive.difference(nodes))]
-            if all(sides):
-                names = (",".join(self.machines.get(node, node) for node in side) for side in sides)
-                yield f"labctl fault inject cut --between {'/'.join(names)}"
-        elif not failure.instance:
-            yield f"labctl fault inject power-off {' '.join(machines)}"
-        elif baseline.cluster.is_bundle(baseline.cluster.top(failure.target)):
+            yield from self._cut(alive.intersection(nodes), alive.difference(nodes))
+        elif failure.is_operation:
+            yield from self._fail_operation(baseline, failure)
+        else:
+            yield "labctl fault inject power-off " + " ".join(self.machines[node] for node in nodes)
+
+    def _cut(self, first_side: frozenset[str], second_side: frozenset[str]) -> Iterator[str]:
+        """Yield the command that separates two sets of nodes, unless one of them is empty."""
+        if first_side and second_side:
+            first = ",".join(self.machines.get(node, node) for node in sorted(first_side))
+            second = ",".join(self.machines.get(node, node) for node in sorted(second_side))
+            yield f"labctl fault inject cut --between {first}/{second}"
+
+    def _fail_operation(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
+        """Yield the command that makes an operation fail. Of a real agent, only the monitor can fail."""
+        if baseline.is_in_bundle(failure.target):
             return  # a twin has no containers
-        elif self._is_stub(baseline, failure.target):
+        if self._is_stub(baseline, failure.target):
             yield from self._provoke(baseline, failure)
         elif failure.kind == "monitor":
-            yield in_node(
-                machines[0], "crm_resource", "--force-stop", "--force", "--resource", failure.target
-            )
+            machine = self.machines[failure.nodes[0]]
+            yield in_node(machine, "crm_resource", "--force-stop", "--force", "--resource", failure.target)
 
     def _fail_device(self, baseline: Baseline, device: str) -> Iterator[str]:
-        if self._is_stub(baseline, device):
-            name, machine = ADDED_DEVICE if device == WATCHDOG else device, self._member(baseline)
-            yield in_node(machine, "labctl-stub", "fail", name, "off")
-            if any(baseline.links.dependents(device)):
-                yield in_node(machine, "labctl-stub", "fail", name, "monitor")
-                # The monitor of a device is often rare, or missing.
-                yield from (self._report(baseline, name, node) for node in baseline.side.nodes(device))
+        """Yield the commands that make a fence device fail."""
+        if not self._is_stub(baseline, device):
+            yield from self._remove_bmcs(baseline, device)
             return
+        name = ADDED_DEVICE if device == WATCHDOG else device
+        yield self._on_a_member(baseline, "labctl-stub", "fail", name, "off")
+        if any(baseline.links.dependents(device)):
+            yield self._on_a_member(baseline, "labctl-stub", "fail", name, "monitor")
+            # The monitor of a device is often rare, or missing.
+            for node in baseline.side.nodes(device):
+                yield self._report_failure(baseline, name, node)
+
+    def _remove_bmcs(self, baseline: Baseline, device: str) -> Iterator[str]:
+        """Yield the command that removes the BMCs of a device's targets, unless another device uses one."""
         targets = baseline.fencer.targets
-        others = {node for name, nodes in targets.items() if name != device for node in nodes}
-        nodes = [node for node in baseline.cluster.nodes if node.lower() in targets[device]]
         # All devices of a node share its BMC.
-        if nodes and others.isdisjoint(targets[device]) and set(nodes) <= self.machines.keys():
-            yield f"labctl fault inject bmc-gone {' '.join(self.machines[node] for node in nodes)}"
+        if any(nodes & targets[device] for name, nodes in targets.items() if name != device):
+            return
+        nodes = [node for node in baseline.cluster.nodes if node.lower() in targets[device]]
+        if nodes and all(node in self.machines for node in nodes):
+            yield "labctl fault inject bmc-gone " + " ".join(self.machines[node] for node in nodes)
 
     def _provoke(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
-        """Makes the cluster run the operation on the node.
+        """Yield a command after which the cluster runs the failing operation on its node.
 
         A failed monitor leads to a stop and a start there only with on-fail=restart, and below the
         migration-threshold (Pacemaker Explained, "Failure Response").
         """
         name, node = failure.target, failure.nodes[0]
-        moves_away = failure.kind == "start" and is_last_failure(baseline, name, node)
-        restarts = failure.on_fail(baseline, "monitor") == "restart" and not moves_away
-        if failure.kind == "monitor" or (restarts and baseline.cib.monitor_interval(node, failure.instance)):
+        would_move_away = failure.kind == "start" and is_last_failure(baseline, name, node)
+        failure_restarts_it = failure.on_fail(baseline, "monitor") == "restart" and not would_move_away
+        has_monitor = bool(baseline.cib.monitor_interval(node, failure.instance))
+        if failure.kind == "monitor" or (failure_restarts_it and has_monitor):
             yield in_node(self.machines[node], "labctl-stub", "fail", name, "monitor", NOT_RUNNING)
-        elif not (restarts or failure.is_cloned):
-            yield in_node(self._member(baseline), "crm_resource", f"--resource={name}", *RESTART)
-        elif not moves_away or failure.on_fail(baseline, "start") == "restart":  # which bans it, too
-            yield self._report(baseline, failure.instance, node)
+        elif not failure_restarts_it and not failure.is_cloned:
+            yield self._on_a_member(baseline, "crm_resource", f"--resource={name}", *RESTART)
+        elif not would_move_away or failure.on_fail(baseline, "start") == "restart":  # which bans it, too
+            yield self._report_failure(baseline, failure.instance, node)
 
-    def _report(self, baseline: Baseline, instance: str, node: str) -> str:
-        """Tells the cluster that an instance has failed."""
-        return in_node(
-            self._member(baseline), "crm_resource", "--fail", f"--resource={instance}", f"--node={node}"
+    def _report_failure(self, baseline: Baseline, instance: str, node: str) -> str:
+        """Return the command that tells the cluster that an instance has failed."""
+        return self._on_a_member(
+            baseline, "crm_resource", "--fail", f"--resource={instance}", f"--node={node}"
         )
+
+
+def _in_order_of_injection(failures: Failures) -> list[InjectedFailure]:
+    """Sort failures for their commands. Losses of power become one failure, so that they coincide."""
+    if all(failure.kind == "node" for failure in failures):
+        nodes = tuple(failure.target for failure in failures)
+        return [replace(failures[0], nodes=nodes)]
+    return sorted(failures, key=lambda failure: ORDER.index(failure.kind))

@@ -6,29 +6,24 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from labctl.base.text import Text
+from labctl.diagnose.audit.attributes import AgentAttributes
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure
-from labctl.diagnose.audit.partition import ANYWHERE, OPERATION_SECONDS, ClusterSide, Span, Steps, reason
+from labctl.diagnose.audit.failures import Failures
+from labctl.diagnose.audit.injection import FailureInjector
+from labctl.diagnose.audit.partition import ClusterSide, Steps
+from labctl.diagnose.audit.reasons import FENCE_RACE, reason
 from labctl.diagnose.why.suspect import Suspect
-from labctl.pacemaker.quorum import Partition
 
 # The side that fences at least so much earlier than the other is assumed to win.
 LEAD_SECONDS = 5.0
-FENCE_RACE = Suspect(
-    "race",
-    Text("both sides try to fence each other, and no delay decides which one wins"),
-    (),
-    id="pcmk_delay_base",
-)
-# For the election of a DC, the scheduler and messages, which have no useful timers.
-OVERHEAD = Span(0, 10, 1)
 
 
 @dataclass
 class ScenarioEnding:
     """One way in which a scenario can end.
 
-    sides: the one that recovers services comes first.  unfenced: both sides of a split before any fencing.
+    sides: the one that recovers services comes first.
+    unfenced: both sides of a split before any fencing.
     doubts: why even the services that are left alone may not survive.
     is_random: a random fencing delay decides between this ending and another.
     """
@@ -38,191 +33,192 @@ class ScenarioEnding:
     doubts: list[Suspect] = field(default_factory=list)
     is_random: bool = False
 
+    @property
+    def recovering_side(self) -> ClusterSide:
+        return self.sides[0]
+
+    def surviving_sides(self) -> list[ClusterSide]:
+        """Return the recovering side, and the other side unless all its nodes were fenced."""
+        if len(self.sides) < 2:
+            return self.sides
+        recovering_side, other_side = self.sides
+        if other_side.members <= recovering_side.fenced:
+            return [recovering_side]
+        return self.sides
+
     def nodes(self, resource: str, *, promoted: bool = False) -> list[str]:
-        fenced = {node for side in self.sides for node in side.fenced if node in side.cluster.nodes}
-        nodes = (
-            node
-            for side in self.sides
-            for node in side.nodes(resource, promoted=promoted)
-            if side.members - fenced and node not in fenced
-        )
+        """Return the nodes on which a resource works in the end, on any side that was not fenced."""
+        fenced: set[str] = set()
+        for side in self.sides:
+            fenced |= side.fenced & side.cluster.nodes.keys()
+        nodes: list[str] = []
+        for side in self.sides:
+            if side.members - fenced:
+                nodes += [node for node in side.nodes(resource, promoted=promoted) if node not in fenced]
         return list(dict.fromkeys(nodes))
 
 
 class PlayedScenario:
-    """off: the nodes that lose power.  partitions: the cluster nodes that remain, by side.
+    """The simulation of one set of failures. play() fills in its endings.
 
-    other_endings: with other promotion scores for unknown agents, if the failures concern one.
+    off: the nodes that lose power.
+    partitions: the cluster nodes that remain, by side.
+    other_endings: those with other promotion scores for unknown agents, if the failures concern one.
     """
 
     def __init__(self, baseline: Baseline, failures: Failures) -> None:
         self.baseline, self.failures = baseline, failures
-        self.off = frozenset(self._targets("node"))
+        self.off = frozenset(failure.target for failure in failures if failure.kind == "node")
+        cut_off: set[str] = set()
+        for failure in failures:
+            if failure.kind == "split":
+                cut_off.update(failure.nodes)
         alive = baseline.members - self.off
-        cut = {node for failure in failures if failure.kind == "split" for node in failure.nodes}
-        self.partitions = [nodes for nodes in (alive - cut, alive & cut) if nodes]
-        self._device_works = not self._targets("quorum-device")
-        self._agents = baseline.agents
+        self.partitions = [nodes for nodes in (alive - cut_off, alive & cut_off) if nodes]
         self.endings: list[ScenarioEnding] = []
         self.other_endings: list[ScenarioEnding] = []
 
     @property
     def is_even_split(self) -> bool:
-        """Whether neither half has quorum."""
-        sides = [side for ending in self.endings for side in ending.sides]
-        return self.baseline.quorum.is_even_split(self.partitions) and not any(s.is_quorate for s in sides)
+        """Whether the cluster splits into halves, and neither has quorum."""
+        has_quorate_side = any(side.is_quorate for side in _all_sides(self.endings))
+        return self.baseline.quorum.is_even_split(self.partitions) and not has_quorate_side
+
+    @property
+    def loses_quorum(self) -> bool:
+        """Whether any side has no quorum in the end."""
+        return any(not side.is_quorate for side in _all_sides(self.endings))
+
+    @property
+    def fenced(self) -> set[str]:
+        """The nodes that are fenced in any ending."""
+        nodes: set[str] = set()
+        for side in _all_sides(self.endings):
+            nodes |= side.fenced
+        return nodes
 
     def play(self) -> Steps[None]:
-        yield from self._play()
-        linked = self.baseline.linked(self._agents.unknown)
-        if linked and any(
-            failure.target in linked or failure.kind not in ("monitor", "start") for failure in self.failures
-        ):
-            first, self.endings, self._agents = self.endings, [], self._agents.with_other_scores()
-            yield from self._play()
-            self.endings, self.other_endings = first, self.endings
+        """Find the endings. If an unknown agent may matter, find them again with other scores for it."""
+        agents = self.baseline.agents
+        self.endings = yield from self._find_endings(agents)
+        if self._concerns_unknown_agent():
+            self.other_endings = yield from self._find_endings(agents.with_other_scores())
 
-    def _play(self) -> Steps[None]:
-        baseline = self.baseline
-        answers: list[tuple[bool, ...]] = [(baseline.side.is_quorate,) * len(self.partitions)]
-        if baseline.side.is_quorate and (self.partitions != [baseline.members] or not self._device_works):
-            answers = baseline.quorum.outcomes(
-                self.partitions, baseline.members, device_works=self._device_works
-            )
-        for answer in answers:
+    def _concerns_unknown_agent(self) -> bool:
+        """Tell whether a failure can affect a resource that is linked with an unknown promotable agent."""
+        linked = self.baseline.linked(self.baseline.agents.unknown)
+        if not linked:
+            return False
+        for failure in self.failures:
+            may_affect_any_resource = failure.kind not in ("monitor", "start")
+            if may_affect_any_resource or failure.target in linked:
+                return True
+        return False
+
+    def _find_endings(self, agents: AgentAttributes) -> Steps[list[ScenarioEnding]]:
+        """Simulate the failures once for each way in which the sides can get quorum."""
+        injector = FailureInjector(self.baseline, self.failures, agents)
+        quorum_outcomes = self._quorum_outcomes(device_works=injector.quorum_device_works)
+        endings: list[ScenarioEnding] = []
+        for has_quorum in quorum_outcomes:
             if len(self.partitions) == 2:
-                yield from self._split(answer)
+                endings += yield from self._play_split(injector, has_quorum)
                 continue
-            sides = [self._side(nodes, is_quorate=answer[0]) for nodes in self.partitions]
+            # There is one side, or none if all nodes have lost power.
+            sides = [injector.side(nodes, is_quorate=has_quorum[0]) for nodes in self.partitions]
             for side in sides:
                 yield from self._settle(side)
-            self.endings.append(ScenarioEnding(sides))
-        for ending in self.endings:
-            if len(answers) > 1:
-                text = Text("the quorum device's heuristics or tie breaker decide which side keeps quorum")
-                ending.doubts.append(reason("race", text))
-            ending.doubts += self._sbd_doubts()
+            endings.append(ScenarioEnding(sides))
+        doubts = self._sbd_doubts(endings)
+        if len(quorum_outcomes) > 1:
+            text = Text("the quorum device's heuristics or tie breaker decide which side keeps quorum")
+            doubts.insert(0, reason("race", text))
+        for ending in endings:
+            ending.doubts += doubts
+        return endings
 
-    def _split(self, answer: Sequence[bool]) -> Steps[None]:
+    def _quorum_outcomes(self, *, device_works: bool) -> list[tuple[bool, ...]]:
+        """Return the possible outcomes of the vote. Each says for every partition whether it has quorum."""
+        baseline = self.baseline
+        votes_change = self.partitions != [baseline.members] or not device_works
+        if baseline.side.is_quorate and votes_change:
+            return baseline.quorum.outcomes(self.partitions, baseline.members, device_works=device_works)
+        unchanged = tuple(baseline.side.is_quorate for _ in self.partitions)
+        return [unchanged]
+
+    def _play_split(
+        self, injector: FailureInjector, has_quorum: Sequence[bool]
+    ) -> Steps[list[ScenarioEnding]]:
+        """Simulate a split, and return an ending for each side that may fence the other first.
+
+        Both sides first settle without fencing each other, which shows what can be active twice.
+        """
         unfenced = []
-        for nodes, others, is_quorate in zip(self.partitions, reversed(self.partitions), answer, strict=True):
-            unfenced.append(self._side(nodes, is_quorate=is_quorate))
-            unfenced[-1].spared = others
-            yield from self._settle(unfenced[-1])
-        able = [index for index, side in enumerate(unfenced) if side.intended]
-        if not able:
-            self.endings.append(
-                ScenarioEnding(sorted(unfenced, key=lambda side: not side.is_quorate), unfenced)
-            )
-        first = [index for index in able if len(able) == 1 or _leads(unfenced[index], unfenced[1 - index])]
-        for index in first or able:
-            winner, loser = self._side(self.partitions[index], is_quorate=answer[index]), unfenced[1 - index]
+        for index, nodes in enumerate(self.partitions):
+            side = injector.side(nodes, is_quorate=has_quorum[index])
+            side.spared = self.partitions[1 - index]
+            yield from self._settle(side)
+            unfenced.append(side)
+        attackers = [index for index, side in enumerate(unfenced) if side.intended]
+        if not attackers:
+            quorate_first = sorted(unfenced, key=lambda side: not side.is_quorate)
+            return [ScenarioEnding(quorate_first, unfenced)]
+        leaders = [index for index in attackers if _fences_first(unfenced[index], unfenced[1 - index])]
+        endings = []
+        for index in leaders or attackers:
+            winner = injector.side(self.partitions[index], is_quorate=has_quorum[index])
+            loser = unfenced[1 - index]
             yield from self._settle(winner)
-            self.endings.append(ScenarioEnding([winner, loser], unfenced))
-            if not first and _has_random_lead(*unfenced):
-                self.endings[-1].is_random = True
-            elif not first or (loser.intended and loser.members - winner.fenced):
-                self.endings[-1].doubts.append(FENCE_RACE)
+            ending = ScenarioEnding([winner, loser], unfenced)
+            loser_can_strike_back = bool(loser.intended and loser.members - winner.fenced)
+            if not leaders and _has_random_lead(unfenced):
+                ending.is_random = True
+            elif not leaders or loser_can_strike_back:
+                ending.doubts.append(FENCE_RACE)
+            endings.append(ending)
+        return endings
 
     def _settle(self, side: ClusterSide) -> Steps[None]:
-        """SBD without a disk resets the nodes that lose quorum (compute_status() in sbd-pacemaker.c)."""
-        resets = self.baseline.fencer.is_diskless and self.baseline.side.is_quorate
-        if side.is_quorate or not resets:
+        """Let a side come to rest. SBD without a disk resets its nodes instead if they lose quorum.
+
+        See compute_status() in sbd's sbd-pacemaker.c.
+        """
+        resets_without_quorum = self.baseline.fencer.is_diskless and self.baseline.side.is_quorate
+        if side.is_quorate or not resets_without_quorum:
             yield from side.settle()
-        if resets and not side.is_quorate:
+        if resets_without_quorum and not side.is_quorate:  # it may have lost quorum while it settled
             side.fenced |= side.members
             side.members = frozenset()
 
-    def _sbd_doubts(self) -> list[Suspect]:
+    def _sbd_doubts(self, endings: Sequence[ScenarioEnding]) -> list[Suspect]:
+        """Return a doubt if one of two nodes is lost, and they rely on SBD without a disk."""
         baseline = self.baseline
-        if baseline.fencer.is_diskless and baseline.quorum.is_two_node:
-            sides = [side for ending in self.endings for side in ending.sides]
-            if any(side.members != baseline.members for side in sides):
-                text = Text("with two_node and no disk, SBD may also reset the node that remains")
-                return [reason("fencing", text)]
+        loses_a_node = any(side.members != baseline.members for side in _all_sides(endings))
+        if loses_a_node and baseline.fencer.is_diskless and baseline.quorum.is_two_node:
+            text = Text("with two_node and no disk, SBD may also reset the node that remains")
+            return [reason("fencing", text)]
         return []
 
-    def _targets(self, kind: str) -> list[str]:
-        return [failure.target for failure in self.failures if failure.kind == kind]
 
-    def _side(self, members: Partition, *, is_quorate: bool) -> ClusterSide:
-        baseline, devices = self.baseline, self._targets("fence-device")
-        side = ClusterSide(
-            baseline.cluster,
-            baseline.cib.copy(),
-            members,
-            lambda node, remaining: baseline.fencer.attempt(node, remaining, devices),
-            self._keeps_quorum,
-            self._agents,
-            OVERHEAD,
-            dead=set(baseline.side.dead),
-            doubts=list(baseline.side.doubts),
-        )
-        side.cib.tick()
-        for name in sorted(self._agents.unknown) if self._agents is not baseline.agents else ():
-            started, promoted, _ = self._agents.promotions[name].scores
-            for node in () if baseline.agents.has_given_score(name) else baseline.side.nodes(name):
-                is_primary = node in baseline.side.nodes(name, promoted=True)
-                side.cib.set_attribute(node, f"master-{name}", promoted if is_primary else started)
-        side.set_quorum(is_quorate)
-        for node in baseline.members - members:
-            side.cib.lose(node)
-        if members != baseline.members:
-            least, most = baseline.quorum.detection_seconds
-            side.clock = side.clock.plus(least, most, most - baseline.quorum.device_sync_seconds)
-        for failure in self.failures:
-            self._inject(side, failure)
-        return side
-
-    def _inject(self, side: ClusterSide, failure: InjectedFailure) -> None:
-        """A side does not learn of a resource's failure on the other side."""
-        baseline, name = self.baseline, failure.instance or failure.target
-        if failure.instance:
-            nodes = failure.nodes
-        elif failure.kind == "node" and name not in baseline.members:
-            nodes = baseline.side.nodes(name)  # the connection to a remote node has its name
-        elif failure.kind == "fence-device" and any(baseline.links.dependents(name)):
-            nodes = baseline.side.nodes(name)
-        else:
-            return
-        if not failure.instance:
-            side.broken.add((name, ANYWHERE))
-        for node in nodes:
-            if node in baseline.members - side.members:
-                continue
-            side.dead.add((name, node))
-            if node in baseline.side.nodes(name, promoted=True):
-                side.failed_primaries.add((name, node))
-                self._agents.fail_primary(side.cib, name, node)
-            if failure.kind == "start":
-                side.broken.add((name, node))
-                if not side.fail_start(name, node):
-                    side.cib.record_failure(node, name, "start", 0, "1")
-            elif failure.kind == "stop":
-                side.cib.record_failure(node, name, "stop", 0, "INFINITY")
-                side.clock = side.clock.plus(0, side.timeout(name, "stop"), OPERATION_SECONDS)
-            else:
-                interval = side.cib.monitor_interval(node, name)
-                side.cib.record_failure(node, name, "monitor", interval, "1")
-                period = interval / 1000
-                side.clock = side.clock.plus(0, period + side.timeout(name, "monitor", interval), period / 2)
-
-    def _keeps_quorum(self, members: Partition, before: Partition) -> bool | None:
-        quorum = self.baseline.quorum
-        if quorum.outcomes([members], before, device_works=self._device_works)[0][0]:
-            return True
-        is_second_loss = len(before) < len(quorum.nodes)
-        return None if is_second_loss and quorum.number("quorum", "last_man_standing") else False
+def _all_sides(endings: Sequence[ScenarioEnding]) -> list[ClusterSide]:
+    return [side for ending in endings for side in ending.sides]
 
 
-def _has_random_lead(*sides: ClusterSide) -> bool:
-    """Whether pcmk_delay_max lets one of two nodes fence first."""
-    attempts = [attempt for side in sides for attempt in side.intended.values()]
-    is_pair = all(len(side.members) == 1 for side in sides)
-    return is_pair and any(attempt.latest - attempt.earliest >= LEAD_SECONDS for attempt in attempts)
+def _has_random_lead(sides: Sequence[ClusterSide]) -> bool:
+    """Tell whether a split is between two single nodes, and pcmk_delay_max lets one of them fence first."""
+    if any(len(side.members) != 1 for side in sides):
+        return False
+    for side in sides:
+        for attempt in side.intended.values():
+            if attempt.latest - attempt.earliest >= LEAD_SECONDS:
+                return True
+    return False
 
 
-def _leads(side: ClusterSide, other: ClusterSide) -> bool:
-    """Whether one side has fenced all nodes of the other before that acts."""
-    latest = max(attempt.latest for attempt in side.intended.values())
-    return latest + LEAD_SECONDS <= min(attempt.earliest for attempt in other.intended.values())
+def _fences_first(side: ClusterSide, other: ClusterSide) -> bool:
+    """Tell whether one side of a split has certainly fenced the other before that can fence it."""
+    if not other.intended:
+        return True
+    finishes = max(attempt.latest for attempt in side.intended.values())
+    other_begins = min(attempt.earliest for attempt in other.intended.values())
+    return finishes + LEAD_SECONDS <= other_begins

@@ -1,19 +1,20 @@
 """Finds the outcomes of many failures from few scenarios, for proofs (ADR 61).
 
 Such a verdict says which services do not survive, but not where and when the others recover.
+An island is a set of linked primitives whose outcomes do not depend on any other resource.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures, InjectedFailure
-from labctl.diagnose.audit.outcome import SURVIVED
-from labctl.diagnose.audit.run import AuditRun, ScenarioVerdict
+from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.scenario import PlayedScenario
+from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
 from labctl.pacemaker.cib.elements import INFINITY
 
 LOCAL_RESPONSES = ("restart", "stop", "block", "ignore")  # the values of on-fail that leave the node alone
@@ -22,111 +23,171 @@ INDIFFERENT = ".//rsc_colocation[@influence]", ".//nvpair[@name='critical']"
 
 
 class OutcomePlan:
-    """Its length is the number of scenarios, unless some have to be repeated."""
+    """Sorts scenarios into those that stand for each other, those that can be combined, and the rest."""
 
     def __init__(self, baseline: Baseline, scenarios: Sequence[Failures]) -> None:
         self._scenarios = scenarios
-        self._islands = {name: island for island in _islands(baseline) for name in island}
-        self._fenced: dict[str, list[Failures]] = {}
+        self._islands = _islands(baseline)
+        self._by_fenced_node: dict[str, list[Failures]] = {}
         self._alone: list[Failures] = []
-        local: dict[frozenset[str], list[InjectedFailure]] = {}
+        by_island: dict[frozenset[str], list[InjectedFailure]] = {}
         for failures in scenarios:
-            first, *others = failures
-            if not others and _ends_in_fencing(baseline, first):
-                self._fenced.setdefault(first.nodes[0], []).append(failures)
-            elif not others and first.target in self._islands and _is_local(baseline, first):
-                local.setdefault(self._islands[first.target], []).append(first)
+            failure, is_single = failures[0], len(failures) == 1
+            if is_single and _ends_in_fencing(baseline, failure):
+                self._by_fenced_node.setdefault(failure.nodes[0], []).append(failures)
+            elif is_single and failure.target in self._islands and _is_local(baseline, failure):
+                by_island.setdefault(self._islands[failure.target], []).append(failure)
             else:
                 self._alone.append(failures)
-        self._together = [tuple(filter(None, row)) for row in zip_longest(*local.values())]
+        self._combined = _one_of_each(by_island.values())
 
     def __len__(self) -> int:
-        return len(self._alone) + len(self._fenced) + len(self._together)
+        """Return the number of scenarios to play, unless some have to be repeated."""
+        return len(self._alone) + len(self._by_fenced_node) + len(self._combined)
 
     def examine(self, run: AuditRun) -> None:
         """Give the run a verdict for each of the scenarios. Raises LabError."""
-        plays = [PlayedScenario(run.baseline, failures) for failures in self._together]
-        for start in range(0, len(plays), size := run.batch_size):
-            run.scheduler.drive([played.play() for played in plays[start : start + size]])
-        for played in plays:
-            run.verdicts |= {verdict.failures: verdict for verdict in self._separate(run, played)}
-        run.complete([alike[0] for alike in self._fenced.values()])
-        for first, *others in self._fenced.values():
-            run.verdicts |= {failures: replace(run.verdicts[first], failures=failures) for failures in others}
+        self._examine_combined(run)
+        self._examine_failed_stops(run)
         run.complete(self._scenarios)
 
-    def _separate(self, run: AuditRun, played: PlayedScenario) -> Iterator[ScenarioVerdict]:
-        """Leaves out a failure that may do new harm, so that it is examined alone."""
-        baseline, judge = run.baseline, run.judge(played)
-        if any(side.fenced or not side.is_quorate for ending in played.endings for side in ending.sides):
-            return
-        failed = {name: failure for failure in played.failures for name in self._islands[failure.target]}
-        verdicts = {failure: ScenarioVerdict((failure,), ()) for failure in played.failures}
-        for service in baseline.services:
-            verdict, failure = judge.outcome(service), failed.get(service.parts[0])
+    def _examine_combined(self, run: AuditRun) -> None:
+        """Play failures of different islands together, and store the verdicts that this settles."""
+        plays = [PlayedScenario(run.baseline, failures) for failures in self._combined]
+        for start in range(0, len(plays), run.batch_size):
+            batch = plays[start : start + run.batch_size]
+            run.scheduler.drive([played.play() for played in batch])
+        for played in plays:
+            for verdict in self._separate_verdicts(run, played):
+                run.verdicts[verdict.failures] = verdict
+
+    def _examine_failed_stops(self, run: AuditRun) -> None:
+        """Play one failed stop for each node, and copy its verdict to the others that fence that node."""
+        run.complete([scenarios[0] for scenarios in self._by_fenced_node.values()])
+        for examined, *others in self._by_fenced_node.values():
+            for failures in others:
+                run.verdicts[failures] = replace(run.verdicts[examined], failures=failures)
+
+    def _separate_verdicts(self, run: AuditRun, played: PlayedScenario) -> list[ScenarioVerdict]:
+        """Derive a verdict for each failure of a combined scenario.
+
+        A failure that may do new harm gets none, so that it is examined alone.
+        """
+        if played.fenced or played.loses_quorum:
+            return []
+        harmed = self._harmed_services(run, played)
+        if harmed is None:
+            return []
+        verdicts = []
+        for failure, services in harmed.items():
+            earlier = run.earlier((failure,))
+            if all(_was_down_before(verdict, earlier.get(verdict.service)) for verdict in services):
+                unchanged = tuple(earlier[verdict.service] for verdict in services)
+                verdicts.append(ScenarioVerdict((failure,), unchanged))
+        return verdicts
+
+    def _harmed_services(
+        self, run: AuditRun, played: PlayedScenario
+    ) -> dict[InjectedFailure, list[ServiceVerdict]] | None:
+        """Assign each service that does not survive a combined scenario to the failure on its island.
+
+        Return None if one of them has no failure on its island.
+        """
+        failure_by_primitive: dict[str, InjectedFailure] = {}
+        for failure in played.failures:
+            failure_by_primitive.update(dict.fromkeys(self._islands[failure.target], failure))
+        judge = run.judge(played)
+        harmed: dict[InjectedFailure, list[ServiceVerdict]] = {failure: [] for failure in played.failures}
+        for service in run.baseline.services:
+            verdict = judge.outcome(service)
             if verdict.outcome in SURVIVED:
                 continue
-            if failure is None:
-                return
-            earlier = run.earlier((failure,)).get(service.id)
-            if failure in verdicts and verdict.outcome == "down" and earlier and earlier.is_stopped:
-                verdicts[failure] = ScenarioVerdict((failure,), (*verdicts[failure].services, earlier))
-            else:
-                verdicts.pop(failure, None)
-        yield from verdicts.values()
+            if service.parts[0] not in failure_by_primitive:
+                return None
+            harmed[failure_by_primitive[service.parts[0]]].append(verdict)
+        return harmed
 
 
-def _islands(baseline: Baseline) -> Iterator[frozenset[str]]:
-    """The sets of linked primitives whose outcomes do not depend on any other resource.
+def _was_down_before(verdict: ServiceVerdict, earlier: ServiceVerdict | None) -> bool:
+    """Tell whether a service is down, as it was in the same scenario before the fix."""
+    return verdict.outcome == "down" and earlier is not None and earlier.is_stopped
 
-    Others still change the nodes' load, but that only decides between nodes with equal scores
+
+def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> list[Failures]:
+    """Combine the first failure of every island into one scenario, then the second ones, and so on."""
+    rows = zip_longest(*failures_by_island)
+    return [tuple(failure for failure in row if failure is not None) for row in rows]
+
+
+def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
+    """Return the island of each primitive that belongs to one.
+
+    Other resources still change the nodes' load, but that only decides between nodes with equal scores
     (Pacemaker Explained, "Utilization and Placement Strategy").
     """
-    cluster = baseline.cluster
-    if cluster.properties.get("placement-strategy", "default") != "default":
-        return
-    if any(cluster.cib.find(path) is not None for path in INDIFFERENT):
-        return
+    has_indifferent_resource = any(baseline.cluster.cib.find(path) is not None for path in INDIFFERENT)
+    if baseline.has_placement_strategy or has_indifferent_resource:
+        return {}
+    islands: dict[str, frozenset[str]] = {}
     visited: set[str] = set()
     for service in baseline.services:
-        if service.parts[0] not in visited:
-            island = frozenset(baseline.linked([service.id]))
-            visited |= island
-            if all(_is_plain(baseline, name) for name in island):
-                yield island
+        if service.parts[0] in visited:
+            continue
+        linked = frozenset(baseline.linked([service.id]))
+        visited |= linked
+        if all(_is_plain(baseline, name) for name in linked):
+            islands.update(dict.fromkeys(linked, linked))
+    return islands
 
 
 def _is_plain(baseline: Baseline, name: str) -> bool:
-    """Whether a primitive acts on others only through its links, and any of equal nodes suits it."""
-    cluster, behavior = baseline.cluster, baseline.agents.behaviors.get(name)
-    top = cluster.top(name)
-    if behavior is None or behavior.attributes or cluster.is_clone(top) or cluster.is_bundle(top):
+    """Tell whether a primitive acts on others only through its links, and any of equal nodes suits it."""
+    behavior = baseline.agents.behaviors.get(name)
+    if behavior is None or behavior.attributes:
         return False
-    if name in baseline.fencer.devices or cluster.is_connection(name) or name in cluster.guests.values():
+    if baseline.is_in_clone(name) or baseline.is_in_bundle(name):
         return False
-    steps = (step for member in cluster.members(top) for step in baseline.links.primaries(member))
-    colocations = {(step.primary, step.link.is_needed) for step in steps if step.link.kind == "with"}
-    return len(colocations) <= 1 and all(is_needed for _, is_needed in colocations)
+    if name in baseline.fencer.devices or baseline.cluster.is_connection(name):
+        return False
+    return _follows_at_most_one(baseline, baseline.cluster.top(name))
+
+
+def _follows_at_most_one(baseline: Baseline, top: str) -> bool:
+    """Tell whether a resource has no colocations other than mandatory ones with a single resource."""
+    followed = set()
+    for member in baseline.cluster.members(top):
+        for step in baseline.links.primaries(member):
+            if step.link.kind != "with":
+                continue
+            if not step.link.is_needed:
+                return False
+            followed.add(step.primary)
+    return len(followed) <= 1
 
 
 def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
-    if not failure.instance:
+    """Tell whether a failure is that of an operation, and the response to it leaves the node alone."""
+    if not failure.is_operation:
         return False
     if failure.kind == "start" and baseline.side.start_tries(failure.target) >= INFINITY:
         return False  # its node is never banned, so the load decides whether it leaves
     response = failure.on_fail(baseline, failure.kind)
-    return response in LOCAL_RESPONSES or (response == "fence" and not baseline.fencer.setup.enabled)
+    if response == "fence":
+        return not baseline.fencer.setup.enabled
+    return response in LOCAL_RESPONSES
 
 
 def _ends_in_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
-    """Fencing erases a failed stop, so all of those on one node have the same outcome."""
-    cluster, name = baseline.cluster, failure.target
-    if (
-        failure.kind != "stop"
-        or not baseline.fencer.setup.enabled
-        or failure.nodes[0] not in baseline.members
-    ):
+    """Tell whether a failure is a stop that gets its node fenced.
+
+    Fencing erases the failure, so all such stops on one node have the same outcome.
+    """
+    if failure.kind != "stop" or not baseline.fencer.setup.enabled:
         return False
-    policy = failure.on_fail(baseline, "stop")
-    is_usual = policy == "fence" and not cluster.meta(name, "requires", "is-managed", "maintenance")
-    return is_usual and bool(baseline.fencer.attempt(failure.nodes[0], baseline.members).succeeds)
+    node = failure.nodes[0]
+    if node not in baseline.members or failure.on_fail(baseline, "stop") != "fence":
+        return False
+    has_special_options = baseline.cluster.meta(failure.target, "requires", "is-managed", "maintenance")
+    if has_special_options:
+        return False
+    return bool(baseline.fencer.attempt(node, baseline.members).succeeds)

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.partition import reason
+from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspect import Suspect
+from labctl.pacemaker.cib.constraints import LocationScores
 from labctl.pacemaker.cib.schema import CommandRunner
 
 StopKind = Literal["broken", "not-judged", "intended"]
@@ -21,7 +21,11 @@ StopKind = Literal["broken", "not-judged", "intended"]
 
 @dataclass(frozen=True)
 class StoppedService:
-    """name: the service, or its first member that is stopped.  is_unpromoted: it only lacks a primary."""
+    """An enabled top-level resource that does not run, or does not run completely.
+
+    name: the service; if a part of it runs, its first member that is stopped.
+    is_unpromoted: it only lacks a primary.
+    """
 
     id: str
     name: str
@@ -30,45 +34,66 @@ class StoppedService:
     causes: tuple[Suspect, ...]
 
 
-def stopped_services(baseline: Baseline, runner: CommandRunner) -> Iterator[StoppedService]:
-    """Raises LabError."""
-    cluster, inquiry = baseline.cluster, None
+def stopped_services(baseline: Baseline, runner: CommandRunner) -> list[StoppedService]:
+    """Find the enabled services that do not run before any failure, with their causes. Raises LabError."""
     running = {service.id: service for service in baseline.services}
-    for top in baseline.tops:
-        members = [name for name in cluster.members(top) if name in cluster.elements] or cluster.members(top)
-        wanted = [name for name in members if cluster.meta(name, "target-role").lower() != "stopped"]
-        if stopped := [name for name in wanted if not baseline.side.nodes(name)]:
-            goal = Goal((stopped[0],))
-        elif top in running and cluster.most_promoted(top) and not running[top].most_promoted:
-            goal = Goal(running[top].parts[:1], promoted=True)
-        else:
-            continue
-        inquiry = inquiry or Inquiry(cluster, {}, runner)
-        finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
-        causes = [cause.suspect for cause in finding.causes] or [
-            suspect for suspect in inquiry.suspects.of(goal.primitives) if suspect.code == "failed"
-        ]
-        remedies = [cause.remedy for cause in finding.causes]
-        kind: StopKind = "broken"
-        if any(cause.code in ("disabled", "target-role") for cause in causes):
-            kind = "intended"
-        elif finding.error or any(_is_outside_the_file(baseline, remedy) for remedy in remedies):
-            kind = "not-judged"
-        causes = causes or [reason("unknown", finding.error or Text("the cause is unknown"))]
-        name = stopped[0] if stopped and top in running else top
-        yield StoppedService(top, name, goal.promoted, kind, tuple(merged(causes)))
+    goals = {top: goal for top in baseline.tops if (goal := _unreached_goal(baseline, top, running.get(top)))}
+    if not goals:
+        return []
+    inquiry = Inquiry(baseline.cluster, {}, runner)
+    services = []
+    for top, goal in goals.items():
+        kind, causes = _explain(baseline, inquiry, goal)
+        is_partly_stopped = top in running and not goal.promoted
+        name = goal.primitives[0] if is_partly_stopped else top
+        services.append(StoppedService(top, name, goal.promoted, kind, tuple(merged(causes))))
+    return services
 
 
-def _is_outside_the_file(baseline: Baseline, remedy: Sequence[Suspect]) -> bool:
-    """Whether the service may run on the real cluster, at another site, or at another time."""
-    rules = {
-        location.id
-        for location in baseline.suspects.locations
-        if location.constraint.find(".//date_expression") is not None
-        or (not baseline.has_status and any(map(baseline.is_undescribed, location.attributes)))
-    }
-    # An agent that has not been started has set none of its attributes either.
-    if any(suspect.code in (*HELD, "ticket") for suspect in remedy) or not baseline.cluster.nodes:
+def _unreached_goal(baseline: Baseline, top: str, running: AuditedService | None) -> Goal | None:
+    """Return what a top-level resource lacks: the start of its first stopped member, or a promotion."""
+    cluster = baseline.cluster
+    # The resources that Pacemaker derives from a bundle count only if it has no primitive.
+    configured = [name for name in cluster.members(top) if name in cluster.elements]
+    for name in configured or cluster.members(top):
+        is_enabled = cluster.meta(name, "target-role").lower() != "stopped"
+        if is_enabled and not baseline.side.nodes(name):
+            return Goal((name,))
+    if running and cluster.most_promoted(top) and not running.most_promoted:
+        return Goal(running.parts[:1], promoted=True)
+    return None
+
+
+def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind, list[Suspect]]:
+    """Find out why a goal is not reached, and whether that is a fault of the cluster."""
+    finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
+    causes = [cause.suspect for cause in finding.causes]
+    if not causes:
+        causes = [suspect for suspect in inquiry.suspects.of(goal.primitives) if suspect.code == "failed"]
+    if not causes:
+        causes = [reason("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
+    if any(cause.code in ("disabled", "target-role") for cause in causes):
+        return "intended", causes
+    if finding.error or any(_is_outside_the_file(baseline, cause.remedy) for cause in finding.causes):
+        return "not-judged", causes
+    return "broken", causes
+
+
+def _is_outside_the_file(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
+    """Tell whether a service with these obstacles may run on the real cluster, at another site, or later."""
+    if not baseline.cluster.nodes:
         return True
-    obstacles = [suspect for suspect in remedy if not suspect.follows]
-    return bool(obstacles) and all(suspect.id in rules for suspect in obstacles)
+    # An unmanaged agent has not been started, so it has set none of its attributes either.
+    if any(obstacle.code in (*HELD, "ticket") for obstacle in obstacles):
+        return True
+    locations = baseline.suspects.locations
+    undecidable_rules = {location.id for location in locations if _is_undecidable(baseline, location)}
+    root_obstacles = [obstacle for obstacle in obstacles if not obstacle.follows]
+    return bool(root_obstacles) and all(obstacle.id in undecidable_rules for obstacle in root_obstacles)
+
+
+def _is_undecidable(baseline: Baseline, location: LocationScores) -> bool:
+    """Tell whether a location rule depends on the date, or on an attribute whose value the file lacks."""
+    if location.constraint.find(".//date_expression") is not None:
+        return True
+    return not baseline.has_status and any(map(baseline.is_undescribed, location.attributes))

@@ -6,32 +6,46 @@ without a status that number is unknown.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection
 
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.partition import ClusterSide
+from labctl.pacemaker.cib.constraints import LocationScores
 
 
-def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, chosen: str) -> Iterator[str]:
-    """Where a service that has moved may end just as well."""
-    cluster, home = baseline.cluster, baseline.home(service)
-    if baseline.has_status or service.is_cloned or chosen in home or not baseline.has_stickiness:
-        return
-    if cluster.properties.get("placement-strategy", "default") != "default":
-        return
+def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, chosen: str) -> list[str]:
+    """Return the nodes on which a service that has moved to the chosen node may end just as well."""
+    is_load_unknown = baseline.has_stickiness and not baseline.has_status
+    if not is_load_unknown or baseline.has_placement_strategy or service.is_cloned:
+        return []
+    home = baseline.home(service)
+    if chosen in home:
+        return []
     linked = baseline.linked([service.id])
-    names = {name for primitive in linked for name in cluster.names(primitive)}
-    locations = [
-        location for location in baseline.suspects.locations if names.intersection(location.resources)
-    ]
-    anchors = [name for name in linked if (baseline.side.nodes(name), side.nodes(name)) != (home, (chosen,))]
+    locations = _locations_of(baseline, linked)
+    moved_along = {
+        name for name in linked if baseline.side.nodes(name) == home and side.nodes(name) == (chosen,)
+    }
+    anchors = sorted(linked - moved_along)
 
-    def merits(node: str) -> list[object]:
-        return [
-            cluster.nodes[node].standby or cluster.nodes[node].maintenance,
-            any((name, node) in side.dead for name in linked),
-            *(location.scores.get(node) for location in locations),
-            *(node in side.nodes(name, promoted=role) for name in anchors for role in (False, True)),
-        ]
+    def merits(node: str) -> dict[str, object]:
+        """Collect everything but the load that makes a node more or less suitable for the service."""
+        state = baseline.cluster.nodes[node]
+        return {
+            "is unavailable": state.standby or state.maintenance,
+            "has a failure": any((name, node) in side.dead for name in linked),
+            "location scores": [location.scores.get(node) for location in locations],
+            "running anchors": [name for name in anchors if node in side.nodes(name)],
+            "promoted anchors": [name for name in anchors if node in side.nodes(name, promoted=True)],
+        }
 
-    yield from (node for node in sorted(side.members - {chosen, *home}) if merits(node) == merits(chosen))
+    candidates = sorted(side.members - {chosen, *home})
+    return [node for node in candidates if merits(node) == merits(chosen)]
+
+
+def _locations_of(baseline: Baseline, primitives: Collection[str]) -> list[LocationScores]:
+    """Return the location constraints of these primitives, and of the groups and clones around them."""
+    names: set[str] = set()
+    for primitive in primitives:
+        names.update(baseline.cluster.names(primitive))
+    return [location for location in baseline.suspects.locations if names.intersection(location.resources)]

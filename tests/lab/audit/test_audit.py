@@ -13,8 +13,9 @@ from labctl.base.errors import BadFile, UsageError
 from labctl.base.events import Note, Progress
 from labctl.base.run import run
 from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.diagnose.audit.failures import single_failures
-from labctl.diagnose.audit.run import AuditRun, BatchScheduler
+from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.shortcuts import OutcomePlan
 from labctl.diagnose.audit.weaknesses import RULES, weaknesses
 from labctl.pacemaker.corosync_conf import section

@@ -6,13 +6,11 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.rules.relations import colocated, linked_pairs
+from labctl.diagnose.audit.rules.relations import LinkedPair, colocated, linked_pairs
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
-from labctl.pacemaker.cib.changes import (
-    SetMeta,
-)
-from labctl.pacemaker.cib.constraints import ResourceLink
+from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.pacemaker.cib.changes import SetMeta
 from labctl.pacemaker.cib.elements import is_true
 
 RULES = RuleList()
@@ -20,89 +18,105 @@ RULES = RuleList()
 
 @RULES.rule("clone.restarts_everywhere", explained("Clone Options"))
 def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the clones whose instances all restart when one resource before them does."""
     cluster = run.baseline.cluster
-    for link, name, other in linked_pairs(run.baseline, "after"):
+    for link, clone, primary in linked_pairs(run.baseline, "after"):
+        has_several_instances = cluster.is_clone(clone) and len(cluster.where(clone)) > 1
         is_symmetrical = link.element is not None and is_true(link.element.get("symmetrical", "true"))
-        if (
-            not (cluster.is_clone(name) and len(cluster.where(name)) > 1 and is_symmetrical)
-            or link.to_promote
-        ):
+        if not has_several_instances or not is_symmetrical or link.to_promote:
             continue
-        if not (cluster.is_clone(other) or cluster.is_bundle(other)):
+        if not (cluster.is_clone(primary) or cluster.is_bundle(primary)):
             text = Text(
                 "Whenever {other} moves or restarts, the ordering restarts {subjects} on all nodes.",
-                subjects=name,
-                other=other,
+                subjects=clone,
+                other=primary,
             )
-            yield RuleBreach(
-                name, text, Text("If the instances can outlast that, give the ordering kind=Optional.")
-            )
-        elif not is_true(cluster.meta(name, "interleave")):
+            fix = Text("If the instances can outlast that, give the ordering kind=Optional.")
+            yield RuleBreach(clone, text, fix)
+        elif not is_true(cluster.meta(clone, "interleave")):
             text = Text(
                 "Without interleave, {subjects} will restart on all nodes when one instance of the preceding"
                 " clone restarts.",
-                subjects=name,
+                subjects=clone,
             )
             fix = Text("Set interleave=true if each instance needs only the one on its own node.")
-            is_local = set(cluster.where(name)) <= set(cluster.where(other, promoted=link.promoted))
-            yield RuleBreach(name, text, fix, (SetMeta(name, "interleave", "true"),) if is_local else ())
+            # With interleave, an instance without the primary on its node would stop.
+            primary_nodes = cluster.where(primary, promoted=link.promoted)
+            can_interleave = all(node in primary_nodes for node in cluster.where(clone))
+            changes = (SetMeta(clone, "interleave", "true"),) if can_interleave else ()
+            yield RuleBreach(clone, text, fix, changes)
 
 
 @RULES.rule("clone.one_node", explained("Clone Constraints"))
 def _one_node(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the clones that a colocation with a single resource confines to one node."""
     cluster = run.baseline.cluster
-    for link, name, other in linked_pairs(run.baseline, "with"):
-        is_confined = cluster.is_clone(name) and len(cluster.where(name)) == 1 < len(run.baseline.members)
-        follows_one = link.is_needed and not link.to_promote and not cluster.is_clone(other)
-        if is_confined and follows_one and not cluster.is_unique(name):
+    if len(run.baseline.members) < 2:
+        return
+    for link, clone, primary in linked_pairs(run.baseline, "with"):
+        is_confined = cluster.is_clone(clone) and len(cluster.where(clone)) == 1
+        follows_single_resource = link.is_needed and not link.to_promote and not cluster.is_clone(primary)
+        if is_confined and follows_single_resource and not cluster.is_unique(clone):
             text = Text(
                 "The clone {name} runs on one node only, because colocation {id} makes it follow {other}.",
-                name=name,
+                name=clone,
                 id=link.id,
-                other=other,
+                other=primary,
             )
-            yield RuleBreach(
-                name, text, Text("Reverse the colocation, so that {other} follows the clone.", other=other)
-            )
+            fix = Text("Reverse the colocation, so that {other} follows the clone.", other=primary)
+            yield RuleBreach(clone, text, fix)
 
 
 @RULES.rule("constraint.role", explained("Promotable Clone Constraints"))
 def _role(run: AuditRun) -> Iterator[RuleBreach]:
-    baseline, cluster = run.baseline, run.baseline.cluster
-    for link, name, other in (*linked_pairs(baseline, "with"), *linked_pairs(baseline, "after")):
-        roles = ((name, link.to_promote), (other, link.promoted))
-        if wrong := [top for top, has_role in roles if has_role and cluster.most_promoted(top) is None]:
+    """Report the constraints that name the promoted role for the wrong resource, or lack it."""
+    for pair in linked_pairs(run.baseline, "with", "after"):
+        if unpromotable := _end_without_promoted_role(run.baseline.cluster, pair):
             text = Text(
                 "Constraint {id} refers to the promoted role of {name}, which has none, so it does not tie"
                 " {first} to {second}.",
-                id=link.id,
-                name=wrong[0],
-                first=name,
-                second=other,
+                id=pair.link.id,
+                name=unpromotable,
+                first=pair.dependent,
+                second=pair.primary,
             )
-            yield RuleBreach(link.id, text, Text("Name the role only for the promotable clone."))
-        elif _strays(baseline, link, name, other):
+            yield RuleBreach(pair.link.id, text, Text("Name the role only for the promotable clone."))
+        elif _is_address_of_primary(run.baseline, pair) and not _follows_primary(run.baseline, pair):
             text = Text(
                 "No colocation keeps {subjects} with the promoted instance of {other}, so clients can reach a"
                 " replica instead.",
-                subjects=name,
-                other=other,
+                subjects=pair.dependent,
+                other=pair.primary,
             )
-            yield RuleBreach(name, text, Text("Colocate it with the clone's promoted role."))
+            yield RuleBreach(pair.dependent, text, Text("Colocate it with the clone's promoted role."))
 
 
-def _strays(baseline: Baseline, link: ResourceLink, name: str, other: str) -> bool:
-    """Whether an address belongs to a primary, but may run elsewhere."""
-    cluster, behaviors = baseline.cluster, baseline.agents.behaviors
-    has_address = any(part in behaviors and behaviors[part].is_address for part in cluster.members(name))
-    if cluster.most_promoted(other) != 1 or not has_address or link.element is None:
+def _end_without_promoted_role(cluster: ExplainedCluster, pair: LinkedPair) -> str | None:
+    """Return the resource whose promoted role a constraint names, although it is not promotable."""
+    if pair.link.to_promote and cluster.most_promoted(pair.dependent) is None:
+        return pair.dependent
+    if pair.link.promoted and cluster.most_promoted(pair.primary) is None:
+        return pair.primary
+    return None
+
+
+def _is_address_of_primary(baseline: Baseline, pair: LinkedPair) -> bool:
+    """Tell whether a constraint suggests that its dependent is the address of a clone's one primary."""
+    link, members = pair.link, baseline.cluster.members(pair.dependent)
+    has_address = any(baseline.agents.behavior(member).is_address for member in members)
+    if not has_address or baseline.cluster.most_promoted(pair.primary) != 1 or link.element is None:
         return False
-    if link.kind == "with" and link.element.get("with-rsc-role", "Started") != "Started":
-        return False
-    if link.kind == "after" and not (link.promoted and len(cluster.members(name)) == 1):
-        return False  # an application with its own address may use the primary over the network
-    has_rule = any(
-        name in location.resources and baseline.agents.setters.keys() & location.attributes
-        for location in baseline.suspects.locations
-    )
-    return not has_rule and colocated(baseline, name, 1)[1].isdisjoint(cluster.members(other))
+    if link.kind == "with":  # a colocation that names a role is deliberate
+        return link.element.get("with-rsc-role", "Started") == "Started"
+    # An application with its own address may use the primary over the network.
+    return link.promoted and len(members) == 1
+
+
+def _follows_primary(baseline: Baseline, pair: LinkedPair) -> bool:
+    """Tell whether a colocation, or a rule on an agent's attribute, keeps the dependent with the primary."""
+    for location in baseline.suspects.locations:
+        reads_agent_attribute = any(name in baseline.agents.setters for name in location.attributes)
+        if pair.dependent in location.resources and reads_agent_attribute:
+            return True
+    promoted_neighbors = colocated(baseline, pair.dependent, least_score=1).promoted
+    return any(member in promoted_neighbors for member in baseline.cluster.members(pair.primary))

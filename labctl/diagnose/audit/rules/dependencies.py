@@ -1,195 +1,215 @@
-"""Rules for orderings and colocations that are missing."""
+"""The rule for orderings and colocations that are missing."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.why.links import Reach
-from labctl.pacemaker.cib.changes import (
-    AddColocation,
-    AddOrder,
-    CibChange,
-)
+from labctl.pacemaker.cib.changes import AddColocation, AddOrder, CibChange
 from labctl.pacemaker.cib.elements import INFINITY
 
 RULES = RuleList()
-APART = -5000  # in the vendors' designs; both may share the last node
 
 
 @RULES.rule("constraint.missing", explained("Placing Resources Relative to other Resources"))
 def _missing(run: AuditRun) -> Iterator[RuleBreach]:
-    by_path = list(_by_path(run.baseline))
-    yield from by_path
-    named = {run.baseline.cluster.top(breach.subject) for breach in by_path}
-    yield from (
-        breach for breach in _half_tied(run.baseline) if run.baseline.cluster.top(breach.subject) not in named
-    )
-    yield from _lone_addresses(run.baseline)
+    """Report the resources that are not tied to their storage, and the addresses without a service."""
+    baseline = run.baseline
+    reported = set()
+    for breach in _untied_path_users(baseline):
+        reported.add(baseline.cluster.top(breach.subject))
+        yield breach
+    for breach in _half_tied_services(baseline):
+        if baseline.cluster.top(breach.subject) not in reported:
+            yield breach
+    yield from _lone_addresses(baseline)
 
 
-def _half_tied(baseline: Baseline) -> Iterator[RuleBreach]:
-    """A service has a colocation with local storage or an ordering after it, but not both."""
-    cluster, behaviors = baseline.cluster, baseline.agents.behaviors
-    pairs = (*linked_pairs(baseline, "with"), *linked_pairs(baseline, "after"))
-    for name, other in dict.fromkeys((name, other) for link, name, other in pairs if link.is_needed):
-        parts, storage = cluster.members(name), cluster.members(other)
-        if cluster.is_clone(name) or not (storage and behaviors.keys() >= {*parts, *storage}):
+# -- storage ----------------------------------------------------------------------------------------
+
+
+def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
+    """Report the primitives that use a path of another resource, but lack a constraint with it."""
+    providers = _providers_by_prefix(baseline)
+    for user in baseline.agents.behaviors:
+        for prefix in _used_prefixes(baseline, user, providers):
+            missing = {name: _missing_constraints(baseline, user, name) for name in providers[prefix]}
+            # Of several providers, the one that is best tied to the user is probably meant.
+            provider = min(missing, key=lambda name: len(missing[name]))
+            if missing[provider]:
+                is_certain = len(providers[prefix]) == 1
+                yield _untied(baseline, user, provider, missing[provider], is_provider_certain=is_certain)
+
+
+def _providers_by_prefix(baseline: Baseline) -> dict[str, list[str]]:
+    """Return the running primitives that make paths available, by the beginning of those paths."""
+    providers: dict[str, list[str]] = {}
+    for name, behavior in baseline.agents.behaviors.items():
+        if baseline.side.nodes(name):
+            for prefix in behavior.provides:
+                providers.setdefault(prefix.replace("//", "/"), []).append(name)
+    # These would match every path.
+    providers.pop("/", None)
+    providers.pop("", None)
+    return providers
+
+
+def _used_prefixes(baseline: Baseline, user: str, providers: Mapping[str, Sequence[str]]) -> list[str]:
+    """Return, for each path that a primitive uses, the longest prefix that another resource provides."""
+    foreign_prefixes = [prefix for prefix, names in providers.items() if user not in names]
+    used = set()
+    for value in (*baseline.parameters(user).values(), *baseline.agents.behaviors[user].uses):
+        matches = [prefix for prefix in foreign_prefixes if f"{value}/".startswith(prefix)]
+        if value.startswith("/") and matches:
+            used.add(max(matches, key=len))
+    return sorted(used)
+
+
+def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
+    """Report the services that have a colocation with local storage or an ordering after it, but not both."""
+    cluster = baseline.cluster
+    pairs = linked_pairs(baseline, "with", "after")
+    mandatory_pairs = dict.fromkeys((pair.dependent, pair.primary) for pair in pairs if pair.link.is_needed)
+    for service, storage in mandatory_pairs:
+        if cluster.is_clone(service) or not _is_local_storage(baseline, storage):
             continue
-        is_replicated = bool(cluster.most_promoted(other))
-        is_local = all(behaviors[part].provides for part in storage) and (
-            is_replicated or not cluster.is_clone(other)
+        if users := _storage_users(baseline, service, storage):
+            user, provider = users[-1], cluster.members(storage)[0]
+            if missing := _missing_constraints(baseline, user, provider):
+                yield _untied(baseline, user, provider, missing, is_provider_certain=False)
+
+
+def _is_local_storage(baseline: Baseline, top: str) -> bool:
+    """Tell whether all of a resource is storage that is usable only where it runs, or is promoted."""
+    cluster = baseline.cluster
+    members = cluster.members(top)
+    is_storage = bool(members) and all(baseline.agents.behavior(member).provides for member in members)
+    is_on_all_nodes = cluster.is_clone(top) and not cluster.most_promoted(top)
+    return is_storage and not is_on_all_nodes
+
+
+def _storage_users(baseline: Baseline, service: str, storage: str) -> list[str]:
+    """Return the members of a service that probably use a storage resource which it is linked with."""
+    members, behaviors = baseline.cluster.members(service), baseline.agents.behaviors
+    if any(member not in behaviors for member in members):  # a bundle
+        return []
+    is_replicated = bool(baseline.cluster.most_promoted(storage))
+    users = []
+    for member in members:
+        behavior = behaviors[member]
+        needs_no_storage = behavior.is_address or behavior.attributes
+        # A file system lies on a replicated disk, but is independent of another file system.
+        is_independent_storage = behavior.provides and not is_replicated
+        if not needs_no_storage and not is_independent_storage:
+            users.append(member)
+    return users
+
+
+def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[CibChange, ...]:
+    """Return the colocation and the ordering that a primitive lacks to find its provider when it starts."""
+    cluster = baseline.cluster
+    user_top, provider_top = cluster.top(user), cluster.top(provider)
+    if cluster.is_bundle(user_top) or (cluster.is_clone(user_top) and not cluster.is_clone(provider_top)):
+        return ()
+    neighbors, earlier = colocated(baseline, user), started_before(baseline, user)
+    if cluster.most_promoted(provider_top) and user_top != provider_top:
+        role, action = baseline.promoted_role, "promote"
+        is_colocated = provider in neighbors.promoted
+        is_ordered = provider in earlier.promoted
+    elif cluster.is_clone(provider_top):
+        role, action = "", "start"
+        is_colocated = True  # it runs on all nodes
+        is_ordered = provider in earlier.steps or has_order(baseline, provider, user, "start")
+    else:
+        role, action = "", "start"
+        is_colocated = provider in neighbors.running
+        is_ordered = provider in earlier.steps
+    missing: list[CibChange] = []
+    if not is_colocated:
+        missing.append(AddColocation(user_top, provider_top, INFINITY, role))
+    if not is_ordered:
+        missing.append(AddOrder(provider_top, action, user_top))
+    return tuple(missing)
+
+
+def _untied(
+    baseline: Baseline, user: str, provider: str, missing: tuple[CibChange, ...], *, is_provider_certain: bool
+) -> RuleBreach:
+    """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
+    cluster = baseline.cluster
+    values = {"subjects": user, "other": provider}
+    if cluster.most_promoted(provider):
+        values["other"] = Text("the promoted instance of {name}", name=provider)
+    if isinstance(missing[0], AddColocation):
+        text = Text("{subjects} cannot work without {other}, but may be placed on another node.", **values)
+    else:
+        text = Text(
+            "{subjects} cannot work without {other}, but may start before it and stop after it.", **values
         )
-        users = [
-            part
-            for part in parts
-            if not (behaviors[part].is_address or behaviors[part].attributes)
-            and (is_replicated or not behaviors[part].provides)
-        ]
-        if is_local and users and (gaps := tuple(_gaps(baseline, users[-1], storage[0]))):
-            yield _unconnected(baseline, users[-1], storage[0], gaps, is_certain=False)
+    if cluster.top(user) == cluster.top(provider):
+        return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
+    # A second constraint in the opposite direction would form a loop.
+    is_safe = is_provider_certain and not _depends_on(baseline, cluster.top(provider), cluster.top(user))
+    fix = Text("Tie them with a mandatory colocation and ordering.")
+    return RuleBreach(user, text, fix, missing if is_safe else ())
+
+
+def _depends_on(baseline: Baseline, dependent: str, primary: str) -> bool:
+    """Tell whether a chain of constraints leads from one top-level resource to another."""
+    reach = Reach(baseline.cluster, baseline.cluster.members(dependent))
+    reach.extend(baseline.links.primaries)
+    return any(member in reach.steps for member in baseline.cluster.members(primary))
+
+
+# -- addresses --------------------------------------------------------------------------------------
 
 
 def _lone_addresses(baseline: Baseline) -> Iterator[RuleBreach]:
-    """No colocation ties an address to a service, while a service has no address."""
-    cluster, behaviors = baseline.cluster, baseline.agents.behaviors
-    addresses = {name for name, behavior in behaviors.items() if behavior.is_address}
-    watchers = {name for name, behavior in behaviors.items() if behavior.measures}
-    beside = {service: colocated(baseline, service.id, 1)[0] for service in baseline.services}
-    unreachable = [
+    """Report the addresses that no colocation ties to a service, if there is a service without an address."""
+    addresses = {name for name, behavior in baseline.agents.behaviors.items() if behavior.is_address}
+    neighbors = {
+        service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
+    }
+    without_address = [
         service
-        for service, parts in beside.items()
-        if addresses.isdisjoint(parts)
-        and watchers.isdisjoint(service.parts)
-        and not cluster.is_connection(service.id)
+        for service in baseline.services
+        if addresses.isdisjoint(neighbors[service]) and _may_have_clients(baseline, service)
     ]
-    for service, parts in beside.items() if unreachable else ():
-        # constraint.role reports the address of a primary.
-        if service.is_cloned or not parts <= addresses or started_before(baseline, service.id).promoted:
-            continue
-        linked = baseline.linked([service.id])
-        primaries = [other for other in unreachable if other.most_promoted]
-        ordered = [other for other in unreachable if linked.intersection(other.parts)]
-        text = Text(
-            "No colocation ties the address {subjects} to a service, so it can be on a node without {names}.",
-            subjects=service.id,
-            names=listed([other.id for other in ordered or primaries or unreachable], 3),
-        )
-        fix = Text("Colocate or group the address with its service.")
-        yield RuleBreach(service.id, text, fix, severity="warning" if ordered else "info")
-
-
-def _by_path(baseline: Baseline) -> Iterator[RuleBreach]:
-    """A parameter names a path that another resource provides."""
-    cluster, behaviors = baseline.cluster, baseline.agents.behaviors
-    providers: dict[str, list[str]] = {}
-    for name, behavior in behaviors.items():
-        for prefix in behavior.provides if baseline.side.nodes(name) else ():
-            providers.setdefault(prefix.replace("//", "/"), []).append(name)
-    providers.pop("/", None)
-    for name, behavior in behaviors.items():
-        values = (*cluster.configuration.parameters(cluster.elements[name]).values(), *behavior.uses)
-        paths = [f"{value}/" for value in values if value.startswith("/")]
-        prefixes = {
-            max(
-                (
-                    prefix
-                    for prefix, names in providers.items()
-                    if path.startswith(prefix) and name not in names
-                ),
-                key=len,
-                default="",
-            )
-            for path in paths
-        }
-        for prefix in sorted(prefixes - {""}):
-            gaps = {other: tuple(_gaps(baseline, name, other)) for other in providers[prefix]}
-            other = min(gaps, key=lambda provider: len(gaps[provider]))
-            if gaps[other]:
-                yield _unconnected(baseline, name, other, gaps[other], is_certain=len(gaps) == 1)
-
-
-def _gaps(baseline: Baseline, name: str, provider: str) -> Iterator[CibChange]:
-    """The constraints that a primitive lacks to find its provider's path when it starts."""
-    cluster = baseline.cluster
-    top, other = cluster.top(name), cluster.top(provider)
-    is_promotable = bool(cluster.most_promoted(other)) and top != other
-    if cluster.is_bundle(top) or (cluster.is_clone(top) and not cluster.is_clone(other)):
+    if not without_address:
         return
-    beside, promoted = colocated(baseline, name)
-    is_everywhere = cluster.is_clone(other) and not is_promotable
-    if provider not in (promoted if is_promotable else beside) and not is_everywhere:
-        yield AddColocation(top, other, INFINITY, baseline.promoted_role if is_promotable else "")
-    earlier = started_before(baseline, name)
-    is_ordered = provider in (earlier.promoted if is_promotable else earlier.steps)
-    if not (is_ordered or (is_everywhere and has_order(baseline, provider, name, "start"))):
-        yield AddOrder(other, "promote" if is_promotable else "start", top)
+    for service in baseline.services:
+        is_lone_address = not service.is_cloned and neighbors[service] <= addresses
+        # constraint.role reports the address of a primary.
+        if is_lone_address and not started_before(baseline, service.id).promoted:
+            yield _lone_address(baseline, service, without_address)
 
 
-def _unconnected(
-    baseline: Baseline, name: str, other: str, gaps: tuple[CibChange, ...], *, is_certain: bool
+def _may_have_clients(baseline: Baseline, service: AuditedService) -> bool:
+    """Tell whether a service is more than a measurement, or the connection to a remote node."""
+    is_measurement = any(baseline.agents.behavior(part).measures for part in service.parts)
+    return not is_measurement and not baseline.cluster.is_connection(service.id)
+
+
+def _lone_address(
+    baseline: Baseline, address: AuditedService, without_address: Sequence[AuditedService]
 ) -> RuleBreach:
-    cluster = baseline.cluster
-    provider = Text("the promoted instance of {name}", name=other) if cluster.most_promoted(other) else other
-    values = {"subjects": name, "other": provider}
-    text = (
-        Text("{subjects} cannot work without {other}, but may be placed on another node.", **values)
-        if isinstance(gaps[0], AddColocation)
-        else Text(
-            "{subjects} cannot work without {other}, but may start before it and stop after it.", **values
-        )
-    )
-    if cluster.top(name) == cluster.top(other):
-        return RuleBreach(name, text, Text("Put {other} earlier in the group.", other=other))
-    # A second constraint in the opposite direction would form a loop.
-    opposite = Reach(cluster, cluster.members(cluster.top(other)))
-    opposite.extend(baseline.links.primaries)
-    is_safe = is_certain and opposite.steps.keys().isdisjoint(cluster.members(cluster.top(name)))
-    return RuleBreach(
-        name, text, Text("Tie them with a mandatory colocation and ordering."), gaps if is_safe else ()
-    )
+    """Report a lone address with the services that it most likely belongs to.
 
-
-@RULES.rule("replica.unprotected", "ocf_suse_SAPStartSrv(7)")
-def _unprotected(run: AuditRun) -> Iterator[RuleBreach]:
-    baseline, cluster, behaviors = run.baseline, run.baseline.cluster, run.baseline.agents.behaviors
-    for replica in (name for name, behavior in behaviors.items() if behavior.replicates):
-        servers = [
-            name for name, behavior in behaviors.items() if behavior.holds == behaviors[replica].replicates
-        ]
-        steps = (*baseline.links.primaries(replica), *baseline.links.dependents(replica))
-        avoided = {cluster.top(step.target) for step in steps if step.link.score < 0}
-        if not servers:
-            continue
-        # With two servers in one system, the constraints must say which is this replica's.
-        server = next((name for name in servers if cluster.top(name) in avoided), servers[0])
-        is_apart, values = cluster.top(server) in avoided, {"replica": replica, "name": server}
-        is_certain = (is_apart or len(servers) == 1) and cluster.top(server) != cluster.top(replica)
-        if not is_apart:
-            text = Text(
-                "Nothing keeps {replica} apart from {name}, so one failure can take the data and its copy.",
-                **values,
-            )
-            apart = AddColocation(cluster.top(replica), cluster.top(server), APART)
-            yield RuleBreach(
-                replica,
-                text,
-                Text("Separate them with a finite negative colocation."),
-                (apart,) if is_certain else (),
-            )
-        if not has_order(baseline, server, replica, "stop"):
-            text = Text(
-                "In a failover, {replica} may stop before {name} has started and read its copy of the data.",
-                **values,
-            )
-            order = AddOrder(server, "start", replica, "stop", is_advisory=True)
-            yield RuleBreach(
-                server,
-                text,
-                Text("Order the replica's stop after the server's start."),
-                (order,) if is_certain else (),
-            )
+    It is only a note unless another constraint links it with one of them.
+    """
+    linked_primitives = baseline.linked([address.id])
+    linked = [service.id for service in without_address if linked_primitives.intersection(service.parts)]
+    promotable = [service.id for service in without_address if service.most_promoted]
+    likely_owners = linked or promotable or [service.id for service in without_address]
+    text = Text(
+        "No colocation ties the address {subjects} to a service, so it can be on a node without {names}.",
+        subjects=address.id,
+        names=listed(likely_owners, 3),
+    )
+    fix = Text("Colocate or group the address with its service.")
+    return RuleBreach(address.id, text, fix, severity="warning" if linked else "info")

@@ -6,69 +6,71 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.partition import reason
+from labctl.diagnose.audit.reasons import reason
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
-from labctl.pacemaker.cib.changes import (
-    SetProperty,
-)
+from labctl.pacemaker.cib.changes import SetProperty
 
 RULES = RuleList()
-ONE_LINK = reason("one-link", "")
+ONE_LINK = reason("one-link", "")  # connects the findings that follow from corosync's single link
 
 
 def _has_dlm(baseline: Baseline) -> bool:
+    """Tell whether the cluster has a resource for the distributed lock manager."""
     return any(resource.agent.endswith(":controld") for resource in baseline.cluster.view.resources)
 
 
 @RULES.rule("quorum.ignored", explained("Fencing and Quorum"))
 def _ignored(run: AuditRun) -> Iterator[RuleBreach]:
-    if run.baseline.cluster.properties.get("no-quorum-policy") == "ignore":
-        text = Text("no-quorum-policy is ignore, so an isolated node fences the others and starts resources.")
-        # The proof must not rest on the assumption of two_node.
-        is_known = run.baseline.has_conf or len(run.baseline.quorum.nodes) > 2
-        policy = "freeze" if _has_dlm(run.baseline) else "stop"
-        fix = Text(
-            "Set no-quorum-policy={policy}. Two nodes need two_node in corosync.conf first.", policy=policy
-        )
-        yield RuleBreach("", text, fix, (SetProperty("no-quorum-policy", policy),) if is_known else ())
+    """Report that the cluster keeps acting without quorum."""
+    baseline = run.baseline
+    if baseline.cluster.properties.get("no-quorum-policy") != "ignore":
+        return
+    text = Text("no-quorum-policy is ignore, so an isolated node fences the others and starts resources.")
+    policy = "freeze" if _has_dlm(baseline) else "stop"
+    fix = Text(
+        "Set no-quorum-policy={policy}. Two nodes need two_node in corosync.conf first.", policy=policy
+    )
+    # The proof must not rest on the assumption of two_node.
+    assumes_two_node = not baseline.has_conf and len(baseline.quorum.nodes) <= 2
+    changes = () if assumes_two_node else (SetProperty("no-quorum-policy", policy),)
+    yield RuleBreach("", text, fix, changes)
 
 
 @RULES.rule("quorum.two_node", "votequorum(5)")
 def _two_node(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report that two_node is set for more than two nodes, or without wait_for_all."""
     quorum = run.baseline.quorum
-    if quorum.is_two_node and len(quorum.nodes) > 2:
+    if not quorum.is_two_node:
+        return
+    if len(quorum.nodes) > 2:
         text = Text(
             "two_node is set for {count} nodes, so a single node has quorum.", count=len(quorum.nodes)
         )
         yield RuleBreach("", text, Text("Remove two_node from corosync.conf."))
-    elif quorum.is_two_node and not quorum.number("quorum", "wait_for_all", 1):
+    elif not quorum.number("quorum", "wait_for_all", 1):
         text = Text("wait_for_all is off, so a node that boots during a split fences the one that survived.")
         yield RuleBreach("", text, Text("Remove wait_for_all: 0 from corosync.conf."))
 
 
 @RULES.rule("quorum.dlm", 'Clusters from Scratch, "Convert Storage to Active/Active"')
 def _dlm(run: AuditRun) -> Iterator[RuleBreach]:
-    if _has_dlm(run.baseline) and run.baseline.cluster.properties.get("no-quorum-policy", "stop") in (
-        "stop",
-        "demote",
-    ):
+    """Report that a cluster with DLM tries to stop its resources when it loses quorum."""
+    policy = run.baseline.cluster.properties.get("no-quorum-policy", "stop")
+    if _has_dlm(run.baseline) and policy in ("stop", "demote"):
         text = Text(
             "Without quorum the cluster stops its resources, but those that use DLM cannot stop then."
         )
-        yield RuleBreach(
-            "",
-            text,
-            Text("Let a side without quorum freeze its resources."),
-            (SetProperty("no-quorum-policy", "freeze"),),
-        )
+        fix = Text("Let a side without quorum freeze its resources.")
+        yield RuleBreach("", text, fix, (SetProperty("no-quorum-policy", "freeze"),))
 
 
 @RULES.rule("corosync.one_link", "corosync.conf(5)")
 def _one_link(run: AuditRun) -> Iterator[RuleBreach]:
+    """Note that corosync has no second link."""
     nodes = run.baseline.quorum.conf.nodelist
-    if len(nodes) > 1 and not any(len(node.addresses) > 1 for node in nodes):
+    has_second_link = any(len(node.addresses) > 1 for node in nodes)
+    if len(nodes) > 1 and not has_second_link:
         text = Text("Corosync has one link. Unless that is redundant itself, one fault splits the cluster.")
-        yield RuleBreach(
-            "", text, Text("Add a second link on another network."), causes=(ONE_LINK,), severity="info"
-        )
+        fix = Text("Add a second link on another network.")
+        yield RuleBreach("", text, fix, causes=(ONE_LINK,), severity="info")

@@ -4,62 +4,85 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import product
+from typing import NamedTuple
 
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.why.links import Reach
+from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.pacemaker.cib.constraints import ResourceLink
 from labctl.pacemaker.cib.elements import INFINITY
 
 
-def linked_pairs(baseline: Baseline, kind: str) -> Iterator[tuple[ResourceLink, str, str]]:
-    """Each link with a positive score, and the outermost resources of its dependent and its primary."""
+class LinkedPair(NamedTuple):
+    """A link, and the top-level resources around its two ends."""
+
+    link: ResourceLink
+    dependent: str
+    primary: str
+
+
+class Neighbors(NamedTuple):
+    """The primitives that colocations put on a resource's node, and those of them that are promoted there."""
+
+    running: set[str]
+    promoted: set[str]
+
+
+def linked_pairs(baseline: Baseline, *kinds: str) -> Iterator[LinkedPair]:
+    """Yield the pairs that positive colocations (kind "with") or orderings of starts ("after") connect."""
     cluster = baseline.cluster
-    for link in baseline.links.all:
-        if link.kind == kind and link.score > 0 and link.starts:
-            for name, other in product(map(cluster.top, link.dependents), map(cluster.top, link.primaries)):
-                if name != other and name in cluster.elements and other in cluster.elements:
-                    yield link, name, other
+    for kind, link in product(kinds, baseline.links.all):
+        if link.kind != kind or link.score <= 0 or not link.starts:
+            continue
+        dependents = [cluster.top(name) for name in link.dependents]
+        primaries = [cluster.top(name) for name in link.primaries]
+        for dependent, primary in product(dependents, primaries):
+            if dependent != primary and dependent in cluster.elements and primary in cluster.elements:
+                yield LinkedPair(link, dependent, primary)
 
 
 def started_before(baseline: Baseline, name: str) -> Reach:
-    """The primitives that start before this resource."""
-    reach = Reach(baseline.cluster, baseline.cluster.members(name))
-    reach.extend(
-        lambda part: (
+    """Find the primitives that orderings and groups start before this resource."""
+
+    def ordering_steps(part: str) -> list[DependencyStep]:
+        return [
             step for step in baseline.links.primaries(part) if step.link.kind != "with" and step.link.starts
-        )
-    )
+        ]
+
+    reach = Reach(baseline.cluster, baseline.cluster.members(name))
+    reach.extend(ordering_steps)
     return reach
 
 
-def colocated(baseline: Baseline, name: str, least: int = INFINITY) -> tuple[set[str], set[str]]:
-    """The primitives that run on this resource's node, and those of them that are promoted there.
-
-    least: the lowest score that counts. Two resources do not meet because both follow an ordinary clone.
-    """
-    cluster, links = baseline.cluster, baseline.links
+def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Neighbors:
+    """Find the primitives that groups, and colocations with at least this score, put beside a resource."""
+    cluster = baseline.cluster
     waiting = list(cluster.members(name))
-    beside, promoted, followed = set(waiting), set[str](), set(waiting)
+    visited = set(waiting)
+    neighbors = Neighbors(running=set(waiting), promoted=set())
     while waiting:
-        part = waiting.pop()
-        for step in (*links.primaries(part), *links.dependents(part)):
-            if step.link.kind != "after" and step.link.score >= least:
-                members = set(cluster.members(step.target))
-                is_promoted = step.link.promoted if step.forward else step.link.to_promote
-                beside |= members
-                promoted |= members if is_promoted else set()
-                if is_promoted or not cluster.is_clone(cluster.top(step.target)):
-                    waiting += members - followed
-                    followed |= members
-    return beside, promoted
+        for step in baseline.steps_from(waiting.pop()):
+            if step.link.kind == "after" or step.link.score < least_score:
+                continue
+            members = set(cluster.members(step.target))
+            neighbors.running.update(members)
+            is_promoted = step.link.promoted if step.forward else step.link.to_promote
+            if is_promoted:
+                neighbors.promoted.update(members)
+            # Two resources do not meet because both follow an ordinary clone.
+            if is_promoted or not baseline.is_in_clone(step.target):
+                waiting += members - visited
+                visited |= members
+    return neighbors
 
 
 def has_order(baseline: Baseline, first: str, then: str, action: str) -> bool:
-    """Whether an ordering of any kind has the action of `then` wait for the start of `first`."""
+    """Tell whether an ordering of any kind has this action of `then` wait for the start of `first`."""
     cluster = baseline.cluster
-    return any(
-        item.get("first") in cluster.names(first)
-        and item.get("then") in cluster.names(then)
-        and (item.get("first-action", "start"), item.get("then-action", "start")) == ("start", action)
-        for item in cluster.configuration.constraints("rsc_order")
-    )
+    for order in cluster.configuration.constraints("rsc_order"):
+        connects_them = order.get("first") in cluster.names(first) and order.get("then") in cluster.names(
+            then
+        )
+        actions = (order.get("first-action", "start"), order.get("then-action", "start"))
+        if connects_them and actions == ("start", action):
+            return True
+    return False

@@ -15,10 +15,13 @@ Severity = Literal["error", "warning", "info"]
 
 
 class RuleBreach(NamedTuple):
-    """subject: a name from the CIB; empty for the cluster.  changes: a fix that remains to be proven.
+    """One place at which a cluster breaks a rule.
 
+    subject: a name from the CIB; empty for the cluster.
     message: breaches whose messages differ only in the value `subjects` become one finding.
-    causes: connect it with the scenarios that have the same ones.  failures: those that show its harm.
+    changes: a fix that remains to be proven.
+    causes: connect it with the scenarios that have the same ones.
+    failures: those that show its harm.
     """
 
     subject: str
@@ -41,7 +44,11 @@ class AuditRule:
 
 
 class RuleList(list[AuditRule]):
+    """The rules of one module."""
+
     def rule(self, name: str, source: str) -> Callable[[Check], Check]:
+        """Return a decorator that adds a function to this list, as the check of the rule with this id."""
+
         def register(check: Check) -> Check:
             self.append(AuditRule(name, source, check))
             return check
@@ -50,4 +57,5 @@ class RuleList(list[AuditRule]):
 
 
 def explained(chapter: str) -> str:
+    """Cite a chapter of Pacemaker Explained as the source of a rule."""
     return f'Pacemaker Explained, "{chapter}"'

@@ -1,0 +1,71 @@
+"""Finds out whether a service can be active on both sides of a split."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.partition import ClusterSide
+from labctl.diagnose.audit.reasons import fencing_disabled
+from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
+from labctl.diagnose.audit.verdicts import ServiceVerdict
+from labctl.diagnose.why.suspect import Suspect
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.quorum import Partition
+
+
+def risk_verdict(
+    played: PlayedScenario, ending: ScenarioEnding, service: AuditedService
+) -> ServiceVerdict | None:
+    """Return the verdict at-risk if one side starts or promotes a service before the other is fenced."""
+    if not ending.unfenced:
+        return None
+    baseline, promoted = played.baseline, bool(service.most_promoted)
+    for part in _exclusive_parts(baseline, service):
+        first_nodes, second_nodes = (
+            _active_nodes(baseline, side, partition, part, promoted=promoted)
+            for side, partition in zip(ending.unfenced, played.partitions, strict=True)
+        )
+        nodes = first_nodes | second_nodes
+        # Both sides can run a guest node of the same name.
+        doubled_guests = first_nodes & second_nodes & baseline.cluster.guests.keys()
+        instance_count = len(nodes) + len(doubled_guests)
+        if first_nodes and second_nodes and instance_count > max(1, service.most_promoted):
+            cause = _missing_protection(baseline, part)
+            return ServiceVerdict(service.id, "at-risk", tuple(sorted(nodes)), causes=(cause,))
+    return None
+
+
+def _exclusive_parts(baseline: Baseline, service: AuditedService) -> list[str]:
+    """Return the parts of a service that must not be active on more nodes than configured."""
+    cluster = baseline.cluster
+    if service.is_cloned and not service.most_promoted:
+        if not cluster.is_unique(service.id):
+            return []
+        return [instance.id for instance in cluster.view.resources if service.id in instance.parents]
+    # A remote node accepts one connection, and the services on it are judged by themselves.
+    return [part for part in service.parts if not baseline.is_remote_node(part)]
+
+
+def _active_nodes(
+    baseline: Baseline, side: ClusterSide, partition: Partition, part: str, *, promoted: bool
+) -> set[str]:
+    """Return the nodes of one side on which a resource is active, before or after that side has reacted."""
+    nodes_before = baseline.side.nodes(part, promoted=promoted)
+    on_this_side = {node for node in nodes_before if _host(baseline, node) in partition}
+    return on_this_side | set(side.nodes(part, promoted=promoted))
+
+
+def _host(baseline: Baseline, node: str) -> str:
+    """Return the cluster node that a remote or guest node is connected to; any other node itself."""
+    if baseline.is_remote_node(node) and (hosts := baseline.side.nodes(node)):
+        return hosts[0]
+    return node
+
+
+def _missing_protection(baseline: Baseline, part: str) -> Suspect:
+    """Return the reason why a resource does not wait for fencing."""
+    if not baseline.fencer.setup.enabled:
+        return fencing_disabled(baseline.fencer.setup)
+    name = primitive_of(part)
+    text = Text("{name} does not wait for fencing (meta-attribute requires)", name=name)
+    return Suspect("requires", text, edits=(), resources=(name,), id="requires")

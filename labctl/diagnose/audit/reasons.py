@@ -1,0 +1,26 @@
+"""The causes that the audit knows without asking the scheduler."""
+
+from __future__ import annotations
+
+from labctl.base.text import Text
+from labctl.diagnose.why.suspect import Suspect
+from labctl.pacemaker.cib.policy import FenceSetup
+
+
+def reason(code: str, text: str, *nodes: str) -> Suspect:
+    """Create a cause that has a code and a text, but no edit of the CIB that would remove it."""
+    return Suspect(code, text, edits=(), nodes=nodes)
+
+
+def fencing_disabled(setup: FenceSetup) -> Suspect:
+    """Create the cause that fencing is off. Its id is the cluster property that turns fencing on."""
+    return Suspect("fencing-disabled", Text("fencing is disabled"), edits=(), id=setup.switch)
+
+
+UNKNOWN_CAUSE = reason("unknown", Text("the cause is unknown"))
+FENCE_RACE = Suspect(
+    "race",
+    Text("both sides try to fence each other, and no delay decides which one wins"),
+    edits=(),
+    id="pcmk_delay_base",
+)

@@ -1,0 +1,51 @@
+"""Separates the causes that a fix can remove from those that a scenario has injected."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeAlias
+
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.failures import Failures
+from labctl.diagnose.audit.reasons import fencing_disabled
+from labctl.diagnose.audit.weaknesses import Weakness
+from labctl.diagnose.why.suspect import Suspect
+
+CauseKey: TypeAlias = tuple[str, ...]
+
+
+def root_causes(baseline: Baseline, weakness: Weakness) -> Sequence[Suspect]:
+    """Return the causes of a weakness, without the injected failure and what follows from it."""
+    if weakness.breach:
+        return weakness.breach.causes
+    if not (weakness.scenario and weakness.verdict):
+        return ()
+    failures = weakness.scenario.failures
+    causes = [cause for cause in weakness.verdict.causes if not _is_injected(cause, failures)]
+    # Nothing recovers without fencing, so other causes would only distract from these two.
+    if unfenceable := [cause for cause in causes if cause.code == "unfenceable"]:
+        return unfenceable
+    if not baseline.fencer.setup.enabled and all(failure.kind == "stop" for failure in failures):
+        return [fencing_disabled(baseline.fencer.setup)]
+    return causes
+
+
+def _is_injected(cause: Suspect, failures: Failures) -> bool:
+    """Tell whether a cause is one of the scenario's failures, or only follows from them."""
+    if cause.code == "failure-timeout":
+        return True
+    failing_nodes = {node for failure in failures for node in failure.nodes}
+    is_on_failing_node = any(node in failing_nodes for node in cause.nodes)
+    if cause.code == "failed":
+        is_of_target = any(failure.target in cause.resources for failure in failures)
+        return is_of_target and (is_on_failing_node or not failing_nodes)
+    return is_on_failing_node and (cause.code == "offline" or cause.follows)
+
+
+def cause_key(cause: Suspect) -> CauseKey:
+    """Return a value that is equal for the same cause in different scenarios."""
+    if cause.code in ("unfenceable", "standby", "node-maintenance", "offline"):
+        return cause.code, cause.id, *cause.nodes
+    if cause.code in ("failed", "unmanaged", "disabled", "limit"):
+        return cause.code, cause.id, *cause.resources
+    return cause.code, cause.id

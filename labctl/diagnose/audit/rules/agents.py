@@ -1,0 +1,80 @@
+"""The rule for what the description of an agent requires of its resources."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
+from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT
+from labctl.pacemaker.cib.changes import SetMeta
+from labctl.pacemaker.cib.elements import is_true
+
+RULES = RuleList()
+
+
+@RULES.rule("resource.agent_requirement", "the agent's source and metadata")
+def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the primitives that are configured in a way that their agent does not support."""
+    baseline = run.baseline
+    for name in baseline.agents.behaviors:
+        yield from _missing_clone_options(baseline, name)
+        yield from _wrong_kind_of_resource(baseline, name)
+        yield from _short_timeouts(baseline, name)
+
+
+def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
+    """Report the options that a primitive's agent needs, and that its clone lacks."""
+    cluster = baseline.cluster
+    clone = cluster.top(name)
+    if not cluster.is_clone(clone):
+        return
+    for option, wanted in baseline.agents.behaviors[name].clone_options.items():
+        if _matches(cluster.meta(clone, option), wanted) or _matches(cluster.meta(name, option), wanted):
+            continue
+        text = Text(
+            "The agent of {subjects} needs the clone option {option}={value}.",
+            subjects=clone,
+            option=option,
+            value=wanted,
+        )
+        yield RuleBreach(clone, text, Text("Set the option."), (SetMeta(clone, option, wanted),))
+
+
+def _matches(value: str, wanted: str) -> bool:
+    """Tell whether an option has the wanted value. All spellings of true are the same."""
+    return value == wanted or (is_true(value) and is_true(wanted))
+
+
+def _wrong_kind_of_resource(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
+    """Report a primitive that must be promotable and is not, or that is cloned and must not be."""
+    behavior = baseline.agents.behaviors[name]
+    if behavior.needs_promotion and not behavior.promotion:
+        text = Text(
+            "The agent of {subjects} needs a promotable clone; without one, no instance becomes primary.",
+            subjects=name,
+        )
+        fix = Text("Make it a promotable clone, and tie its users to the promoted role.")
+        yield RuleBreach(name, text, fix)
+    if baseline.is_in_clone(name) and not behavior.can_be_cloned:
+        text = Text(
+            "The agent of {subjects} refuses to run as a clone, which would corrupt the data.", subjects=name
+        )
+        fix = Text("Run it on one node, or use storage that is made for sharing.")
+        yield RuleBreach(name, text, fix)
+
+
+def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
+    """Report a primitive that has at most the default timeout, although its agent advises a longer one."""
+    for operation, advised in baseline.agents.behaviors[name].timeouts.items():
+        if advised > DEFAULT_TIMEOUT and baseline.side.timeout(name, operation) <= DEFAULT_TIMEOUT:
+            text = Text(
+                "The start or stop of {subjects} times out after {seconds:.0f} s, sooner than the agent"
+                " advises. A stop that times out gets its node fenced.",
+                subjects=name,
+                seconds=DEFAULT_TIMEOUT,
+            )
+            yield RuleBreach(name, text, Text("Set the timeouts from the agent's metadata, or longer ones."))
+            return

@@ -1,0 +1,75 @@
+"""The rule for resources that no monitor watches."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import count
+from typing import Literal
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.run import AuditRun
+from labctl.pacemaker.cib.changes import AddMonitor, CibChange
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import is_true
+from labctl.pacemaker.fencer import seconds
+
+RULES = RuleList()
+NO_MONITOR = "resource.no_monitor"
+MONITOR_SECONDS, MONITOR_TIMEOUT = 30, 60
+MonitoredRole = Literal["started", "promoted"]
+
+
+@RULES.rule(NO_MONITOR, explained("Monitoring Resources for Failure"))
+def _no_monitor(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the primitives that have a running instance without a monitor."""
+    for name, roles in _unwatched_roles(run.baseline).items():
+        if roles == {"promoted"}:
+            text = Text(
+                "No monitor watches the promoted instance of {subjects}, so a failure goes unnoticed.",
+                subjects=name,
+            )
+        else:
+            text = Text("No monitor watches {subjects}, so a failure goes unnoticed.", subjects=name)
+        fix = Text("Add a monitor, with at least the timeout that the agent advises.")
+        yield RuleBreach(name, text, fix, _new_monitors(run.baseline, name, roles))
+
+
+def _unwatched_roles(baseline: Baseline) -> dict[str, set[MonitoredRole]]:
+    """Return, by primitive, the roles in which it runs without a monitor although it needs one."""
+    roles: dict[str, set[MonitoredRole]] = {}
+    for resource in baseline.cluster.view.resources:
+        name = primitive_of(resource.id)
+        behavior = baseline.agents.behaviors.get(name)
+        if not behavior or not behavior.needs_monitor or not resource.managed or resource.fences:
+            continue
+        for node in set(resource.nodes) & set(baseline.side.nodes(name)):
+            if baseline.cib.monitor_interval(node, resource.id) or baseline.cib.monitor_interval(node, name):
+                continue
+            is_promoted = node in baseline.side.nodes(name, promoted=True)
+            roles.setdefault(name, set()).add("promoted" if is_promoted else "started")
+    return roles
+
+
+def _new_monitors(baseline: Baseline, name: str, roles: set[MonitoredRole]) -> tuple[CibChange, ...]:
+    """Propose a monitor for each of these roles; none if somebody has turned a monitor off."""
+    present: list[ET.Element] = []
+    for element in baseline.cluster.configuration.definitions(baseline.cluster.elements[name]):
+        present += element.iterfind("operations/op[@name='monitor']")
+    used_intervals = {seconds(op.get("interval")) for op in present}
+    if 0 in used_intervals or any(not is_true(op.get("enabled", "true")) for op in present):
+        return ()
+    configured_timeouts = [
+        baseline.side.timeout(name, "monitor", int(1000 * interval)) for interval in (0, *used_intervals)
+    ]
+    timeout = int(max(MONITOR_TIMEOUT, *configured_timeouts))
+    # Each monitor of a resource needs its own interval.
+    free_intervals = (interval for interval in count(MONITOR_SECONDS) if interval not in used_intervals)
+    monitors = []
+    if "started" in roles:
+        monitors.append(AddMonitor(name, next(free_intervals), timeout))
+    if "promoted" in roles:
+        monitors.append(AddMonitor(name, next(free_intervals), timeout, baseline.promoted_role))
+    return tuple(monitors)

@@ -1,0 +1,54 @@
+"""The rule for a resource that keeps a copy of another one's data in memory."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.rules.relations import has_order
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
+from labctl.diagnose.audit.run import AuditRun
+from labctl.pacemaker.cib.changes import AddColocation, AddOrder
+
+RULES = RuleList()
+APART = -5000  # in the vendors' designs; both may share the last node
+
+
+@RULES.rule("replica.unprotected", "ocf_suse_SAPStartSrv(7)")
+def _unprotected(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the replicas whose copy of the data can be lost together with the original."""
+    behaviors = run.baseline.agents.behaviors
+    for replica, behavior in behaviors.items():
+        if not behavior.replicates:
+            continue
+        if servers := [name for name in behaviors if behaviors[name].holds == behavior.replicates]:
+            yield from _missing_protections(run.baseline, replica, servers)
+
+
+def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str]) -> Iterator[RuleBreach]:
+    """Report that a replica is not kept apart from its server, or may stop before that has started."""
+    cluster = baseline.cluster
+    avoided_tops = {cluster.top(step.target) for step in baseline.steps_from(replica) if step.link.score < 0}
+    avoided_servers = [name for name in servers if cluster.top(name) in avoided_tops]
+    # With two servers in one system, the constraints must say which is this replica's.
+    server = (avoided_servers or servers)[0]
+    is_server_certain = bool(avoided_servers) or len(servers) == 1
+    can_fix = is_server_certain and cluster.top(server) != cluster.top(replica)
+    values = {"replica": replica, "name": server}
+    if not avoided_servers:
+        text = Text(
+            "Nothing keeps {replica} apart from {name}, so one failure can take the data and its copy.",
+            **values,
+        )
+        fix = Text("Separate them with a finite negative colocation.")
+        apart = AddColocation(cluster.top(replica), cluster.top(server), APART)
+        yield RuleBreach(replica, text, fix, (apart,) if can_fix else ())
+    if not has_order(baseline, server, replica, "stop"):
+        text = Text(
+            "In a failover, {replica} may stop before {name} has started and read its copy of the data.",
+            **values,
+        )
+        fix = Text("Order the replica's stop after the server's start.")
+        order = AddOrder(server, "start", replica, "stop", is_advisory=True)
+        yield RuleBreach(server, text, fix, (order,) if can_fix else ())

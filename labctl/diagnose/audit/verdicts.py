@@ -1,0 +1,58 @@
+"""The result of a scenario, for one service and for all."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal
+
+from labctl.diagnose.audit.failures import Failures, scenario_key
+from labctl.diagnose.audit.timing import Span
+from labctl.diagnose.why.suspect import Suspect
+
+ServiceOutcome = Literal["at-risk", "down", "uncertain", "recovers", "unaffected"]
+HARMFUL = ("at-risk", "down")
+SURVIVED = ("recovers", "unaffected")
+
+
+@dataclass(frozen=True)
+class ServiceVerdict:
+    """What a scenario does to one service.
+
+    nodes: where it runs in the end; a promotable clone, where it is promoted.
+    outage: of a recovery; None if another instance keeps running, or a timer is unknown.
+    conditions: clauses that say what a recovery requires.
+    alternatives: other nodes on which it may end.
+    is_stopped: it is down in every ending; the outcome is uncertain if that may not last.
+    """
+
+    service: str
+    outcome: ServiceOutcome
+    nodes: tuple[str, ...] = ()
+    outage: Span | None = None
+    causes: tuple[Suspect, ...] = ()
+    conditions: tuple[str, ...] = ()
+    alternatives: tuple[str, ...] = ()
+    is_stopped: bool = False
+
+
+@dataclass(frozen=True)
+class ScenarioVerdict:
+    """What a set of failures does to the services."""
+
+    failures: Failures
+    services: tuple[ServiceVerdict, ...]
+    is_even_split: bool = False
+    loses_quorum: bool = False
+
+    @property
+    def key(self) -> str:
+        return scenario_key(self.failures)
+
+    @property
+    def is_pair(self) -> bool:
+        """Whether it has two failures at the same moment."""
+        return len(self.failures) > 1
+
+    def of(self, service: str) -> ServiceVerdict | None:
+        """Return the verdict on one service; None if the scenario does not list it."""
+        return next((verdict for verdict in self.services if verdict.service == service), None)

@@ -16,8 +16,9 @@ def main() -> NoReturn:
     from labctl.cli import resident
 
     resident.delegate(sys.argv[1:])
-    from labctl.cli import outcome
+    from labctl.cli import encoding, outcome
 
+    encoding.substitute_unencodable()
     outcome.handle_signals()
     code = run(sys.argv[1:])
     gc.freeze()  # skips the collections at exit

@@ -68,7 +68,7 @@ def probe(ledger: IO[str], timeout_factor: float, command: Sequence[str]) -> Non
         if output.endswith("exit code 0\n"):
             ledger.write(f"{number} {time.time():.3f}\n")
         elif number == 0:
-            sys.stdout.write(f"$ {shlex.join(command)}\n{output}\n")
+            sys.stdout.buffer.write(f"$ {shlex.join(command)}\n{output}\n".encode(errors="replace"))
             sys.stdout.flush()
         time.sleep(max(0.0, due - time.monotonic()))
 

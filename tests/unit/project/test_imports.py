@@ -69,7 +69,7 @@ def labctl_with(*arguments):
 ENTRY = {"cli", "cli.main"}
 VERSION = ENTRY | {
     "base", "base.context", "base.errors", "base.events", "base.language", "base.revision", "base.run",
-    "base.text", "cli.console", "cli.outcome", "cli.resident", "cli.wrapping", "rich",
+    "base.text", "cli.console", "cli.encoding", "cli.outcome", "cli.resident", "cli.wrapping", "rich",
 }  # fmt: skip
 PARSER = VERSION | {
     "annotated_doc", "api", "api.handle", "api.lab", "base.paths", "cli.app", "cli.help", "cli.language",

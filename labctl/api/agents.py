@@ -12,6 +12,7 @@ from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
+from labctl.labfile.twin.passwords import SECRET_NAME
 from labctl.trials.agents.agent import type_name
 from labctl.trials.agents.resource import AgentTestRequest, Mode
 from labctl.trials.agents.source import installed_name
@@ -57,5 +58,9 @@ def check_agent(
         results = test.run(path, request)
     if junit:
         suite = f"labctl agent test {path.name}"
-        write_junit(results, Path(junit), suite, class_name=f"agent.{type_name(path)}", seconds=test.seconds)
+        passwords = [value for name, value in request.parameters.items() if SECRET_NAME.search(name)]
+        class_name = f"agent.{type_name(path)}"
+        write_junit(
+            results, Path(junit), suite, class_name=class_name, seconds=test.seconds, passwords=passwords
+        )
     return AgentResult.of(results, modes=test.modes)

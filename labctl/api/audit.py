@@ -265,7 +265,7 @@ def _write(context: Context, result: Audit, prover: FixProver, options: AuditOpt
         cib = prover.fixed(prover.proven)
         ET.indent(cib)
         text = ET.tostring(cib, encoding="unicode") + "\n"
-        output_file.write(path, text, mode=0o600)  # it has the passwords
+        output_file.write(path, text, private=True)
         result = result.model_copy(update={"fixed_cib": str(path)})
     if junit := options.get("junit"):
         audit_junit.write_junit(result, Path(junit))

@@ -25,6 +25,7 @@ from labctl.base.text import Text
 
 INVALID_PATH = "output.invalid_path"
 STANDARD_INPUT = "-"
+OWNER_ONLY = stat.S_IRWXU
 MAX_LINKS = 40  # path_resolution(7)
 # The beginning of labctl's pages and JUnit files, which no command reads.
 REPORT_START = re.compile(rb"<!doctype html|<\?xml[^>]*>\s*<testsuites", re.IGNORECASE)
@@ -60,22 +61,23 @@ def require_paths(*outputs: Path | str | None, inputs: Iterable[Path | str | Non
         targets.add(target)
 
 
-def write(path: Path | str, content: str | bytes, *, mode: int = 0o644) -> None:
+def write(path: Path | str, content: str | bytes, *, private: bool = False) -> None:
     """See writing(). Text is encoded as UTF-8."""
-    with writing(path, mode=mode) as file:
+    with writing(path, private=private) as file:
         file.write(content.encode(errors="replace") if isinstance(content, str) else content)
 
 
 @contextlib.contextmanager
-def writing(path: Path | str, *, mode: int = 0o644) -> Iterator[IO[bytes]]:
+def writing(path: Path | str, *, private: bool = False) -> Iterator[IO[bytes]]:
     """The open output. An existing file keeps its owner and mode, and its content if the block fails.
 
-    A new file gets this mode less the umask, and belongs to the user who called sudo.
+    A new file belongs to the user who called sudo.
+    private: the content may have passwords, so only the owner may access a file, also one that existed.
     Raises UsageError, NotPermitted, HostLacks (the disk is full), BrokenPipeError.
     """
     require_paths(path := Path(path))
     try:
-        with _open(path, mode) as file:
+        with _open(path, private=private) as file:
             yield file
     except OSError as error:
         if isinstance(error, BrokenPipeError) and is_standard_output(path):
@@ -87,25 +89,54 @@ def is_standard_output(path: Path) -> bool:
     return _descriptor(path) == 1
 
 
-def _open(path: Path, mode: int) -> contextlib.AbstractContextManager[IO[bytes]]:
+def _open(path: Path, *, private: bool) -> contextlib.AbstractContextManager[IO[bytes]]:
     if (descriptor := _descriptor(path)) is not None:
         # Opening it by name would truncate the file of `>> log`, and fails for a socket.
         sys.stdout.flush()
+        if private:
+            _make_private(descriptor, path)
         return os.fdopen(os.dup(descriptor), "wb")
     status, target = _status(path), path.resolve()
     if status is not None:
         is_replaceable = os.access(target, os.W_OK) and os.access(target.parent, os.W_OK)
         if not (stat.S_ISREG(status.st_mode) and is_replaceable):
-            return path.open("wb")
-    return _replacing(target, status, mode)
+            return _in_place(path, private=private)
+    return _replacing(target, status, private=private)
 
 
 @contextlib.contextmanager
-def _replacing(target: Path, old: os.stat_result | None, mode: int) -> Iterator[IO[bytes]]:
+def _in_place(path: Path, *, private: bool) -> Iterator[IO[bytes]]:
+    """Open an existing file, pipe or device. A file is emptied only when it is as private as required."""
+    with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
+        if private:
+            _make_private(file.fileno(), path)
+        if stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+            file.truncate(0)
+        yield file
+
+
+def _make_private(descriptor: int, path: Path) -> None:
+    """Take all access to a regular file from its group and others. Raises NotPermitted."""
+    status = os.fstat(descriptor)
+    if not stat.S_ISREG(status.st_mode) or not status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
+        return
+    try:
+        os.fchmod(descriptor, status.st_mode & OWNER_ONLY)
+    except PermissionError:
+        if os.geteuid() not in (0, status.st_uid):  # otherwise the file system has no modes
+            raise NotPermitted(
+                Text("{path} would contain passwords, but only its owner can make it private.", path=path),
+                fix=Text("choose another name for the output"),
+            ) from None
+
+
+@contextlib.contextmanager
+def _replacing(target: Path, old: os.stat_result | None, *, private: bool) -> Iterator[IO[bytes]]:
+    mode = old.st_mode & 0o777 if old else 0o644 & ~_umask()
     number, name = tempfile.mkstemp(dir=target.parent, prefix=".labctl-output-")
     with run.cleanup_on_exit(["rm", "-f", "--", name]), os.fdopen(number, "w+b") as file:
         with contextlib.suppress(PermissionError):  # FAT has neither modes nor owners
-            os.fchmod(number, old.st_mode & 0o777 if old else mode & ~_umask())
+            os.fchmod(number, mode & OWNER_ONLY if private else mode)
             if old:
                 os.fchown(number, old.st_uid, old.st_gid)
             elif user := caller_account():
@@ -115,7 +146,7 @@ def _replacing(target: Path, old: os.stat_result | None, mode: int) -> Iterator[
         os.fsync(number)
         if (old and old.st_nlink > 1) or not _rename(Path(name), target):
             file.seek(0)
-            with target.open("wb") as original:
+            with _in_place(target, private=private) as original:
                 shutil.copyfileobj(file, original)
             Path(name).unlink()
 

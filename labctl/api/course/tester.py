@@ -149,7 +149,7 @@ class ExerciseTester:
         try:
             sections = logs(self._lab, lines=JOURNAL_LINES).logs
             self._journals.mkdir(parents=True, exist_ok=True)
-            output_file.write(path, "".join(f"== {log.name}\n{log.text}\n" for log in sections))
+            output_file.write(path, "".join(f"== {log.name}\n{log.text}\n" for log in sections), private=True)
         except (LabError, OSError) as error:
             reason = error.message if isinstance(error, LabError) else str(error)
             self.context.warn(

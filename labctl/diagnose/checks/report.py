@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
@@ -11,6 +11,9 @@ from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 from labctl.base import output_file
 from labctl.base.text import without_colours
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
+from labctl.labfile.twin.passwords import without_passwords
+
+PASSWORD_OPTION = re.compile(r"\b(?:pcs (?:host|cluster) auth|ipmitool|sshpass|fence_\w+)\b.* -[pP]")
 
 
 def write_junit(
@@ -20,11 +23,13 @@ def write_junit(
     *,
     class_name: str = "",
     seconds: Mapping[str, float] | None = None,
+    passwords: Collection[str] = (),
 ) -> None:
     """Write a JUnit file; a case per result. Raises LabError.
 
     class_name: of all cases, where the node is chance; else the node, the cluster or "lab".
     seconds: by a result's id.
+    passwords: the file is private if it quotes one of these, or anything that looks like a password.
 
     CI systems know a case again by its class and its name. GitLab shows the text of an element, Jenkins its
     message too: https://docs.gitlab.com/ci/testing/unit_test_reports,
@@ -51,8 +56,16 @@ def write_junit(
         written.add_testcase(case)
     document = JUnitXml()
     document.add_testsuite(written)
-    with output_file.writing(path) as file:
+    private = any(_has_password(f"{result.message}\n{result.hint}", passwords) for result in results)
+    with output_file.writing(path, private=private) as file:
         document.write(file, pretty=True)
+
+
+def _has_password(text: str, passwords: Collection[str]) -> bool:
+    """Tell whether a text contains one of these passwords, or what a name or an option marks as one."""
+    if any(password in text for password in passwords if password):
+        return True
+    return without_passwords(text) != text or PASSWORD_OPTION.search(text) is not None
 
 
 def _xml(text: str) -> str:

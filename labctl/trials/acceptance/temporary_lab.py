@@ -40,7 +40,7 @@ def save_logs(target: Path, error: str) -> None:
     paths = lab_paths(NAME)
     shutil.rmtree(target, ignore_errors=True)
     with suppress(OSError, LabError):  # the failure may be a full disk
-        target.mkdir(parents=True)
+        target.mkdir(mode=0o700, parents=True)  # as in the lab, because a log may quote a password
         (target / "error.log").write_text(f"{error}\n", encoding="utf-8")
         for log in paths.logs.glob("*.log"):
             shutil.copyfile(log, target / log.name)

@@ -8,6 +8,7 @@ import pytest
 
 from labctl.base import output_file
 from labctl.base.context import Context
+from labctl.base.errors import NotPermitted
 from labctl.base.run import run
 from tests.rig.errors import raises_code
 
@@ -103,3 +104,33 @@ def test_unusable_paths_are_refused(tmp_path, file):
     ]:
         with raises_code("output.invalid_path"):
             output_file.require_paths(*outputs)
+
+
+@pytest.mark.parametrize("name", ["file", "symbolic link", "hard link", "descriptor", "new"])
+def test_a_file_with_passwords_is_private_even_if_it_existed(tmp_path, file, name):
+    file.write_text("a longer old text")
+    file.chmod(0o666)
+    path = tmp_path / name
+    with file.open("r+b") as opened:
+        if name == "hard link":
+            path.hardlink_to(file)
+        elif name == "symbolic link":
+            path.symlink_to(file)
+        elif name == "descriptor":
+            opened.truncate()
+            path.symlink_to(f"/proc/self/fd/{opened.fileno()}")
+        output_file.write(path, "secret", private=True)
+        assert (path.read_text(), stat.S_IMODE(path.stat().st_mode)) == ("secret", 0o600)
+
+
+@needs_root
+def test_passwords_stay_out_of_a_file_that_cannot_be_made_private(tmp_path, file):
+    file.chmod(0o666)
+    with file.open("ab") as opened:
+        os.seteuid(1)
+        try:
+            with pytest.raises(NotPermitted):
+                output_file.write(f"/proc/self/fd/{opened.fileno()}", "secret", private=True)
+        finally:
+            os.seteuid(0)
+    assert file.read_text() == "old"

@@ -222,3 +222,19 @@ def test_a_cluster_that_does_not_run_is_not_named(lab: LabSpec) -> None:
         assert isinstance(answer, NodeFacts)
         table[name] = replace(answer, corosync=None, cluster=None)
     assert "not running" in headline(as_status(status_document(lab, machines(*ON), table)))
+
+
+@pytest.mark.parametrize(
+    ("hint", "is_private"),
+    [
+        ("labctl exec node1 -- pcs host auth -u hacluster -p made-up node2", True),
+        ("pcs stonith update bmc password=made-up", True),
+        ("the agent says: cannot log in with swordfish", True),
+        ("mkdir -p /srv", False),
+    ],
+)
+def test_a_junit_file_that_quotes_a_password_is_private(tmp_path, hint, is_private):
+    (file := tmp_path / "junit.xml").touch()
+    file.chmod(0o644)
+    write_junit([failed("check", None, "It failed.", hint)], file, "suite", passwords=["", "swordfish"])
+    assert file.stat().st_mode & 0o777 == (0o600 if is_private else 0o644)

@@ -26,7 +26,7 @@ def headline(result: Audit) -> str:
     errors = [finding for finding in result.findings if finding.fails]
     if errors and result.against:
         return Text("The change adds an error.")
-    if errors and errors[0].failure:
+    if errors and (errors[0].failure or errors[0].id.startswith("fencing.")):
         return Text("A single failure can harm a service.")
     if errors:
         return Text("A service cannot run.")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from labctl.api.audit_result import (
     VERDICTS,
@@ -18,11 +18,21 @@ from labctl.api.audit_result import (
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.failures import InjectedFailure
+from labctl.diagnose.audit.defects import ClusterDefects
+from labctl.diagnose.audit.failures import Failures, InjectedFailure, single_failures
+from labctl.diagnose.audit.rules.monitors import NO_MONITOR
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.stopped import StoppedService
 from labctl.diagnose.audit.timing import Span
 from labctl.diagnose.audit.verdicts import ScenarioVerdict, ServiceVerdict
-from labctl.diagnose.audit.weaknesses import AT_RISK, DOWN, EVEN_SPLIT, UNCERTAIN, Weakness
+from labctl.diagnose.audit.weaknesses import (
+    AT_RISK,
+    DOWN,
+    EVEN_SPLIT,
+    UNCERTAIN,
+    Weakness,
+    scenario_weaknesses,
+)
 
 
 def scenario_result(baseline: Baseline, scenario: ScenarioVerdict) -> AuditScenario:
@@ -52,51 +62,80 @@ def _prediction(baseline: Baseline, verdict: ServiceVerdict) -> ServicePredictio
     )
 
 
-def service_summaries(
-    run: AuditRun, weaknesses: Sequence[Weakness], *, is_whole: bool
-) -> list[ServiceSummary]:
-    """Give each service one verdict, and sort the worst first. is_whole: every single failure was tried."""
-    by_service: dict[str, list[Weakness]] = {}
-    for weakness in weaknesses:
-        if weakness.scenario and not weakness.scenario.is_pair:
-            by_service.setdefault(weakness.subject, []).append(weakness)
-    summaries = {
-        service.id: _summary(run, service, by_service.get(service.id, []), is_whole=is_whole)
-        for service in run.baseline.services
-    }
-    for stopped in run.stopped:
-        if stopped.kind == "not-judged":
-            summaries[stopped.id] = _not_judged(stopped.id)
-        elif stopped.kind == "broken" or stopped.id not in summaries:
-            summaries[stopped.id] = ServiceSummary(
-                id=stopped.id, verdict="stopped", message=Text("does not run")
-            )
-    return sorted(summaries.values(), key=lambda summary: VERDICTS.index(summary.verdict))
+class ServiceVerdicts:
+    """Gives each service one verdict from all the evidence: the scenarios and the rules.
+
+    scenarios: those of the run, in which no service survives by means of a part that a rule rejects.
+    """
+
+    def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness]) -> None:
+        self._run, baseline = run, run.baseline
+        self._defects = ClusterDefects(baseline, weaknesses)
+        self.scenarios: Mapping[Failures, ScenarioVerdict] = {
+            failures: self._defects.corrected(scenario) for failures, scenario in run.verdicts.items()
+        }
+        singles = [scenario for scenario in self.scenarios.values() if not scenario.is_pair]
+        self._by_service: dict[str, list[Weakness]] = {}
+        for weakness in scenario_weaknesses(singles, run.auxiliary):
+            self._by_service.setdefault(weakness.subject, []).append(weakness)
+        self._tried_all_failures = all((failure,) in run.verdicts for failure in single_failures(baseline))
+        # The crash of a resource without a monitor is not among the failures that the audit tries.
+        self._unmonitored = {
+            baseline.cluster.top(weakness.subject) for weakness in weaknesses if weakness.id == NO_MONITOR
+        }
+
+    def summaries(self) -> list[ServiceSummary]:
+        """Return the verdict on each service, the worst first."""
+        summaries = {service.id: self._summary(service) for service in self._run.baseline.services}
+        for stopped in self._run.stopped:
+            summaries[stopped.id] = _stopped_summary(stopped, runs_in_part=stopped.id in summaries)
+        return sorted(summaries.values(), key=lambda summary: VERDICTS.index(summary.verdict))
+
+    def _summary(self, service: AuditedService) -> ServiceSummary:
+        """Judge a service that the scheduler starts, by the worst of its defects and single failures."""
+        rejections, weaknesses = self._defects.of_service(service.id), self._by_service.get(service.id, [])
+        if any(rejection.defect.is_certain for rejection in rejections):
+            return ServiceSummary(id=service.id, verdict="stopped", message=Text("cannot work as configured"))
+        if not self.scenarios or any(map(_scheduler_has_failed, weaknesses)):
+            return _not_judged(service.id)
+        is_whole = self._tried_all_failures and service.id not in self._unmonitored
+        verdict, message = _worst_outcome(weaknesses, is_whole=is_whole)
+        if rejections and verdict not in ("at-risk", "down"):
+            verdict, message = "uncertain", Text("may not work as configured")
+        failover, outage = self._failover(service)
+        return ServiceSummary(
+            id=service.id, verdict=verdict, message=message, failover=failover, outage=outage
+        )
+
+    def _failover(self, service: AuditedService) -> tuple[str, OutageRange | None]:
+        """Describe what happens if the one node of a service, or of its primary, loses power."""
+        baseline = self._run.baseline
+        home = baseline.home(service)
+        if len(home) != 1:
+            return "", None
+        power_loss = (InjectedFailure("node", home[0], home),)
+        scenario = self.scenarios.get(power_loss)
+        verdict = scenario.of(service.id) if scenario else None
+        if verdict is None:
+            return "", None
+        sentence = Text(
+            "If {failure}: {outcome}.",
+            failure=advice.description(baseline, power_loss),
+            outcome=_outcome_in_words(baseline, verdict),
+        )
+        return sentence, _outage(verdict.outage)
+
+
+def _stopped_summary(stopped: StoppedService, *, runs_in_part: bool) -> ServiceSummary:
+    """Judge a service that does not run, or not completely, even without a failure."""
+    if stopped.kind == "not-judged":
+        return _not_judged(stopped.id)
+    message = Text("runs only in part") if runs_in_part else Text("does not run")
+    return ServiceSummary(id=stopped.id, verdict="stopped", message=message)
 
 
 def _not_judged(service: str) -> ServiceSummary:
     return ServiceSummary(id=service, verdict="not-judged", message=Text("not judged"))
-
-
-def _summary(
-    run: AuditRun, service: AuditedService, weaknesses: Sequence[Weakness], *, is_whole: bool
-) -> ServiceSummary:
-    """Summarize the single failures for a running service, with its failover if it has one node."""
-    if not run.verdicts or any(map(_scheduler_has_failed, weaknesses)):
-        return _not_judged(service.id)
-    verdict, message = _worst_outcome(weaknesses, is_whole=is_whole)
-    loss = _loss_of_its_node(run, service)
-    outcome = loss.of(service.id) if loss else None
-    if loss is None or outcome is None:
-        return ServiceSummary(id=service.id, verdict=verdict, message=message)
-    failover = Text(
-        "If {failure}: {outcome}.",
-        failure=advice.description(run.baseline, loss.failures),
-        outcome=_outcome_in_words(run.baseline, outcome),
-    )
-    return ServiceSummary(
-        id=service.id, verdict=verdict, message=message, failover=failover, outage=_outage(outcome.outage)
-    )
 
 
 def _scheduler_has_failed(weakness: Weakness) -> bool:
@@ -120,15 +159,6 @@ def _worst_outcome(weaknesses: Sequence[Weakness], *, is_whole: bool) -> tuple[O
     if EVEN_SPLIT in ids:
         return "survives", Text("{verdict}, except an even split", verdict=survives)
     return "survives", survives
-
-
-def _loss_of_its_node(run: AuditRun, service: AuditedService) -> ScenarioVerdict | None:
-    """Return the scenario in which the one node of a service, or of its primary, loses power."""
-    home = run.baseline.home(service)
-    if len(home) != 1:
-        return None
-    power_loss = InjectedFailure("node", home[0], home)
-    return run.verdicts.get((power_loss,))
 
 
 def _outcome_in_words(baseline: Baseline, verdict: ServiceVerdict) -> str:

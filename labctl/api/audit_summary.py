@@ -9,14 +9,14 @@ from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from labctl.api.audit_result import Audit, AuditFinding, FindingFailure, ServiceSummary
-from labctl.api.audit_services import scenario_result, service_summaries
+from labctl.api.audit_services import ServiceVerdicts, scenario_result
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
 from labctl.diagnose.audit.assumptions import assumptions
 from labctl.diagnose.audit.comparison import Direction, changes
-from labctl.diagnose.audit.failures import Failures, single_failures
+from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.findings import CauseGroup, grouped
 from labctl.diagnose.audit.proofs import FixProof
 from labctl.diagnose.audit.reproduce import FaultLab
@@ -81,6 +81,7 @@ class AuditSummary:
         self._examined = sum(len(run.verdicts) for run in runs)
         self._is_complete = self._examined == self._planned
         self._weaknesses = list(weaknesses(self._run))
+        self._services = ServiceVerdicts(self._run, self._weaknesses)
         self._reported: list[tuple[Direction | None, Weakness]]
         if self._against:
             self._reported = list(changes(self._old, self._run, is_complete=self._is_complete))
@@ -91,8 +92,7 @@ class AuditSummary:
     def result(self, proofs: Mapping[CauseGroup, FixProof], *, interrupted: bool) -> Audit:
         """Build the audit's result, with the commands of the fixes that these proofs accept."""
         run, source = self._run, self._source
-        is_whole = all((failure,) in run.verdicts for failure in single_failures(run.baseline))
-        verdicts = service_summaries(run, self._weaknesses, is_whole=is_whole)
+        verdicts = self._services.summaries()
         return Audit(
             lab=source.name if source.machine else "",
             file="" if source.machine else source.name,
@@ -113,7 +113,9 @@ class AuditSummary:
         """Return the scenarios of the result, the worst first; with --against, only the changed ones."""
         # A pair without services adds nothing to its two failures.
         scenarios = [
-            scenario for scenario in self._run.verdicts.values() if scenario.services or not scenario.is_pair
+            scenario
+            for scenario in self._services.scenarios.values()
+            if scenario.services or not scenario.is_pair
         ]
         if self._against:
             changed_keys = {weakness.failure for _, weakness in self._reported}

@@ -75,5 +75,8 @@ HAZARDS = {
         True,
     ),
     "cloned xfs": Hazard("resource.agent_requirement", "gfs2", "fstype=gfs2", "fstype=xfs"),
+    "misspelled node": Hazard(
+        "constraint.unknown_node", "lustre", "", "pcs constraint location target avoids aok"
+    ),
     "failback": Hazard("resource.failback", "lustre", "", "pcs constraint location target prefers oak"),
 }

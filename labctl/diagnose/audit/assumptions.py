@@ -35,7 +35,17 @@ def assumptions(baseline: Baseline) -> Iterator[str]:
 
 
 def _about_agents(baseline: Baseline) -> Iterator[str]:
-    """Yield the assumptions about the node attributes that resource agents set."""
+    """Yield the assumptions about what the resource agents do."""
+    borrowers: dict[str, list[str]] = {}
+    for name, behavior in baseline.agents.behaviors.items():
+        if behavior.borrowed_from:
+            borrowers.setdefault(behavior.borrowed_from, []).append(name)
+    for agent, names in borrowers.items():
+        yield Text(
+            "The agent of {names} is assumed to behave like {agent}; --agents can describe it.",
+            names=listed(names),
+            agent=agent,
+        )
     if baseline.agents.setters and not baseline.has_status:
         yield Text("Replication and connectivity are assumed to be healthy.")
     if baseline.agents.unknown:

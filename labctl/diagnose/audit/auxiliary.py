@@ -6,13 +6,15 @@ from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.pacemaker.cib.elements import UNPROMOTED
 
 
-def is_auxiliary(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether a service only supports another one."""
-    return (
-        _keeps_a_copy(baseline, service)
+def auxiliary_services(baseline: Baseline) -> set[str]:
+    """Return the ids of the services that only support another one."""
+    return {
+        service.id
+        for service in baseline.services
+        if _keeps_a_copy(baseline, service)
         or _follows_a_replica(baseline, service)
         or _reports_on_one_node(baseline, service)
-    )
+    }
 
 
 def _keeps_a_copy(baseline: Baseline, service: AuditedService) -> bool:

@@ -19,8 +19,9 @@ from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.suspects import Suspects
 from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.changes import promoted_role
+from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration, CibOptions
-from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.elements import INFINITY, STUB_PROVIDER
 from labctl.pacemaker.cib.status import node_records, ticket_states
 from labctl.pacemaker.fencer import FenceAttempt
 from labctl.pacemaker.protections import Protections
@@ -47,6 +48,7 @@ class Baseline:
 
     cluster: the configuration and status after the scheduler's pending actions.
     side: the whole cluster in that state, which says where each resource runs.
+    seen_running: the primitives whose real agent works according to the file's status.
     Raises BadFile if corosync.conf is that of another cluster.
     """
 
@@ -64,6 +66,7 @@ class Baseline:
         self.has_status = has_status
         self.has_conf = bool(corosync_conf)
         self.had_pending_actions = has_status and bool(saved.inquiry.changes)
+        self.seen_running = _seen_running(cluster)
         self.promoted_role = promoted_role(saved.cib)
         self.quorum = vote_quorum(cluster, corosync_conf)
         self.fencer = Fencer(cluster)
@@ -257,6 +260,15 @@ class Baseline:
 def has_status(cib: ET.Element) -> bool:
     """Tell whether the status section of a CIB has the state of any node."""
     return bool(node_records(cib))
+
+
+def _seen_running(cluster: ExplainedCluster) -> set[str]:
+    """Return the primitives that run without a failure. A twin's stub runs whatever its parameters are."""
+    return {
+        primitive_of(resource.id)
+        for resource in cluster.view.resources
+        if resource.nodes and not resource.failed and f":{STUB_PROVIDER}:" not in resource.agent
+    }
 
 
 def _simulated_copy(cib: ET.Element) -> SimulatedCib:

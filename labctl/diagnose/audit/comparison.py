@@ -39,11 +39,15 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
 
 
 def exceeding(candidates: Sequence[Weakness], others: Sequence[Weakness]) -> Iterator[Weakness]:
-    """Yield the candidates that do more harm than their counterparts among the others, or have none."""
-    harms = {other.key: other.harm for other in others}
+    """Yield the candidates that are worse than their counterparts among the others, or have none."""
+    greatest_harms: dict[tuple[str, str], int] = {}
+    for other in others:
+        greatest_harms[other.key] = max(other.harm, greatest_harms.get(other.key, 0))
+    error_keys = {other.key for other in others if other.severity == "error"}
     for weakness in candidates:
-        known_harm = max(harms.get(key, 0) for key in _counterpart_keys(weakness))
-        if weakness.harm > known_harm:
+        known_harm = max(greatest_harms.get(key, 0) for key in _counterpart_keys(weakness))
+        is_new_error = weakness.severity == "error" and weakness.key not in error_keys
+        if weakness.harm > known_harm or is_new_error:
             yield weakness
 
 

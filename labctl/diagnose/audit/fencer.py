@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib.constraints import LocationScores
 from labctl.pacemaker.cib.policy import FenceSetup, LocationScore, parse_cib
+from labctl.pacemaker.fence_methods import WATCHDOG
 from labctl.pacemaker.fencer import DeviceState, FencerModel
 
 
@@ -21,6 +22,26 @@ class Fencer(FencerModel):
         states = {device.id: _device_state(cluster, device.id, locations) for device in setup.devices}
         short_names = {node: cluster.short(node) for node in cluster.nodes}
         super().__init__(setup, states, short_names, cluster.properties)
+        self.fenceable_nodes = [node for node in cluster.nodes if node not in cluster.guests]
+
+    def nodes_relying_on(self, device: str, members: frozenset[str]) -> frozenset[str]:
+        """Return the nodes for whose fencing the other members would use a device."""
+        return frozenset(
+            node for node in self.fenceable_nodes if device in self._devices_in_use(node, members - {node})
+        )
+
+    def _devices_in_use(self, target: str, members: Collection[str]) -> list[str]:
+        """Return the devices that the fencer may try for a node, without the levels after one that works."""
+        levels = self.levels(target)
+        if not levels:
+            devices = self.enabled_for(target)
+            return [WATCHDOG] if self.setup.watchdog and not devices else devices
+        devices = []
+        for level in levels:
+            devices += level
+            if self._level(level, target, members, broken=()).succeeds:
+                break
+        return devices
 
 
 def _device_state(cluster: ExplainedCluster, device: str, locations: Sequence[LocationScores]) -> DeviceState:

@@ -99,6 +99,7 @@ class ProofScope:
         self._newly_monitored = {change.resource for change in changes if isinstance(change, AddMonitor)}
         other_changes = [change for change in changes if not isinstance(change, AddMonitor)]
         self._footprint = footprint(old.baseline, other_changes)
+        self._old_failures = set(single_failures(old.baseline))
         self._shown_by = [scenario.failures for finding in findings for scenario in finding.scenarios]
         self._shown_keys = {failure.key for failures in self._shown_by for failure in failures}
 
@@ -122,6 +123,8 @@ class ProofScope:
         if not self._footprint:
             return False
         if EVERYTHING in self._footprint or failure.target in self._footprint or not failure.is_operation:
+            return True
+        if failure not in self._old_failures:  # the changed load has moved the resource to another node
             return True
         # If the failure of an unrelated resource gets its node fenced, the rest is as in the loss of that
         # node, unless the fencing costs quorum.

@@ -33,15 +33,15 @@ class ScenarioJudge:
     def verdict(self, service: AuditedService, earlier: ServiceVerdict | None = None) -> ServiceVerdict:
         """Judge a service, and search for the causes if it stays down. Raises LabError.
 
-        earlier: the verdict before a fix. If the service was down then, too, the search is not repeated.
+        earlier: its verdict `down` before a fix, which is returned if it is still down.
         """
         verdict = self.outcome(service)
         if verdict.outcome != "down":
             return verdict
-        if earlier and earlier.is_stopped:
+        if earlier:
             return earlier
         causes, is_certain = self._causes.explain(service)
-        return replace(verdict, outcome="down" if is_certain else "uncertain", causes=causes, is_stopped=True)
+        return replace(verdict, outcome="down" if is_certain else "uncertain", causes=causes)
 
     def outcome(self, service: AuditedService) -> ServiceVerdict:
         """Judge a service without searching for the causes of `down`, which may yet make it uncertain."""

@@ -10,6 +10,7 @@ from functools import cached_property
 
 from labctl.base.text import Measured, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
+from labctl.diagnose.audit.auxiliary import auxiliary_services
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.diagnose.audit.failures import Failures, scenario_key
@@ -28,7 +29,7 @@ class AuditRun:
     """The scenarios of one cluster that have been examined.
 
     verdicts: those that are finished, by their failures; they remain after an interruption.
-    original: the run before a fix. Only outcomes are compared with it, so no cause is searched again.
+    original: the run before a fix. The causes of its errors are not searched again.
     """
 
     def __init__(
@@ -45,9 +46,17 @@ class AuditRun:
     @cached_property
     def stopped(self) -> list[StoppedService]:
         """The enabled services that do not run even without a failure. Raises LabError."""
-        if self._original and self._original.baseline.services == self.baseline.services:
-            return self._original.stopped
+        original = self._original
+        # If a service was stopped for a reason that is no error, a fix may uncover one that is.
+        had_only_errors = original and all(service.kind == "broken" for service in original.stopped)
+        if original and had_only_errors and original.baseline.services == self.baseline.services:
+            return original.stopped
         return stopped_services(self.baseline, self.scheduler.runner)
+
+    @cached_property
+    def auxiliary(self) -> set[str]:
+        """The services that only support another one."""
+        return auxiliary_services(self.baseline)
 
     @cached_property
     def batch_size(self) -> int:
@@ -72,15 +81,20 @@ class AuditRun:
         """Create the judge for a scenario of this cluster."""
         return ScenarioJudge(played, self._influence, self.scheduler.runner)
 
-    def earlier(self, failures: Failures) -> dict[str, ServiceVerdict]:
-        """Return a scenario's verdicts before the fix, by service; none if it was not examined then.
+    def down_before(self, failures: Failures) -> dict[str, ServiceVerdict]:
+        """Return, by service, the verdicts `down` that a scenario had before the fix, and that can be reused.
 
-        It is looked up by its key, because a failing resource may have been on another node.
+        The causes of an auxiliary service decide whether it has an error, so they must be searched again.
         """
+        # A failing resource may have been on another node, so the scenario is looked up by its key.
         scenario = self._original_verdicts.get(scenario_key(failures))
-        if scenario is None:
+        if scenario is None or self._original is None:
             return {}
-        return {verdict.service: verdict for verdict in scenario.services}
+        return {
+            verdict.service: verdict
+            for verdict in scenario.services
+            if verdict.outcome == "down" and verdict.service not in self._original.auxiliary
+        }
 
     def _examine_in_parallel(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
         """Divide the scenarios into batches, and examine those in several threads."""
@@ -112,13 +126,17 @@ class AuditRun:
         self.scheduler.drive([played.play() for played in plays])
         for played in plays:
             self.verdicts[played.failures] = ScenarioVerdict(
-                played.failures, self._service_verdicts(played), played.is_even_split, played.loses_quorum
+                played.failures,
+                self._service_verdicts(played),
+                played.is_even_split,
+                played.loses_quorum,
+                frozenset(played.fenced),
             )
         return len(batch)
 
     def _service_verdicts(self, played: PlayedScenario) -> tuple[ServiceVerdict, ...]:
         """Judge the services in a scenario. For a pair, keep only what neither failure does alone."""
-        judge, earlier = self.judge(played), self.earlier(played.failures)
+        judge, earlier = self.judge(played), self.down_before(played.failures)
         # The connection to a remote node stands for that node, and is no service once the node is gone.
         lost_nodes = played.off | played.fenced
         skipped = lost_nodes | self._with_outcome_alone(played.failures, HARMFUL)

@@ -80,8 +80,8 @@ class OutcomePlan:
             return []
         verdicts = []
         for failure, services in harmed.items():
-            earlier = run.earlier((failure,))
-            if all(_was_down_before(verdict, earlier.get(verdict.service)) for verdict in services):
+            earlier = run.down_before((failure,))
+            if all(verdict.outcome == "down" and verdict.service in earlier for verdict in services):
                 unchanged = tuple(earlier[verdict.service] for verdict in services)
                 verdicts.append(ScenarioVerdict((failure,), unchanged))
         return verdicts
@@ -106,11 +106,6 @@ class OutcomePlan:
                 return None
             harmed[failure_by_primitive[service.parts[0]]].append(verdict)
         return harmed
-
-
-def _was_down_before(verdict: ServiceVerdict, earlier: ServiceVerdict | None) -> bool:
-    """Tell whether a service is down, as it was in the same scenario before the fix."""
-    return verdict.outcome == "down" and earlier is not None and earlier.is_stopped
 
 
 def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> list[Failures]:

@@ -22,7 +22,6 @@ class ServiceVerdict:
     outage: of a recovery; None if another instance keeps running, or a timer is unknown.
     conditions: clauses that say what a recovery requires.
     alternatives: other nodes on which it may end.
-    is_stopped: it is down in every ending; the outcome is uncertain if that may not last.
     """
 
     service: str
@@ -32,17 +31,17 @@ class ServiceVerdict:
     causes: tuple[Suspect, ...] = ()
     conditions: tuple[str, ...] = ()
     alternatives: tuple[str, ...] = ()
-    is_stopped: bool = False
 
 
 @dataclass(frozen=True)
 class ScenarioVerdict:
-    """What a set of failures does to the services."""
+    """What a set of failures does to the services. fenced: the nodes that are fenced in any ending."""
 
     failures: Failures
     services: tuple[ServiceVerdict, ...]
     is_even_split: bool = False
     loses_quorum: bool = False
+    fenced: frozenset[str] = frozenset()
 
     @property
     def key(self) -> str:

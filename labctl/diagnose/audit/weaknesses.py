@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from labctl.diagnose.audit.auxiliary import is_auxiliary
 from labctl.diagnose.audit.rules import (
     agents,
     clones,
     dependencies,
     fencing,
+    locations,
     monitors,
     network,
     quorum,
@@ -43,6 +43,7 @@ RULES = [
     *monitors.RULES,
     *agents.RULES,
     *resources.RULES,
+    *locations.RULES,
     *network.RULES,
 ]
 
@@ -83,14 +84,20 @@ class Weakness:
 
 def weaknesses(run: AuditRun) -> Iterator[Weakness]:
     """Yield the weaknesses that the examined scenarios show, then those that the rules find."""
-    auxiliary = {service.id for service in run.baseline.services if is_auxiliary(run.baseline, service)}
-    for scenario in run.verdicts.values():
-        for verdict in scenario.services:
-            if verdict.outcome not in SURVIVED:
-                yield _from_scenario(scenario, verdict, is_auxiliary=verdict.service in auxiliary)
+    yield from scenario_weaknesses(run.verdicts.values(), run.auxiliary)
     for rule in RULES:
         for breach in rule.check(run):
             yield Weakness(rule.id, breach.severity, breach.subject, breach, rule.source)
+
+
+def scenario_weaknesses(
+    scenarios: Iterable[ScenarioVerdict], auxiliary: Collection[str]
+) -> Iterator[Weakness]:
+    """Yield a weakness for each service that does not survive one of these scenarios."""
+    for scenario in scenarios:
+        for verdict in scenario.services:
+            if verdict.outcome not in SURVIVED:
+                yield _from_scenario(scenario, verdict, is_auxiliary=verdict.service in auxiliary)
 
 
 def _from_scenario(scenario: ScenarioVerdict, verdict: ServiceVerdict, *, is_auxiliary: bool) -> Weakness:

@@ -51,10 +51,12 @@ class AgentBehavior:
     """source: of the facts; empty for an unknown agent.  promotion: None unless the primitive is promotable.
 
     attributes: without the promotion score.  holds, replicates: a name for the data that the primitive
-    keeps in memory, or of which it keeps the copy. docs/reference/agents.md describes the other fields.
+    keeps in memory, or of which it keeps the copy.  borrowed_from: the agent that the facts are about, if the
+    primitive's has only the same type. docs/reference/agents.md describes the other fields.
     """
 
     source: str = ""
+    borrowed_from: str = ""
     promotion: AgentPromotion | None = None
     attributes: Mapping[str, StateValues] = field(default_factory=dict)
     measures: str = ""

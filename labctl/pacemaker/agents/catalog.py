@@ -97,6 +97,7 @@ class AgentCatalog:
         attributes = {filled(key, parameters): by_state(values) for key, values in facts.attributes.items()}
         return AgentBehavior(
             source=description.source,
+            borrowed_from=_borrowed_from(description, configuration.agent(primitive)),
             promotion=promotion,
             attributes={attribute: values for attribute, values in attributes.items() if attribute},
             measures=facts.measures or "",
@@ -115,6 +116,16 @@ class AgentCatalog:
             provides=tuple(filled(template, parameters) for template in facts.provides),
             uses=tuple(filled(template, parameters) for template in facts.uses),
         )
+
+
+def _borrowed_from(description: AgentDescription, agent: ResourceAgent) -> str:
+    """Return the agent that a description is about if this one has another provider; otherwise empty.
+
+    Such an agent is usually an adapted copy, so the description is the best guess for it.
+    """
+    if not description.providers or agent.provider in (*description.providers, STUB_PROVIDER):
+        return ""
+    return str(ResourceAgent("ocf", description.providers[0], agent.type))
 
 
 @cache

@@ -106,6 +106,7 @@ class AgentVariant(AgentFacts):
 class AgentDescription(AgentFacts):
     version: Literal[1] = 1
     agent: Words
+    providers: tuple[Words, ...] = ()
     source: Words
     defaults: Mapping[str, Template] = {}
     variants: tuple[AgentVariant, ...] = ()

@@ -49,6 +49,15 @@ def test_values_follow_from_parameters(agent, parameters, attribute, values):
     assert behavior(agent, parameters).all_attributes[attribute] == values
 
 
+def test_only_an_agent_of_another_provider_borrows_a_description():
+    assert behavior("mysql").borrowed_from == "ocf:heartbeat:mysql"
+    configuration, cib = configured("mysql")
+    for provider in ("heartbeat", "stub"):
+        cib.find(".//primitive").set("provider", provider)
+        assert AgentCatalog().behaviors(configuration)["db"].borrowed_from == ""
+    assert all(behavior(name).borrowed_from for name in built_in_types())
+
+
 def test_a_users_description_replaces_typical_values(tmp_path, monkeypatch):
     assert behavior("ledger").promotion.is_typical
     (tmp_path / "a.yaml").write_text(

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT
 from labctl.pacemaker.cib.changes import SetMeta
+from labctl.pacemaker.cib.configuration import META
 from labctl.pacemaker.cib.elements import is_true
 
 RULES = RuleList()
@@ -26,21 +27,35 @@ def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
-    """Report the options that a primitive's agent needs, and that its clone lacks."""
+    """Report the options that a primitive needs, and that its clone lacks.
+
+    Pacemaker reads such an option only from the clone, so it has no effect on the primitive.
+    """
     cluster = baseline.cluster
     clone = cluster.top(name)
     if not cluster.is_clone(clone):
         return
-    for option, wanted in baseline.agents.behaviors[name].clone_options.items():
-        if _matches(cluster.meta(clone, option), wanted) or _matches(cluster.meta(name, option), wanted):
+    required = baseline.agents.behaviors[name].clone_options
+    on_primitive = cluster.configuration.declared(cluster.elements[name], META)
+    wanted = dict(required)
+    if is_true(on_primitive.get("notify")):  # whoever has set it knows that the agent needs it
+        wanted.setdefault("notify", "true")
+    for option, value in wanted.items():
+        if _matches(cluster.meta(clone, option), value):
             continue
-        text = Text(
-            "The agent of {subjects} needs the clone option {option}={value}.",
-            subjects=clone,
-            option=option,
-            value=wanted,
+        values = {"subjects": clone, "option": option, "value": value}
+        if _matches(on_primitive.get(option, ""), value):
+            text = Text(
+                "{option}={value} has no effect on the primitive {name}; it belongs to the clone {subjects}.",
+                name=name,
+                **values,
+            )
+        else:
+            text = Text("The agent of {subjects} needs the clone option {option}={value}.", **values)
+        breach = RuleBreach(
+            clone, text, Text("Set the option on the clone."), (SetMeta(clone, option, value),)
         )
-        yield RuleBreach(clone, text, Text("Set the option."), (SetMeta(clone, option, wanted),))
+        yield cannot_work(baseline, name, breach) if option in required else breach
 
 
 def _matches(value: str, wanted: str) -> bool:
@@ -57,13 +72,13 @@ def _wrong_kind_of_resource(baseline: Baseline, name: str) -> Iterator[RuleBreac
             subjects=name,
         )
         fix = Text("Make it a promotable clone, and tie its users to the promoted role.")
-        yield RuleBreach(name, text, fix)
+        yield cannot_work(baseline, name, RuleBreach(name, text, fix))
     if baseline.is_in_clone(name) and not behavior.can_be_cloned:
         text = Text(
             "The agent of {subjects} refuses to run as a clone, which would corrupt the data.", subjects=name
         )
         fix = Text("Run it on one node, or use storage that is made for sharing.")
-        yield RuleBreach(name, text, fix)
+        yield cannot_work(baseline, name, RuleBreach(name, text, fix))
 
 
 def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.relations import LinkedPair, colocated, linked_pairs
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.pacemaker.cib.changes import SetMeta
@@ -80,7 +80,8 @@ def _role(run: AuditRun) -> Iterator[RuleBreach]:
                 first=pair.dependent,
                 second=pair.primary,
             )
-            yield RuleBreach(pair.link.id, text, Text("Name the role only for the promotable clone."))
+            fix = Text("Name the role only for the promotable clone.")
+            yield may_not_work(pair.dependent, RuleBreach(pair.link.id, text, fix))
         elif _is_address_of_primary(run.baseline, pair) and not _follows_primary(run.baseline, pair):
             text = Text(
                 "No colocation keeps {subjects} with the promoted instance of {other}, so clients can reach a"
@@ -88,7 +89,8 @@ def _role(run: AuditRun) -> Iterator[RuleBreach]:
                 subjects=pair.dependent,
                 other=pair.primary,
             )
-            yield RuleBreach(pair.dependent, text, Text("Colocate it with the clone's promoted role."))
+            fix = Text("Colocate it with the clone's promoted role.")
+            yield may_not_work(pair.dependent, RuleBreach(pair.dependent, text, fix))
 
 
 def _end_without_promoted_role(cluster: ExplainedCluster, pair: LinkedPair) -> str | None:

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.why.links import Reach
 from labctl.pacemaker.cib.changes import AddColocation, AddOrder, CibChange
@@ -41,9 +41,44 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
             missing = {name: _missing_constraints(baseline, user, name) for name in providers[prefix]}
             # Of several providers, the one that is best tied to the user is probably meant.
             provider = min(missing, key=lambda name: len(missing[name]))
-            if missing[provider]:
-                is_certain = len(providers[prefix]) == 1
-                yield _untied(baseline, user, provider, missing[provider], is_provider_certain=is_certain)
+            if not missing[provider]:
+                continue
+            is_only_provider = len(providers[prefix]) == 1
+            breach = _untied(
+                baseline, user, provider, missing[provider], is_provider_certain=is_only_provider
+            )
+            if is_only_provider and (failure := _certain_failure(baseline, user, provider)):
+                yield cannot_work(baseline, user, breach._replace(message=failure))
+            else:
+                yield may_not_work(user, breach)
+
+
+def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | None:
+    """Say why a primitive lacks its provider even without a failure; None if it may find it."""
+    values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
+    if user in started_before(baseline, provider).steps:
+        return Text("{subjects} cannot work without {other}, but starts before it.", **values)
+    if _is_only_mounted_below(baseline, user, provider):
+        return None
+    provider_nodes = baseline.side.nodes(provider, promoted=bool(baseline.cluster.most_promoted(provider)))
+    user_nodes = baseline.side.nodes(user)
+    if user_nodes and provider_nodes and set(user_nodes).isdisjoint(provider_nodes):
+        return Text("{subjects} cannot work without {other}, but is placed on another node.", **values)
+    return None
+
+
+def _is_only_mounted_below(baseline: Baseline, user: str, provider: str) -> bool:
+    """Tell whether storage needs only its mount point from a provider, and so can start without it."""
+    provided = baseline.agents.behavior(provider).provides
+    has_path_below = any(path.startswith(provided) for path in baseline.agents.behavior(user).provides)
+    return has_path_below and not baseline.parameters(user).get("device", "").startswith(provided)
+
+
+def _provider_in_words(baseline: Baseline, provider: str) -> str:
+    """Name a provider; if it is promotable, only its promoted instance provides anything."""
+    if baseline.cluster.most_promoted(provider):
+        return Text("the promoted instance of {name}", name=provider)
+    return provider
 
 
 def _providers_by_prefix(baseline: Baseline) -> dict[str, list[str]]:
@@ -81,7 +116,8 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
         if users := _storage_users(baseline, service, storage):
             user, provider = users[-1], cluster.members(storage)[0]
             if missing := _missing_constraints(baseline, user, provider):
-                yield _untied(baseline, user, provider, missing, is_provider_certain=False)
+                breach = _untied(baseline, user, provider, missing, is_provider_certain=False)
+                yield may_not_work(user, breach)
 
 
 def _is_local_storage(baseline: Baseline, top: str) -> bool:
@@ -142,9 +178,7 @@ def _untied(
 ) -> RuleBreach:
     """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
     cluster = baseline.cluster
-    values = {"subjects": user, "other": provider}
-    if cluster.most_promoted(provider):
-        values["other"] = Text("the promoted instance of {name}", name=provider)
+    values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
     if isinstance(missing[0], AddColocation):
         text = Text("{subjects} cannot work without {other}, but may be placed on another node.", **values)
     else:
@@ -212,4 +246,6 @@ def _lone_address(
         names=listed(likely_owners, 3),
     )
     fix = Text("Colocate or group the address with its service.")
-    return RuleBreach(address.id, text, fix, severity="warning" if linked else "info")
+    if linked:
+        return may_not_work(address.id, RuleBreach(address.id, text, fix))
+    return RuleBreach(address.id, text, fix, severity="info")

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.bmc import bmc_devices, depends_on_bmc, power_loss
 from labctl.diagnose.audit.reasons import FENCE_RACE, fencing_disabled
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import SetDeviceOption, SetProperty
 from labctl.pacemaker.cib.elements import is_true
@@ -69,17 +69,43 @@ def _shared_power(run: AuditRun) -> Iterator[RuleBreach]:
 @RULES.rule("fencing.unsafe_option", "fence_ipmilan(8); " + explained("Fencing Timeouts"))
 def _unsafe_option(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that do not confirm the power state, or whose delay is too long."""
-    fencer = run.baseline.fencer
-    for name, device in fencer.devices.items():
-        if device.options.get("method", "").lower() == "cycle" and name in bmc_devices(run.baseline):
+    yield from _power_cycles(run.baseline)
+    yield from _excessive_delays(run.baseline)
+
+
+def _power_cycles(baseline: Baseline) -> Iterator[RuleBreach]:
+    """Report the BMC devices that reboot a node without confirming that it was off."""
+    for name in bmc_devices(baseline):
+        if baseline.fencer.devices[name].options.get("method", "").lower() == "cycle":
             text = Text(
                 "With method=cycle, {subjects} may report success while the node still runs.", subjects=name
             )
             fix = Text("Let the device confirm that the power is off.")
-            yield RuleBreach(name, text, fix, (SetDeviceOption(name, "method", "onoff"),))
-        if name not in fencer.sbd_devices and seconds(device.options.get("delay")) >= fencer.timeout(name):
-            text = Text("The delay of {subjects} uses up the timeout, so fencing fails.", subjects=name)
-            yield RuleBreach(name, text, Text("Shorten the delay, or use pcmk_delay_base instead."))
+            breach = RuleBreach(name, text, fix, (SetDeviceOption(name, "method", "onoff"),))
+            yield unreliable_device(baseline, name, breach)
+
+
+def _excessive_delays(baseline: Baseline) -> Iterator[RuleBreach]:
+    """Report the devices that time out before they act. It is an error if no other one can step in."""
+    fencer, members = baseline.fencer, baseline.members
+    too_slow = [
+        name
+        for name, device in fencer.devices.items()
+        if name not in fencer.sbd_devices and seconds(device.options.get("delay")) >= fencer.timeout(name)
+    ]
+    for name in too_slow:
+        unfenceable_nodes = frozenset(
+            node
+            for node in fencer.nodes_relying_on(name, members)
+            if fencer.attempt(node, members - {node}, broken=too_slow).succeeds is False
+        )
+        yield RuleBreach(
+            name,
+            Text("The delay of {subjects} uses up the timeout, so fencing fails.", subjects=name),
+            Text("Shorten the delay, or use pcmk_delay_base instead."),
+            severity="error" if unfenceable_nodes and fencer.setup.enabled else "warning",
+            defect=Defect("fence-device", name, is_certain=True, nodes=unfenceable_nodes),
+        )
 
 
 @RULES.rule("fencing.no_unfencing", explained("Unfencing"))
@@ -93,16 +119,19 @@ def _no_unfencing(run: AuditRun) -> Iterator[RuleBreach]:
                 subjects=name,
             )
             change = SetDeviceOption(name, "provides", "unfencing", is_meta=True)
-            yield RuleBreach(name, text, Text("Enable unfencing."), (change,))
+            breach = RuleBreach(name, text, Text("Enable unfencing."), (change,))
+            yield unreliable_device(run.baseline, name, breach)
 
 
 @RULES.rule("fencing.wrong_target", explained("Special Instance Attributes for Fencing Resources"))
 def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the devices that switch the same machine for different nodes."""
-    for device_by_node in _nodes_by_switched_machine(run.baseline).values():
+    baseline = run.baseline
+    for device_by_node in _nodes_by_switched_machine(baseline).values():
         if len(device_by_node) < 2:
             continue
-        nodes = listed([run.baseline.cluster.short(node) for node in device_by_node])
+        nodes = listed([baseline.cluster.short(node) for node in device_by_node])
+        is_error = _certainly_hits_wrong_node(baseline, device_by_node)
         for name in dict.fromkeys(device_by_node.values()):
             text = Text(
                 "Fencing with {subjects} switches the same machine for {nodes}, so it can hit"
@@ -110,7 +139,32 @@ def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
                 subjects=name,
                 nodes=nodes,
             )
-            yield RuleBreach(name, text, Text("Give each node a device with its own address or plug."))
+            fix = Text("Give each node a device with its own address or plug.")
+            breach = RuleBreach(name, text, fix, severity="error" if is_error else "warning")
+            yield unreliable_device(baseline, name, breach, hits_other_nodes=True)
+
+
+def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, str]) -> bool:
+    """Tell whether the cluster really fences two of these nodes by switching one machine."""
+    fencer = baseline.fencer
+    if not fencer.setup.enabled:
+        return False
+    devices = set(device_by_node.values())
+    for name in devices:
+        # For other agents than those of fence-agents, `port` may be a TCP port.
+        has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
+        # A rule can give a device another address on each node.
+        has_rule = baseline.cluster.elements[name].find("instance_attributes/rule") is not None
+        # Without an address, a parameter that the audit does not compare may tell two devices apart.
+        may_differ = len(devices) > 1 and not _has_address(fencer.devices[name].options)
+        if not has_known_parameters or has_rule or may_differ:
+            return False
+    fenced_this_way = [
+        node
+        for node, name in device_by_node.items()
+        if node in fencer.nodes_relying_on(name, baseline.members)
+    ]
+    return len(fenced_this_way) > 1
 
 
 def _nodes_by_switched_machine(baseline: Baseline) -> dict[tuple[str, ...], dict[str, str]]:
@@ -130,9 +184,14 @@ def _nodes_by_switched_machine(baseline: Baseline) -> dict[tuple[str, ...], dict
 def _switches_one_machine(baseline: Baseline, device: str) -> bool:
     """Tell whether a device has a fixed plug or is a BMC, and so ignores which node is to be fenced."""
     options = baseline.fencer.devices[device].options
-    if "plug" in options or "port" in options:
-        return True
-    return device in bmc_devices(baseline) and ("ip" in options or "ipaddr" in options)
+    # The fencer replaces the value "dynamic" with its target (make_args() in lib/fencing/st_actions.c).
+    plug = options.get("plug", options.get("port", "dynamic"))
+    return plug != "dynamic" or (device in bmc_devices(baseline) and _has_address(options))
+
+
+def _has_address(options: Mapping[str, str]) -> bool:
+    """Tell whether the parameters of a fence device have the address that it connects to."""
+    return "ip" in options or "ipaddr" in options
 
 
 @RULES.rule("fencing.no_host_list", explained("Default Check Type"))
@@ -145,7 +204,8 @@ def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
             text = Text(
                 "Without a list of hosts, the BMC of {subjects} may be used to fence any node.", subjects=name
             )
-            yield RuleBreach(name, text, Text("Set pcmk_host_list to the name of the BMC's node."))
+            fix = Text("Set pcmk_host_list to the name of the BMC's node.")
+            yield unreliable_device(run.baseline, name, RuleBreach(name, text, fix), hits_other_nodes=True)
 
 
 @RULES.rule("fencing.unknown_device", explained("Fencing Topologies"))

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.reasons import reason
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import SetProperty
 
@@ -47,10 +47,12 @@ def _two_node(run: AuditRun) -> Iterator[RuleBreach]:
         text = Text(
             "two_node is set for {count} nodes, so a single node has quorum.", count=len(quorum.nodes)
         )
-        yield RuleBreach("", text, Text("Remove two_node from corosync.conf."))
+        yield RuleBreach("", text, Text("Remove two_node from corosync.conf."), defect=Defect("quorum"))
     elif not quorum.number("quorum", "wait_for_all", 1):
         text = Text("wait_for_all is off, so a node that boots during a split fences the one that survived.")
-        yield RuleBreach("", text, Text("Remove wait_for_all: 0 from corosync.conf."))
+        yield RuleBreach(
+            "", text, Text("Remove wait_for_all: 0 from corosync.conf."), defect=Defect("quorum")
+        )
 
 
 @RULES.rule("quorum.dlm", 'Clusters from Scratch, "Convert Storage to Active/Active"')

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.relations import has_order
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import AddColocation, AddOrder
 
@@ -43,7 +43,7 @@ def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str
         )
         fix = Text("Separate them with a finite negative colocation.")
         apart = AddColocation(cluster.top(replica), cluster.top(server), APART)
-        yield RuleBreach(replica, text, fix, (apart,) if can_fix else ())
+        yield may_not_work(server, RuleBreach(replica, text, fix, (apart,) if can_fix else ()))
     if not has_order(baseline, server, replica, "stop"):
         text = Text(
             "In a failover, {replica} may stop before {name} has started and read its copy of the data.",
@@ -51,4 +51,4 @@ def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str
         )
         fix = Text("Order the replica's stop after the server's start.")
         order = AddOrder(server, "start", replica, "stop", is_advisory=True)
-        yield RuleBreach(server, text, fix, (order,) if can_fix else ())
+        yield may_not_work(server, RuleBreach(server, text, fix, (order,) if can_fix else ()))

@@ -6,12 +6,30 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
+from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import CibChange
 
 Severity = Literal["error", "warning", "info"]
+
+
+@dataclass(frozen=True)
+class Defect:
+    """A part of the cluster that cannot be relied on, although the simulation lets it work.
+
+    name: of the resource or the fence device.
+    is_certain: it cannot work; otherwise it only may fail.
+    nodes: those whose fencing relies on the device.
+    hits_other_nodes: the device may switch off a node that was not to be fenced.
+    """
+
+    kind: Literal["resource", "fence-device", "quorum"]
+    name: str = ""
+    is_certain: bool = False
+    nodes: frozenset[str] = frozenset()
+    hits_other_nodes: bool = False
 
 
 class RuleBreach(NamedTuple):
@@ -22,6 +40,7 @@ class RuleBreach(NamedTuple):
     changes: a fix that remains to be proven.
     causes: connect it with the scenarios that have the same ones.
     failures: those that show its harm.
+    defect: lowers the verdicts that rely on it, and no proven fix may rely on it.
     """
 
     subject: str
@@ -31,6 +50,7 @@ class RuleBreach(NamedTuple):
     causes: tuple[Suspect, ...] = ()
     severity: Severity = "warning"
     failures: Failures = ()
+    defect: Defect | None = None
 
 
 Check = Callable[[AuditRun], Iterator[RuleBreach]]
@@ -54,6 +74,33 @@ class RuleList(list[AuditRule]):
             return check
 
         return register
+
+
+def may_not_work(resource: str, breach: RuleBreach) -> RuleBreach:
+    """Mark a breach as one that may keep a resource from working."""
+    return breach._replace(defect=Defect("resource", resource))
+
+
+def cannot_work(baseline: Baseline, primitive: str, breach: RuleBreach) -> RuleBreach:
+    """Mark a breach as an error that keeps a primitive from working, unless other evidence disagrees.
+
+    It remains a warning if the status shows the real agent running, if the agent only has the description
+    of another provider's, or if the primitive is not started anyway.
+    """
+    is_contradicted = primitive in baseline.seen_running or baseline.agents.behavior(primitive).borrowed_from
+    if is_contradicted or not baseline.side.nodes(primitive):
+        return may_not_work(primitive, breach)
+    return breach._replace(severity="error", defect=Defect("resource", primitive, is_certain=True))
+
+
+def unreliable_device(
+    baseline: Baseline, device: str, breach: RuleBreach, *, hits_other_nodes: bool = False
+) -> RuleBreach:
+    """Mark a breach as one that makes the fencing of a device's targets unreliable."""
+    nodes = baseline.fencer.nodes_relying_on(device, baseline.members)
+    return breach._replace(
+        defect=Defect("fence-device", device, nodes=nodes, hits_other_nodes=hits_other_nodes)
+    )
 
 
 def explained(chapter: str) -> str:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained, unreliable_device
 from labctl.diagnose.audit.run import AuditRun
-from labctl.pacemaker.fence_methods import SBD_MSGWAIT_SECONDS, SBD_WATCHDOG_SECONDS
+from labctl.pacemaker.fence_methods import SBD_MSGWAIT_SECONDS, SBD_WATCHDOG_SECONDS, WATCHDOG
 from labctl.pacemaker.fencer import seconds
 
 RULES = RuleList()
@@ -27,7 +27,7 @@ def _watchdog_timeout(run: AuditRun) -> Iterator[RuleBreach]:
             "Set stonith-watchdog-timeout to twice SBD_WATCHDOG_TIMEOUT, which must exceed the sync_timeout"
             " of a quorum device."
         )
-        yield RuleBreach("", text, fix)
+        yield unreliable_device(run.baseline, WATCHDOG, RuleBreach("", text, fix))
 
 
 @RULES.rule("sbd.msgwait", "sbd(8)")
@@ -42,7 +42,8 @@ def _msgwait(run: AuditRun) -> Iterator[RuleBreach]:
                 device=name,
                 seconds=fencer.timeout(name),
             )
-            yield RuleBreach(name, text, Text("Set stonith-timeout well above the msgwait of the SBD disk."))
+            fix = Text("Set stonith-timeout well above the msgwait of the SBD disk.")
+            yield unreliable_device(run.baseline, name, RuleBreach(name, text, fix))
 
 
 @RULES.rule("sbd.no_quorum", "sbd, src/sbd-cluster.c")
@@ -52,4 +53,5 @@ def _no_quorum(run: AuditRun) -> Iterator[RuleBreach]:
         text = Text(
             "SBD without a disk relies on quorum, but two_node gives quorum to both sides of a split."
         )
-        yield RuleBreach("", text, Text("Add a quorum device, a third node, or a disk for SBD."))
+        fix = Text("Add a quorum device, a third node, or a disk for SBD.")
+        yield unreliable_device(run.baseline, WATCHDOG, RuleBreach("", text, fix))

@@ -1,4 +1,5 @@
 agent: Filesystem
+providers: [heartbeat]
 source: resource-agents, heartbeat/Filesystem
 provides: ["{directory}/"]
 variants:

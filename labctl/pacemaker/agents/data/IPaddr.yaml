@@ -1,3 +1,4 @@
 agent: IPaddr
+providers: [heartbeat]
 source: resource-agents, heartbeat/IPaddr
 is_address: true

@@ -1,3 +1,4 @@
 agent: IPv6addr
+providers: [heartbeat]
 source: resource-agents, heartbeat/IPv6addr
 is_address: true

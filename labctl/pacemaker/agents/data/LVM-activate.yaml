@@ -1,4 +1,5 @@
 agent: LVM-activate
+providers: [heartbeat]
 source: resource-agents, heartbeat/LVM-activate
 provides: ["/dev/{vgname}/{lvname}", "/dev/mapper/{vgname}-{lvname}"]
 variants:

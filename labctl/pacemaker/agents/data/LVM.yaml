@@ -1,4 +1,5 @@
 agent: LVM
+providers: [heartbeat]
 source: resource-agents, heartbeat/LVM
 provides: ["/dev/{volgrpname}/", "/dev/mapper/{volgrpname}-"]
 variants:

@@ -1,4 +1,5 @@
 agent: SAPHana
+providers: [heartbeat, suse]
 source: SAPHanaSR, the scoring tables in ra/
 needs_promotion: true
 defaults: {PREFER_SITE_TAKEOVER: true}

@@ -1,4 +1,5 @@
 agent: SAPHanaController
+providers: [heartbeat, suse]
 source: SAPHanaSR, the scoring tables in ra/
 needs_promotion: true
 most_nodes: 2  # scale-up; with scale-out, a site has several nodes with different roles

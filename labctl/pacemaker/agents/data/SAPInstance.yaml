@@ -1,4 +1,5 @@
 agent: SAPInstance
+providers: [heartbeat]
 source: resource-agents, heartbeat/SAPInstance
 timeouts: {start: 180, stop: 240}
 variants:

@@ -1,4 +1,5 @@
 agent: ag
+providers: [mssql]
 source: Microsoft's mssql-server-ha, ag/ag and ag-helper
 needs_promotion: true
 promotion:

@@ -1,4 +1,5 @@
 agent: db2
+providers: [heartbeat]
 source: resource-agents, heartbeat/db2
 timeouts: {start: 120, stop: 120}
 promotion: {started: 8000, promoted: 10000}

@@ -1,4 +1,5 @@
 agent: drbd
+providers: [linbit]
 source: drbd-utils 9.22, ocf:linbit:drbd and crm-fence-peer.sh
 needs_promotion: true
 defaults:

@@ -1,4 +1,5 @@
 agent: ethmonitor
+providers: [heartbeat]
 source: resource-agents, heartbeat/ethmonitor
 measures: connectivity
 defaults: {name: "ethmonitor-{interface}", multiplier: 1}

@@ -1,4 +1,5 @@
 agent: galera
+providers: [heartbeat]
 source: resource-agents, heartbeat/galera.in
 needs_promotion: true
 timeouts: {start: 120, stop: 120}

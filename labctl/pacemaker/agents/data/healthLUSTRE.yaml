@@ -1,4 +1,5 @@
 agent: healthLUSTRE
+providers: [lustre]
 source: Lustre, contrib/scripts/pacemaker/healthLUSTRE
 measures: health
 defaults: {name: lustred}

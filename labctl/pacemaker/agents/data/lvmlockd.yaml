@@ -1,4 +1,5 @@
 agent: lvmlockd
+providers: [heartbeat]
 source: resource-agents, heartbeat/lvmlockd
 uses: [/dev/misc/dlm-control]
 provides: [/run/lvm/lvmlockd.socket]

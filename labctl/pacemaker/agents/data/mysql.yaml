@@ -1,4 +1,5 @@
 agent: mysql
+providers: [heartbeat]
 source: resource-agents, heartbeat/mysql
 timeouts: {start: 120, stop: 120}
 defaults: {max_slave_lag: 3600}

@@ -1,3 +1,4 @@
 agent: nginx
+providers: [heartbeat]
 source: resource-agents, heartbeat/nginx
 fatal_configuration: true

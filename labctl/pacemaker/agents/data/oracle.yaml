@@ -1,3 +1,4 @@
 agent: oracle
+providers: [heartbeat]
 source: resource-agents, heartbeat/oracle
 timeouts: {start: 120, stop: 120}

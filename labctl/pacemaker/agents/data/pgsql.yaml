@@ -1,4 +1,5 @@
 agent: pgsql
+providers: [heartbeat]
 source: resource-agents, heartbeat/pgsql
 timeouts: {start: 120, stop: 120}
 variants:

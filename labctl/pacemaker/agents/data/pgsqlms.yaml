@@ -1,4 +1,5 @@
 agent: pgsqlms
+providers: [heartbeat]
 source: PostgreSQL Automatic Failover (PAF) 2.3, pgsqlms
 needs_promotion: true
 switchover_needs_address: true  # _check_switchover: the standby must have received the shutdown checkpoint

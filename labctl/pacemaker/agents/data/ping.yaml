@@ -1,4 +1,5 @@
 agent: ping
+providers: [pacemaker]
 source: Pacemaker, ocf:pacemaker:ping
 measures: connectivity
 defaults: {name: pingd, multiplier: 1, host_list: gateway}

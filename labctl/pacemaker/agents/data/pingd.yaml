@@ -1,4 +1,5 @@
 agent: pingd
+providers: [pacemaker]
 source: Pacemaker, ocf:pacemaker:pingd
 measures: connectivity
 defaults: {name: pingd, multiplier: 1, host_list: gateway}

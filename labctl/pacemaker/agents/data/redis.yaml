@@ -1,4 +1,5 @@
 agent: redis
+providers: [heartbeat]
 source: resource-agents, heartbeat/redis.in
 promotion:
   # The agent sets the score once after a start: 1, or 1000 on the last primary, plus the number of clients.

@@ -1,0 +1,100 @@
+"""Applies the rules' findings to the services, for which the simulation assumes that every part works."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, replace
+
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.rules.rule import Defect
+from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
+from labctl.diagnose.audit.weaknesses import Weakness
+from labctl.diagnose.why.links import DependencyStep, Reach
+from labctl.diagnose.why.suspect import Suspect
+
+
+@dataclass(frozen=True)
+class Rejection:
+    """A defect, with the id and the message of the finding that reports it."""
+
+    defect: Defect
+    rule: str
+    message: str
+
+
+class ClusterDefects:
+    """The resources, fence devices and quorum settings of a cluster that the rules reject.
+
+    Each method returns the certain defects first.
+    """
+
+    def __init__(self, baseline: Baseline, weaknesses: Iterable[Weakness]) -> None:
+        rejections = [
+            Rejection(weakness.breach.defect, weakness.id, weakness.breach.message)
+            for weakness in weaknesses
+            if weakness.breach and weakness.breach.defect
+        ]
+        self._rejections = sorted(rejections, key=lambda rejection: not rejection.defect.is_certain)
+        self._by_service: dict[str, list[Rejection]] = {}
+        for rejection in self._of_kind("resource"):
+            for service in _services_that_need(baseline, rejection.defect.name):
+                self._by_service.setdefault(service, []).append(rejection)
+
+    def _of_kind(self, kind: str) -> list[Rejection]:
+        return [rejection for rejection in self._rejections if rejection.defect.kind == kind]
+
+    def of_service(self, service: str) -> list[Rejection]:
+        """Return the defects of a service, and of the resources without which it cannot run."""
+        return self._by_service.get(service, [])
+
+    def of_device(self, device: str) -> list[Rejection]:
+        """Return the defects of a fence device, whether or not it is in use."""
+        return [rejection for rejection in self._of_kind("fence-device") if rejection.defect.name == device]
+
+    def of_fencing(self, nodes: Collection[str]) -> list[Rejection]:
+        """Return the defects of the devices on which the fencing of any of these nodes relies."""
+        rejections = self._of_kind("fence-device")
+        return [rejection for rejection in rejections if not rejection.defect.nodes.isdisjoint(nodes)]
+
+    def of_quorum(self) -> list[Rejection]:
+        """Return the defects of corosync's quorum settings."""
+        return self._of_kind("quorum")
+
+    def corrected(self, scenario: ScenarioVerdict) -> ScenarioVerdict:
+        """Return a scenario's verdict in which no service survives by means of a rejected part."""
+        verdicts = tuple(self._corrected_verdict(verdict, scenario) for verdict in scenario.services)
+        return replace(scenario, services=verdicts)
+
+    def _corrected_verdict(self, verdict: ServiceVerdict, scenario: ScenarioVerdict) -> ServiceVerdict:
+        """Turn a survival into `down` if a certain defect prevents it, or `uncertain` if a defect may."""
+        if verdict.outcome not in SURVIVED:
+            return verdict
+        rejections = list(self._in_the_way(verdict, scenario))
+        if not rejections:
+            return verdict
+        causes = tuple(Suspect("rule", item.message, edits=(), id=item.rule) for item in rejections)
+        if any(rejection.defect.is_certain for rejection in rejections):
+            return ServiceVerdict(verdict.service, "down", causes=causes)
+        return ServiceVerdict(verdict.service, "uncertain", verdict.nodes, causes=causes)
+
+    def _in_the_way(self, verdict: ServiceVerdict, scenario: ScenarioVerdict) -> Iterator[Rejection]:
+        """Yield the defects that can keep a service from surviving a scenario."""
+        must_recover = verdict.outcome == "recovers"
+        for rejection in self.of_service(verdict.service):
+            if must_recover or rejection.defect.is_certain:
+                yield rejection
+        for rejection in self.of_fencing(scenario.fenced):
+            if must_recover or rejection.defect.hits_other_nodes:
+                yield rejection
+
+
+def _services_that_need(baseline: Baseline, resource: str) -> set[str]:
+    """Return the service of a resource, and those that mandatory constraints make depend on it."""
+
+    def steps_to_dependents(primitive: str) -> list[DependencyStep]:
+        steps = baseline.links.dependents(primitive)
+        return [step for step in steps if step.link.is_needed and step.link.needs_all]
+
+    reach = Reach(baseline.cluster, baseline.cluster.members(resource))
+    reach.extend(steps_to_dependents)
+    return {baseline.cluster.top(primitive) for primitive in reach.steps}

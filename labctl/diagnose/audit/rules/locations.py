@@ -1,0 +1,55 @@
+"""The rule for location constraints that have no effect, because their node does not exist."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from xml.etree import ElementTree as ET
+
+from labctl.base.errors import did_you_mean
+from labctl.base.host_names import short
+from labctl.base.text import Text
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
+from labctl.diagnose.audit.run import AuditRun
+
+RULES = RuleList()
+
+
+@RULES.rule("constraint.unknown_node", explained("Deciding Which Nodes a Resource Can Run On"))
+def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the location constraints that name a node which the cluster does not have."""
+    cluster = run.baseline.cluster
+    nodes = [*cluster.nodes, *cluster.guests, *run.baseline.quorum.nodes]
+    if not nodes:  # the audit says that instead
+        return
+    lowercase_nodes = {node.lower() for node in nodes}  # Pacemaker ignores the case of node names
+    for constraint in cluster.configuration.constraints("rsc_location"):
+        for name in _node_names(constraint):
+            if name.lower() in lowercase_nodes:
+                continue
+            text = Text(
+                "The node {name} in constraint {subjects} does not exist{nearest}.",
+                name=name,
+                subjects=constraint.get("id", ""),
+                nearest=_suggestion(name, nodes),
+            )
+            fix = Text("Use the name that the node has in the cluster, or remove the constraint.")
+            yield RuleBreach(constraint.get("id", ""), text, fix)
+
+
+def _node_names(constraint: ET.Element) -> list[str]:
+    """Return the node of a location constraint, or the names with which its rules compare #uname."""
+    names = [constraint.get("node", "")]
+    for expression in constraint.iterfind(".//expression[@attribute='#uname']"):
+        is_literal = expression.get("value-source", "literal") == "literal"
+        if is_literal and expression.get("operation") in ("eq", "ne"):
+            names.append(expression.get("value", ""))
+    # With rsc-pattern, a value can have a placeholder such as %1.
+    return [name for name in dict.fromkeys(names) if name and "%" not in name]
+
+
+def _suggestion(name: str, nodes: list[str]) -> str:
+    """Suggest the node that was probably meant: one that differs only in its domain, or a similar one."""
+    for node in nodes:
+        if short(node).lower() == short(name).lower():
+            return Text(" (did you mean {near}?)", near=node)
+    return did_you_mean(name, nodes)

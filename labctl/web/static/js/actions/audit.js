@@ -107,8 +107,9 @@ function AuditForm({ hidden, explained }) {
 function Outcome({ result, at }) {
   const { findings, scenarios, services, assumptions, not_judged: notJudged } = result;
   const error = findings.find(({ severity }) => severity === "error");
+  const needsFailure = error?.failure || error?.id.startsWith("fencing.");
   const [tone, text] = error
-    ? ["bad", error.failure ? t("A single failure can take a service down.") : t("A service cannot run.")]
+    ? ["bad", needsFailure ? t("A single failure can take a service down.") : t("A service cannot run.")]
     : notJudged
       ? ["info", `${notJudged.message} ${notJudged.fix}`]
       : findings.some(({ severity }) => severity === "warning")

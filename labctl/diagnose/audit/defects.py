@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import Defect
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
@@ -66,26 +67,31 @@ class ClusterDefects:
         return replace(scenario, services=verdicts)
 
     def _corrected_verdict(self, verdict: ServiceVerdict, scenario: ScenarioVerdict) -> ServiceVerdict:
-        """Turn a survival into `down` if a certain defect prevents it, or `uncertain` if a defect may."""
+        """Correct the survival of a service by the defects that it relies on.
+
+        A certain defect makes it `down`, and unreliable fencing `uncertain`. A resource that only may fail
+        does not change where the scheduler starts the service, so it becomes a condition of the recovery.
+        """
         if verdict.outcome not in SURVIVED:
             return verdict
-        rejections = list(self._in_the_way(verdict, scenario))
-        if not rejections:
-            return verdict
-        causes = tuple(Suspect("rule", item.message, edits=(), id=item.rule) for item in rejections)
-        if any(rejection.defect.is_certain for rejection in rejections):
-            return ServiceVerdict(verdict.service, "down", causes=causes)
-        return ServiceVerdict(verdict.service, "uncertain", verdict.nodes, causes=causes)
-
-    def _in_the_way(self, verdict: ServiceVerdict, scenario: ScenarioVerdict) -> Iterator[Rejection]:
-        """Yield the defects that can keep a service from surviving a scenario."""
         must_recover = verdict.outcome == "recovers"
-        for rejection in self.of_service(verdict.service):
-            if must_recover or rejection.defect.is_certain:
-                yield rejection
-        for rejection in self.of_fencing(scenario.fenced):
-            if must_recover or rejection.defect.hits_other_nodes:
-                yield rejection
+        of_service = self.of_service(verdict.service)
+        of_fencing = self.of_fencing(scenario.fenced)
+        if not must_recover:
+            of_fencing = [rejection for rejection in of_fencing if rejection.defect.hits_other_nodes]
+        if certain := [rejection for rejection in (*of_service, *of_fencing) if rejection.defect.is_certain]:
+            return ServiceVerdict(verdict.service, "down", causes=_as_causes(certain))
+        if of_fencing:
+            return ServiceVerdict(verdict.service, "uncertain", verdict.nodes, causes=_as_causes(of_fencing))
+        if of_service and must_recover:
+            condition = Text("the finding {name} does no harm", name=of_service[0].rule)
+            return replace(verdict, conditions=(*verdict.conditions, condition))
+        return verdict
+
+
+def _as_causes(rejections: Sequence[Rejection]) -> tuple[Suspect, ...]:
+    """Convert rejections into the causes of a verdict, each with the id of its rule."""
+    return tuple(Suspect("rule", rejection.message, edits=(), id=rejection.rule) for rejection in rejections)
 
 
 def _services_that_need(baseline: Baseline, resource: str) -> set[str]:

@@ -69,6 +69,7 @@ class ServiceVerdicts:
     """
 
     def __init__(self, run: AuditRun, weaknesses: Sequence[Weakness]) -> None:
+        """Correct the scenarios by the defects, and collect the single failures that harm each service."""
         self._run, baseline = run, run.baseline
         self._defects = ClusterDefects(baseline, weaknesses)
         self.scenarios: Mapping[Failures, ScenarioVerdict] = {

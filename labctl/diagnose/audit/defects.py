@@ -30,6 +30,7 @@ class ClusterDefects:
     """
 
     def __init__(self, baseline: Baseline, weaknesses: Iterable[Weakness]) -> None:
+        """Collect the defects among the weaknesses, and assign those of resources to the services."""
         rejections = [
             Rejection(weakness.breach.defect, weakness.id, weakness.breach.message)
             for weakness in weaknesses

@@ -6,6 +6,7 @@ A footprint is the set of primitives whose recovery a change can alter.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import chain
 
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures, InjectedFailure, single_failures
@@ -93,22 +94,27 @@ class ProofScope:
     """
 
     def __init__(self, old: AuditRun, findings: Sequence[CauseGroup]) -> None:
+        """Collect what the fixes change, and the scenarios that showed the findings."""
         self._old = old
-        changes = changes_of(findings)
-        # A new monitor adds its own failure, and alters the outcome of no other.
-        self._newly_monitored = {change.resource for change in changes if isinstance(change, AddMonitor)}
-        other_changes = [change for change in changes if not isinstance(change, AddMonitor)]
-        self._footprint = footprint(old.baseline, other_changes)
         self._old_failures = set(single_failures(old.baseline))
-        self._shown_by = [scenario.failures for finding in findings for scenario in finding.scenarios]
-        self._shown_keys = {failure.key for failures in self._shown_by for failure in failures}
+        self._newly_monitored: set[str] = set()
+        self._footprint: set[str] = set()
+        for change in changes_of(findings):
+            if isinstance(change, AddMonitor):  # it adds its own failure, and alters the outcome of no other
+                self._newly_monitored.add(change.resource)
+            else:
+                self._footprint |= _footprint_of_change(old.baseline, change)
+        self._finding_scenarios: list[Failures] = []
+        for finding in findings:
+            self._finding_scenarios += [scenario.failures for scenario in finding.scenarios]
+        self._finding_keys = {failure.key for failure in chain.from_iterable(self._finding_scenarios)}
 
     def scenarios(self, changed: Baseline) -> list[Failures]:
         """Return every single failure whose outcome the changes can alter, and the findings' own pairs."""
         # A resource may run on another node after the changes, so failures are matched by their keys.
         by_key = {failure.key: failure for failure in single_failures(changed)}
         scenarios: list[Failures] = [(failure,) for failure in by_key.values() if self._may_differ(failure)]
-        for failures in self._shown_by:
+        for failures in self._finding_scenarios:
             still_possible = tuple(by_key[failure.key] for failure in failures if failure.key in by_key)
             if len(still_possible) == 2:
                 scenarios.append(still_possible)
@@ -116,7 +122,7 @@ class ProofScope:
 
     def _may_differ(self, failure: InjectedFailure) -> bool:
         """Tell whether a single failure may have another outcome after the changes."""
-        if failure.key in self._shown_keys:
+        if failure.key in self._finding_keys:
             return True
         if failure.kind == "monitor" and failure.target in self._newly_monitored:
             return True

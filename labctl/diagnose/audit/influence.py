@@ -22,6 +22,7 @@ class AgentInfluence:
     """
 
     def __init__(self, baseline: Baseline) -> None:
+        """Find what each service depends on, and the unknown attributes that decide where that runs."""
         self._baseline = baseline
         self.needs: dict[str, set[str]] = {}
         self._undescribed_attributes: dict[str, list[str]] = {}

@@ -67,6 +67,7 @@ class PlayedScenario:
     """
 
     def __init__(self, baseline: Baseline, failures: Failures) -> None:
+        """Divide the nodes that keep their power into the sides of a split, or into one side."""
         self.baseline, self.failures = baseline, failures
         self.off = frozenset(failure.target for failure in failures if failure.kind == "node")
         cut_off: set[str] = set()

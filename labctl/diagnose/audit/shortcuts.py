@@ -26,6 +26,7 @@ class OutcomePlan:
     """Sorts scenarios into those that stand for each other, those that can be combined, and the rest."""
 
     def __init__(self, baseline: Baseline, scenarios: Sequence[Failures]) -> None:
+        """Group the failed stops by the node that they get fenced, and the local failures by island."""
         self._scenarios = scenarios
         self._islands = _islands(baseline)
         self._by_fenced_node: dict[str, list[Failures]] = {}

@@ -26,6 +26,7 @@ def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, 
     moved_along = {
         name for name in linked if baseline.side.nodes(name) == home and side.nodes(name) == (chosen,)
     }
+    # The linked resources that did not move along may attract or repel the service.
     anchors = sorted(linked - moved_along)
 
     def merits(node: str) -> dict[str, object]:

@@ -16,7 +16,9 @@ InputSyntax = Literal["xml", "pcs", "crmsh"]
 
 @dataclass(frozen=True)
 class CibFile:
-    """root: a <cib> element that has <configuration> and <status>; comments are removed.
+    """A configuration that was read from a file.
+
+    root: a <cib> element that has <configuration> and <status>; comments are removed.
     corosync_conf: the text of the corosync.conf in the same archive or directory; empty if there is none.
     notes: what the user should know about the choice of this CIB, e.g. that other nodes have another one.
     """
@@ -46,14 +48,16 @@ def read(path: Path, convert: TextConverter | None = None) -> CibFile:
 
 
 def parse(data: bytes, name: str) -> CibFile:
-    """As read(), for the decompressed content of one file."""
+    """Read a CIB from the decompressed content of one XML file. Raises BadFile."""
     from labctl.pacemaker.cibfile import document, encoding
 
-    return CibFile(document.completed(document.parse(encoding.decode(data), name), ASSUMED_SCHEMA))
+    root = document.parse(encoding.decode(data), name)
+    return CibFile(document.completed(root, ASSUMED_SCHEMA))
 
 
 def read_text(path: Path) -> str:
-    """A file that accompanies a CIB, such as corosync.conf, with the same encodings and limits."""
+    """Read a file that accompanies a CIB, such as corosync.conf, with the same encodings and limits."""
     from labctl.pacemaker.cibfile import choice, encoding
 
-    return encoding.decode(choice.one_file(path)[0])
+    data, _ = choice.one_file(path)
+    return encoding.decode(data)

@@ -13,6 +13,7 @@ import posixpath
 import re
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
@@ -20,6 +21,7 @@ from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import (
     CibFile,
+    InputSyntax,
     TextConverter,
     crm_text,
     document,
@@ -52,27 +54,48 @@ class CibCopy:
 
     @classmethod
     def of(cls, root: ET.Element, name: str) -> CibCopy:
-        def counter(attribute: str) -> int:
-            value = root.get(attribute, "")
-            return int(value) if re.fullmatch("[0-9]{1,18}", value) else 0
-
-        state = (root.find("status/node_state") is not None, root.get("have-quorum") in ("1", "true"))
-        elements = next(root.iter("configuration")).iter()
+        """Summarize the CIB in the file of this name."""
+        has_status = root.find("status/node_state") is not None
+        has_quorum = root.get("have-quorum") in ("1", "true")
+        version = (_counter(root, "admin_epoch"), _counter(root, "epoch"))
         configuration = CibConfiguration(root)
         return cls(
-            name,
-            (counter("admin_epoch"), counter("epoch"), *state, counter("num_updates")),
-            configuration.properties().get("cluster-name", ""),
-            frozenset(configuration.nodes()),
-            hash(tuple((element.tag, frozenset(element.items())) for element in elements)),
+            name=name,
+            rank=(*version, has_status, has_quorum, _counter(root, "num_updates")),
+            cluster=configuration.properties().get("cluster-name", ""),
+            nodes=frozenset(configuration.nodes()),
+            configuration=_configuration_hash(root),
         )
 
     def is_of_another_cluster(self, other: CibCopy) -> bool:
-        names_differ = self.cluster and other.cluster and self.cluster != other.cluster
-        return bool(names_differ or (self.nodes and other.nodes and self.nodes.isdisjoint(other.nodes)))
+        """Whether the two have different cluster names, or no node in common. Missing data proves nothing."""
+        if self.cluster and other.cluster and self.cluster != other.cluster:
+            return True
+        return bool(self.nodes and other.nodes) and self.nodes.isdisjoint(other.nodes)
+
+
+class _SchedulerInput(NamedTuple):
+    """A pe-input file. The newest has the highest rank: by its time, and then by the number in its name."""
+
+    name: str
+    rank: tuple[float, int, str]
+    data: bytes
+
+
+def _counter(root: ET.Element, attribute: str) -> int:
+    """A version counter of the CIB; 0 if it is missing or invalid."""
+    value = root.get(attribute, "")
+    return int(value) if re.fullmatch("[0-9]{1,18}", value) else 0
+
+
+def _configuration_hash(root: ET.Element) -> int:
+    """A number that is equal for CIBs with the same configuration section, whatever its layout."""
+    elements = next(root.iter("configuration")).iter()
+    return hash(tuple((element.tag, frozenset(element.items())) for element in elements))
 
 
 def best_cib(path: Path, convert: TextConverter | None) -> CibFile:
+    """Read the file or archive member that the path names, or else the best CIB among the files there."""
     if _outer_file(path):
         data, conf = one_file(path)
         cib = _single(data, shown(str(path)), convert)
@@ -88,14 +111,15 @@ def best_cib(path: Path, convert: TextConverter | None) -> CibFile:
 
 
 def _single(data: bytes, name: str, convert: TextConverter | None) -> CibFile:
+    """Read one file as XML or, failing that, convert it as text of pcs or crmsh. Raises BadFile."""
     try:
         return parse(data, name)
     except BadFile as error:
         if error.code != "cib.not_a_cib" or not convert:
             raise
         text = encoding.decode(data)
-        is_crm = crm_text.is_crm_text(text[:MAX_TEXT])
-        if document.FORMATTED.match(text) or not (is_crm or pcs_text.is_pcs_text(text[:MAX_TEXT])):
+        syntax = _text_syntax(text[:MAX_TEXT])
+        if syntax is None:
             raise
     if len(text) > MAX_TEXT:
         raise BadFile(
@@ -103,20 +127,42 @@ def _single(data: bytes, name: str, convert: TextConverter | None) -> CibFile:
             fix=Text("On a cluster node, run: cibadmin --query > cib.xml"),
             code="cib.too_large",
         )
-    return convert("crmsh" if is_crm else "pcs", text, name)
+    return convert(syntax, text, name)
+
+
+def _text_syntax(text: str) -> InputSyntax | None:
+    """The tool whose plain text this is, if any."""
+    if document.FORMATTED.match(text):
+        return None
+    if crm_text.is_crm_text(text):
+        return "crmsh"
+    if pcs_text.is_pcs_text(text):
+        return "pcs"
+    return None
 
 
 def one_file(path: Path) -> tuple[bytes, str]:
-    """The content of a file, and for a member of an archive the corosync.conf that is closest to it."""
-    archive, wanted = _outer_file(path), str(path)
+    """Read a file, or the member of an archive that the path names. Raises BadFile.
+
+    Returns its content and, for a member, the text of the corosync.conf that is closest to it.
+    """
+    archive = _outer_file(path)
     if archive is None:
-        with unpack.open_file(path, wanted) as plain:
-            return unpack.content(InputStream(plain), wanted), ""
+        with unpack.open_file(path, str(path)) as file:
+            return unpack.content(InputStream(file), str(path)), ""
+    return _member(archive, path)
+
+
+def _member(archive: Path, path: Path) -> tuple[bytes, str]:
+    """Read a member as one_file() does. An archive is a stream, so following a link takes another pass."""
+    wanted = str(path)
     for _ in range(MAX_LINKS):
-        walk, search, data, link = Walk(archive), _Search(), None, ""
+        walk, search = Walk(archive), _Search()
+        data, link = None, ""
         for file in walk:
             if file.name == wanted:
-                data, link = unpack.content(file.stream, wanted) if file.stream else None, file.link
+                data = unpack.content(file.stream, wanted) if file.stream else None
+                link = file.link
             elif file.stream and plain_name(file.name) == COROSYNC_CONF:
                 search.consider(file.name, file.modified, file.stream)
         if data is not None:
@@ -125,7 +171,7 @@ def one_file(path: Path) -> tuple[bytes, str]:
             break
         wanted = link
     if walk.damaged:
-        raise unpack.damaged(*next(iter(walk.damaged.items())))
+        raise _first_damage(walk)
     raise BadFile(
         Text("{path} has no member {name!r}.", path=archive, name=str(path.relative_to(archive))),
         fix=Text("List the members with `tar -tf`, and append one to the archive's name after a slash."),
@@ -141,61 +187,87 @@ def _outer_file(path: Path) -> Path | None:
 
 
 class _Search:
-    """Holds only the best CIB in memory."""
+    """Collects the candidates among an input's files. Holds only the best CIB in memory."""
 
     def __init__(self) -> None:
         self._copies: list[CibCopy] = []
         self._best: CibFile | None = None
         self._errors: dict[str, BadFile] = {}
         self._confs: dict[str, str] = {}
-        self._newest_input: tuple[tuple[float, int, str], bytes] | None = None
+        self._newest_input: _SchedulerInput | None = None
 
     def consider(self, name: str, modified: float, stream: InputStream) -> None:
-        base = plain_name(name)
+        """Read a file if it is a CIB, a corosync.conf or a scheduler input. Errors are kept for result()."""
+        base_name = plain_name(name)
         try:
-            if base in CIB_NAMES and len(self._copies) + len(self._errors) < MAX_COPIES:
-                cib = parse(unpack.content(stream, name), shown(name))
-                copy = CibCopy.of(cib.root, name)
-                if all(copy.rank > other.rank for other in self._copies):
-                    self._best = cib
-                self._copies.append(copy)
-            elif base == COROSYNC_CONF and len(self._confs) < MAX_COPIES:
+            if base_name in CIB_NAMES and len(self._copies) + len(self._errors) < MAX_COPIES:
+                self._add_cib(name, stream)
+            elif base_name == COROSYNC_CONF and len(self._confs) < MAX_COPIES:
                 self._confs[name] = encoding.decode(unpack.content(stream, name, MAX_CONF_BYTES))
-            elif SCHEDULER_INPUT.fullmatch(base) and not self._copies:
-                age = (modified, len(name), name)
-                if self._newest_input is None or age > self._newest_input[0]:
-                    self._newest_input = age, unpack.content(stream, name)
+            elif SCHEDULER_INPUT.fullmatch(base_name) and not self._copies:
+                self._add_scheduler_input(name, modified, stream)
         except BadFile as error:
-            if len(self._errors) < MAX_COPIES and not SCHEDULER_INPUT.fullmatch(base):
+            if len(self._errors) < MAX_COPIES and not SCHEDULER_INPUT.fullmatch(base_name):
                 self._errors[name] = error
 
     def corosync_conf(self, near: str) -> str:
+        """The corosync.conf that shares most of its path with a file; among equals, the least nested."""
+
         def closeness(name: str) -> tuple[int, int]:
             return len(posixpath.commonpath([name, near])), -name.count("/")
 
-        return self._confs[max(self._confs, key=closeness)] if self._confs else ""
+        if not self._confs:
+            return ""
+        return self._confs[max(self._confs, key=closeness)]
 
     def result(self, walk: Walk) -> CibFile:
-        names = [*(copy.name for copy in self._copies), *self._errors]
-        is_backup = f"{walk.path}/cib.xml" in names and not walk.path.is_dir()
-        if is_backup and walk.outward_links:
-            raise unpack.unsafe(walk.outward_links[0], str(walk.path))
-        if walk.damaged and (is_backup or not (self._best or self._newest_input)):
-            raise unpack.damaged(*next(iter(walk.damaged.items())))
+        """The best CIB or else the newest scheduler input, with notes on the choice. Raises BadFile."""
+        self._check_archive(walk)
         notes: list[str] = [unpack.incomplete(name) for name in list(walk.damaged)[:10]]
+        errors = list(self._errors.values())
         if self._best:
-            cib, name = self._best, self._chosen(walk.path, notes)
+            best = max(self._copies, key=lambda copy: copy.rank)
+            self._require_one_cluster(best, walk.path)
+            notes += self._differences(best)
+            cib, name = self._best, best.name
         elif self._newest_input:
-            name = self._newest_input[0][-1]
-            cib = parse(self._newest_input[1], shown(name))
+            name = self._newest_input.name
+            cib = parse(self._newest_input.data, shown(name))
             notes.append(Text("There is no CIB; using the newest scheduler input, {path}.", path=shown(name)))
         else:
-            raise next(iter(self._errors.values()), None) or _no_cib(walk)
-        notes += [error.message for error in list(self._errors.values())[:10]]
+            raise errors[0] if errors else _no_cib(walk)
+        notes += [error.message for error in errors[:10]]
         return CibFile(cib.root, self.corosync_conf(name), tuple(notes))
 
-    def _chosen(self, path: Path, notes: list[str]) -> str:
-        best = max(self._copies, key=lambda copy: copy.rank)
+    def _add_cib(self, name: str, stream: InputStream) -> None:
+        """Record a copy of the CIB, and keep it if it is the best so far."""
+        cib = parse(unpack.content(stream, name), shown(name))
+        copy = CibCopy.of(cib.root, name)
+        if all(copy.rank > other.rank for other in self._copies):
+            self._best = cib
+        self._copies.append(copy)
+
+    def _add_scheduler_input(self, name: str, modified: float, stream: InputStream) -> None:
+        """Keep a scheduler input if it is the newest so far."""
+        rank = (modified, len(name), name)
+        if self._newest_input is None or rank > self._newest_input.rank:
+            self._newest_input = _SchedulerInput(name, rank, unpack.content(stream, name))
+
+    def _check_archive(self, walk: Walk) -> None:
+        """Raise BadFile for a backup that is unsafe or damaged, or for a damage that leaves no CIB.
+
+        A backup of pcs has cib.xml at its top. A report may be incomplete, and has links to its host.
+        """
+        names = [copy.name for copy in self._copies] + list(self._errors)
+        is_backup = f"{walk.path}/cib.xml" in names and not walk.path.is_dir()
+        has_result = self._best or self._newest_input
+        if is_backup and walk.outward_links:
+            raise unpack.unsafe(walk.outward_links[0], str(walk.path))
+        if walk.damaged and (is_backup or not has_result):
+            raise _first_damage(walk)
+
+    def _require_one_cluster(self, best: CibCopy, path: Path) -> None:
+        """Raise BadFile if a copy belongs to another cluster than the best one."""
         if strangers := [copy for copy in self._copies if copy.is_of_another_cluster(best)]:
             raise BadFile(
                 Text("{path} holds the CIBs of several clusters.", path=path),
@@ -203,20 +275,26 @@ class _Search:
                 fix=Text("Use one of these paths as the file's name."),
                 code="cib.several",
             )
-        if others := [copy for copy in self._copies if copy.configuration != best.configuration]:
-            notes.append(
-                Text(
-                    "The configurations differ: using {path}, and not {other}.",
-                    path=shown(best.name),
-                    other=shown(others[0].name),
-                )
-            )
-        return best.name
+
+    def _differences(self, best: CibCopy) -> list[str]:
+        """A note on the first copy whose configuration differs from the best one's, if there is any."""
+        for copy in self._copies:
+            if copy.configuration != best.configuration:
+                names = {"path": shown(best.name), "other": shown(copy.name)}
+                return [Text("The configurations differ: using {path}, and not {other}.", **names)]
+        return []
+
+
+def _first_damage(walk: Walk) -> BadFile:
+    name, reason = next(iter(walk.damaged.items()))
+    return unpack.damaged(name, reason)
 
 
 def _no_cib(walk: Walk) -> BadFile:
+    """The error for an input without a CIB. An unreadable file is the likelier cause."""
     if walk.unreadable:
-        return unpack.unreadable(*next(iter(walk.unreadable.items())))
+        name, reason = next(iter(walk.unreadable.items()))
+        return unpack.unreadable(name, reason)
     return BadFile(
         Text("{path} holds neither a cib.xml nor a scheduler input.", path=walk.path),
         fix=Text("On a cluster node, run: pcs cluster cib > cib.xml"),

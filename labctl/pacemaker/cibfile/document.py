@@ -41,7 +41,7 @@ class _RootEnded(Exception):
 
 
 def parse(text: str, path: str) -> ET.Element:
-    """The <cib> or <configuration> element. path: for messages."""
+    """Find and parse the <cib> or <configuration> element. path: for messages. Raises BadFile."""
     if FORMATTED.match(text):
         raise BadFile(
             Text("{path} is a formatted document.", path=path),
@@ -49,14 +49,14 @@ def parse(text: str, path: str) -> ET.Element:
             code="cib.not_a_cib",
         )
     start = _root_position(text)
-    if DECLARATION.search(text, 0, len(text) if start < 0 else start):
+    prolog = text if start < 0 else text[:start]
+    if DECLARATION.search(prolog):
         raise _entities(path)
     if start < 0:
-        known = (what for pattern, what in LOOKALIKES if re.search(pattern, text[:100_000]))
-        raise _not_a_cib(path, next(known, Text("It has no <cib> or <configuration> element.")))
-    # The empty lines keep the line numbers of errors true.
-    data = ("\n" * text.count("\n", 0, start) + text[start:]).encode(errors="surrogatepass")
-    root, end = _build(data, path)
+        raise _not_a_cib(path, _what_it_is_instead(text))
+    empty_lines = "\n" * prolog.count("\n")  # they keep the line numbers of errors true
+    data = (empty_lines + text[start:]).encode(errors="surrogatepass")
+    root, end = _TreeParser(path).parse(data)
     if _root_position(data[end:].decode(errors="replace")) > 0:
         raise BadFile(
             Text("{path} holds more than one CIB.", path=path),
@@ -69,7 +69,7 @@ def parse(text: str, path: str) -> ET.Element:
 
 
 def completed(root: ET.Element, schema: str) -> ET.Element:
-    """A <cib> element with its counters and a status section. schema: for a mere <configuration>."""
+    """Add what a whole CIB needs: <cib>, its counters and <status>. schema: for a mere <configuration>."""
     if root.tag == "configuration":
         section, root = root, ET.Element("cib", {"validate-with": schema})
         root.append(section)
@@ -92,49 +92,65 @@ def _root_position(text: str) -> int:
     return -1
 
 
-def _build(data: bytes, path: str) -> tuple[ET.Element, int]:
-    """The tree, and the offset of its end. The data starts at the root, so it cannot declare entities."""
-    builder, parser = ET.TreeBuilder(), expat.ParserCreate("utf-8")
-    depth = count = end = 0
+def _what_it_is_instead(text: str) -> str:
+    """Tell the user which kind of file was sent in place of a CIB."""
+    for pattern, description in LOOKALIKES:
+        if re.search(pattern, text[:100_000]):
+            return description
+    return Text("It has no <cib> or <configuration> element.")
 
-    def opened(tag: str, attributes: dict[str, str]) -> None:
-        nonlocal depth, count
-        depth, count = depth + 1, count + 1
-        if depth > MAX_DEPTH:
+
+class _TreeParser:
+    """Builds the tree of one root element, within the limits of depth and size. path: for messages."""
+
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._depth = self._element_count = self._end = 0
+        self._builder = ET.TreeBuilder()
+        self._parser = expat.ParserCreate("utf-8")
+        self._parser.StartElementHandler = self._open_element
+        self._parser.EndElementHandler = self._close_element
+        self._parser.CharacterDataHandler = self._builder.data
+
+    def parse(self, data: bytes) -> tuple[ET.Element, int]:
+        """The tree, and the offset of its end. The data starts at the root, so it cannot declare entities."""
+        try:
+            self._parser.Parse(data, True)
+        except _RootEnded:
+            pass
+        except expat.ExpatError as error:
+            raise _malformed(data[self._parser.ErrorByteIndex :], error, self._path) from None
+        return self._builder.close(), self._end
+
+    def _open_element(self, tag: str, attributes: dict[str, str]) -> None:
+        """Add an element, unless it exceeds a limit. Raises BadFile."""
+        self._depth += 1
+        self._element_count += 1
+        if self._depth > MAX_DEPTH:
             raise BadFile(
-                Text("{path} nests elements more than {limit} deep.", path=path, limit=MAX_DEPTH),
+                Text("{path} nests elements more than {limit} deep.", path=self._path, limit=MAX_DEPTH),
                 fix=SAVE,
                 code="cib.too_deep",
             )
-        if count > MAX_ELEMENTS:
+        if self._element_count > MAX_ELEMENTS:
             raise BadFile(
-                Text("{path} has more than {limit} XML elements.", path=path, limit=MAX_ELEMENTS),
+                Text("{path} has more than {limit} XML elements.", path=self._path, limit=MAX_ELEMENTS),
                 fix=Text("Save the configuration without the status: pcs cluster cib --config > cib.xml"),
                 code="cib.too_large",
             )
-        builder.start(tag, attributes)
+        self._builder.start(tag, attributes)
 
-    def closed(tag: str) -> None:
-        nonlocal depth, end
-        builder.end(tag)
-        depth -= 1
-        if not depth:
-            end = parser.CurrentByteIndex - 1
+    def _close_element(self, tag: str) -> None:
+        """End an element, and stop the parser after the root."""
+        self._builder.end(tag)
+        self._depth -= 1
+        if self._depth == 0:
+            self._end = self._parser.CurrentByteIndex - 1
             raise _RootEnded
-
-    parser.StartElementHandler, parser.EndElementHandler = opened, closed
-    parser.CharacterDataHandler = builder.data
-    try:
-        parser.Parse(data, True)
-    except _RootEnded:
-        pass
-    except expat.ExpatError as error:
-        raise _malformed(data[parser.ErrorByteIndex :], error, path) from None
-    return builder.close(), end
 
 
 def _malformed(rest: bytes, error: expat.ExpatError, path: str) -> BadFile:
-    """rest: the data from the error on."""
+    """Turn an error of the XML parser into one that names its likely cause. rest: the data from there on."""
     reason = expat.ErrorString(error.code)
     line = rest.split(b"\n", 1)[0].decode(errors="surrogatepass")
     if reason == expat.errors.XML_ERROR_UNDEFINED_ENTITY or re.match(r"(<!)?(DOCTYPE|ENTITY)", line):

@@ -19,6 +19,7 @@ MARKS = (
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
 DECLARED = re.compile(rb"""<\?xml[^>]{0,100}encoding=["']([\w.-]{1,40})["']""")
+LEGACY_ENCODINGS = ("iso", "cp", "euc", "shift", "gb", "big5", "koi8")
 # What errors="surrogateescape" makes of a byte that is invalid in the encoding.
 UNDECODED = re.compile("[\ud800-\udfff]")
 # In a log of script(1): how a terminal erases a character, and what readline writes after each command.
@@ -27,11 +28,16 @@ AFTER_INPUT = "\x1b[?2004l\r"
 
 
 def decode(data: bytes) -> str:
-    """The text with Unix line ends. Invalid bytes match UNDECODED: they are harmless in a shell prompt."""
+    """Decode a file into text with Unix line ends, and without a terminal's colours and corrections.
+
+    Invalid bytes match UNDECODED: they are harmless in a shell prompt.
+    """
     text = _characters(data)
     if "\b" in text:
         text = _without_erased(text)
-    return re.sub(r"\r+\n?", "\n", without_colours(text.replace(AFTER_INPUT, ""))).replace("\ufeff", "")
+    text = without_colours(text.replace(AFTER_INPUT, ""))
+    text = re.sub(r"\r+\n?", "\n", text)
+    return text.replace("\ufeff", "")
 
 
 def as_utf8(stream: InputStream) -> InputStream:
@@ -43,6 +49,7 @@ def as_utf8(stream: InputStream) -> InputStream:
 
 
 def unknown(path: str, line: int) -> BadFile:
+    """The error for a line with bytes that could not be decoded."""
     return BadFile(
         Text("Line {line} of {path} is neither UTF-8 nor UTF-16.", line=line, path=path),
         fix=Text("Convert the file, e.g.: iconv -f CP949 -t UTF-8"),
@@ -51,22 +58,35 @@ def unknown(path: str, line: int) -> BadFile:
 
 
 def _without_erased(text: str) -> str:
-    kept: list[str] = []
-    for part in ERASE.split(text):
-        kept[-1:] = part
-    return "".join(kept)
+    """Apply the backspaces in a terminal's log: each removes the character before it."""
+    first_part, *parts_after_erase = ERASE.split(text)
+    characters = list(first_part)
+    for part in parts_after_erase:
+        if characters:
+            characters.pop()
+        characters.extend(part)
+    return "".join(characters)
 
 
-def _converted(stream: InputStream, name: str) -> Iterator[bytes]:
-    return (text.encode() for text in codecs.iterdecode(stream.blocks(), name, errors="replace"))
+def _converted(stream: InputStream, encoding: str) -> Iterator[bytes]:
+    """The blocks of a stream, converted from this encoding to UTF-8."""
+    for text in codecs.iterdecode(stream.blocks(), encoding, errors="replace"):
+        yield text.encode()
 
 
 def _wide_encoding(data: bytes) -> str:
-    return next((name for mark, name in MARKS if data.startswith(mark)), "") or _unmarked_utf16(data[:400])
+    """The codec's name if the data is UTF-16 or UTF-32, and otherwise an empty string."""
+    for mark, name in MARKS:
+        if data.startswith(mark):
+            return name
+    return _unmarked_utf16(data[:400])
 
 
 def _characters(data: bytes) -> str:
-    """An XML declaration counts last, because an editor that converts a file leaves it unchanged."""
+    """Decode the data as UTF-16 or UTF-32, as UTF-8, or in the encoding that it declares.
+
+    An XML declaration counts last, because an editor that converts a file leaves it unchanged.
+    """
     if wide := _wide_encoding(data):
         return data.decode(wide, errors="replace")
     with contextlib.suppress(UnicodeDecodeError):
@@ -74,14 +94,19 @@ def _characters(data: bytes) -> str:
     if declared := DECLARED.search(data[:4096]):
         with contextlib.suppress(LookupError, ValueError):
             name = codecs.lookup(declared[1].decode()).name
-            if name.startswith(("iso", "cp", "euc", "shift", "gb", "big5", "koi8")):
+            if name.startswith(LEGACY_ENCODINGS):
                 return data.decode(name)
     return data.decode(errors="surrogateescape")
 
 
 def _unmarked_utf16(start: bytes) -> str:
-    """In UTF-16, every second byte of ASCII text is zero. A log that a crash has padded has both zero."""
-    even, odd = start[::2].count(0), start[1::2].count(0)
-    if max(even, odd) <= len(start) // 4 or min(even, odd) > len(start) // 8:
+    """Recognize UTF-16 without a byte order mark: every second byte of its ASCII text is zero.
+
+    Returns the codec's name, or an empty string.
+    """
+    even_zeros, odd_zeros = start[::2].count(0), start[1::2].count(0)
+    has_many_zeros = max(even_zeros, odd_zeros) > len(start) // 4
+    is_padding = min(even_zeros, odd_zeros) > len(start) // 8  # as a crash leaves it in a log
+    if not has_many_zeros or is_padding:
         return ""
-    return "utf-16-be" if even > odd else "utf-16-le"
+    return "utf-16-be" if even_zeros > odd_zeros else "utf-16-le"

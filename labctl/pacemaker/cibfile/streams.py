@@ -43,6 +43,7 @@ class Budget:
         self._limit = min(FREE_BYTES + MAX_RATIO * size, MAX_EXPANDED)
 
     def require(self, count: int) -> None:
+        """Raise BadFile unless so many more bytes are allowed."""
         if self._used + count > self._limit:
             raise BadFile(
                 Text("{path} expands to more than {limit} MiB.", path=self._name, limit=self._limit >> 20),
@@ -51,6 +52,7 @@ class Budget:
             )
 
     def spend(self, count: int) -> None:
+        """Count bytes against the limit. Raises BadFile."""
         self.require(count)
         self._used += count
 
@@ -62,23 +64,29 @@ class InputStream:
     """
 
     def __init__(self, source: Any, budget: Budget | None = None) -> None:
-        self._blocks = source if not hasattr(source, "read1") else iter(lambda: source.read1(BLOCK), b"")
+        is_file = hasattr(source, "read1")
+        self._blocks = iter(lambda: source.read1(BLOCK), b"") if is_file else source
         self._budget = budget
-        self._buffer, self._start, self._position = b"", 0, 0
+        self._buffer = b""
+        self._start = 0  # of the unread bytes in the buffer
+        self._position = 0  # in the whole stream
         self._damage: Damaged | None = None
         self.last_read = b""
 
     def head(self, size: int) -> bytes:
         """The next bytes, without consuming them; fewer at the end or before a damage."""
-        parts, count = [], len(self._buffer) - self._start
-        while count < size and (block := self._next_block()):
-            parts.append(block)
-            count += len(block)
-        if parts:
-            self._buffer, self._start = b"".join([self._buffer[self._start :], *parts]), 0
+        new_blocks = []
+        available = len(self._buffer) - self._start
+        while available < size and (block := self._next_block()):
+            new_blocks.append(block)
+            available += len(block)
+        if new_blocks:
+            self._buffer = b"".join([self._buffer[self._start :], *new_blocks])
+            self._start = 0
         return self._buffer[self._start : self._start + size]
 
     def read(self, size: int) -> bytes:
+        """Consume up to `size` bytes. Raises Damaged once nothing is left before a damage."""
         if not 0 <= size <= MAX_READ:
             raise Damaged("invalid header")
         data = self.last_read = self.head(size)
@@ -90,8 +98,9 @@ class InputStream:
 
     def read1(self, size: int = BLOCK) -> bytes:
         """As read(), but at most what one read of the source yields."""
-        self.head(1)
-        return self.read(min(size, len(self._buffer) - self._start or 1))
+        self.head(1)  # fills an empty buffer
+        buffered = len(self._buffer) - self._start
+        return self.read(min(size, max(buffered, 1)))  # reading 0 bytes would not report a damage
 
     def blocks(self) -> Iterator[bytes]:
         return iter(self.read1, b"")
@@ -100,6 +109,7 @@ class InputStream:
         return self._position
 
     def seek(self, position: int) -> None:
+        """Skip forwards to a position. Raises Damaged if that lies behind, or beyond the end."""
         if position < self._position:
             raise Damaged("invalid header")
         while position > self._position:
@@ -107,6 +117,7 @@ class InputStream:
                 raise Damaged("unexpected end of data")
 
     def _next_block(self) -> bytes:
+        """The next block of the source; empty at its end, or after an error, which is kept for read()."""
         if self._damage:
             return b""
         try:
@@ -120,13 +131,17 @@ class InputStream:
 
 
 def _zstd_blocks(stream: InputStream) -> Iterator[bytes]:
-    """zstandard's stream_reader() does not notice a truncated frame. Small inputs bound each output."""
+    """Decompress a zstd stream frame by frame, because stream_reader() does not notice a truncated one."""
     frame = None
-    while data := stream.read(1024):
+    while data := stream.read(1024):  # a small input bounds the size of its output
         while data:
-            frame = frame or zstandard.ZstdDecompressor().decompressobj()
+            if frame is None:
+                frame = zstandard.ZstdDecompressor().decompressobj()
             yield frame.decompress(data)
-            data, frame = (frame.unused_data, None) if frame.eof else (b"", frame)
+            data = b""
+            if frame.eof:
+                data = frame.unused_data
+                frame = None
     if frame:
         raise EOFError("the last frame is incomplete")
 
@@ -142,9 +157,16 @@ DECOMPRESSORS: dict[bytes, Callable[[Any], Any]] = {
 def decompressed(stream: InputStream, budget: Budget | None = None) -> InputStream:
     """The stream without its layers of compression, which are recognized by their first bytes."""
     for _ in range(MAX_LAYERS):
-        head = stream.head(6)
-        opener = next((opener for magic, opener in DECOMPRESSORS.items() if head.startswith(magic)), None)
-        if opener is None:
+        decompressor = _decompressor(stream.head(6))
+        if decompressor is None:
             break
-        stream = InputStream(opener(stream), budget)
+        stream = InputStream(decompressor(stream), budget)
     return stream
+
+
+def _decompressor(first_bytes: bytes) -> Callable[[Any], Any] | None:
+    """The decompressor for data that begins with these bytes; None if it is not compressed."""
+    for magic, decompressor in DECOMPRESSORS.items():
+        if first_bytes.startswith(magic):
+            return decompressor
+    return None

@@ -5,29 +5,23 @@ Archives are streamed. Nothing is written under a member's name, and no link is 
 
 from __future__ import annotations
 
-import contextlib
 import os
 import posixpath
 import re
 import stat
-import tarfile
-import tempfile
-import time
-import zipfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
-from typing import IO, Any, BinaryIO
+from typing import BinaryIO
 
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.text import Text
-from labctl.pacemaker.cibfile.streams import BLOCK, DAMAGE, Budget, Damaged, InputStream, decompressed
+from labctl.pacemaker.cibfile import archives
+from labctl.pacemaker.cibfile.streams import Budget, Damaged, InputStream, decompressed
 
 MAX_BYTES = 32 * 2**20  # of a CIB or another file that is read into memory, after decompression
 MAX_MEMBERS = 1_000_000
 MAX_NESTING = 4  # `sos collect` needs 2, and people zip its result
-MAX_NAME = 4096
 STDIN = Path("-")
 
 COMPRESSED = re.compile(r"(\.(gz|bz2|xz|zst))+$", re.IGNORECASE)
@@ -36,7 +30,9 @@ ARCHIVE = re.compile(r"\.(tar(\.\w{1,4})?|tgz|tbz2?|txz|tzst|zip)$", re.IGNORECA
 
 @dataclass(frozen=True)
 class InputFile:
-    """name: the user's path, continued inside archives.
+    """A file or link within an input.
+
+    name: the user's path, continued inside archives.
     stream: the bytes, which may be compressed; valid until the next file. None for a link.
     link: a link's target, in the form of `name`; absolute targets stay as they are.
     path: the file on the host, unless it is in an archive or a pipe.
@@ -66,38 +62,37 @@ class Walk:
         self._count = 0
 
     def __iter__(self) -> Iterator[InputFile]:
-        """Raises BadFile if the input cannot be opened, exceeds a limit, or has a member outside itself."""
+        """Yield the files and links of the input.
+
+        Raises BadFile if the input cannot be opened, exceeds a limit, or has a member outside itself.
+        """
         # Path.is_dir() raises without permission.
         if self.path != STDIN and os.path.isdir(self.path):  # noqa: PTH112
-            yield from self._directory()
-            return
+            yield from self._directory_tree()
+        else:
+            yield from self._named_file()
+
+    def _named_file(self) -> Iterator[InputFile]:
+        """Yield the file that the user has named or, if it is an archive, its members."""
         name = str(self.path)
         with open_file(self.path, name) as file:
             status = os.fstat(file.fileno())
             is_regular = stat.S_ISREG(status.st_mode) and self.path != STDIN
             budget = Budget(name, status.st_size)
-            stored = InputStream(file, None if is_regular else budget)
+            stored = InputStream(file, None if is_regular else budget)  # a pipe may never end
             stream = decompressed(stored, budget)
-            if _is_archive(stream):
-                yield from self._archive(
-                    name, stream, budget, 1, file if is_regular and stream is stored else None
-                )
+            if archives.is_archive(stream):
+                is_seekable = is_regular and stream is stored
+                yield from self._archive(name, stream, budget, 1, file if is_seekable else None)
             else:
                 self.is_single = True
                 yield InputFile(name, status.st_mtime, stream, path=self.path if is_regular else None)
 
-    def _directory(self) -> Iterator[InputFile]:
+    def _directory_tree(self) -> Iterator[InputFile]:
+        """Yield the files and links below the input, and the members of the archives among them."""
         pending = [self.path]
         while pending:
-            directory = pending.pop()
-            try:
-                paths = sorted(directory.iterdir())
-            except OSError as error:
-                if directory == self.path:
-                    raise unreadable(str(directory), error.strerror or "") from None
-                self.unreadable[str(directory)] = error.strerror or ""
-                continue
-            for path in paths:
+            for path in self._entries(pending.pop()):
                 self._count_member()
                 try:
                     status = path.lstat()
@@ -109,18 +104,29 @@ class Walk:
                 if stat.S_ISDIR(status.st_mode):
                     pending.append(path)
                 elif target:
-                    yield InputFile(str(path), status.st_mtime, link=os.path.normpath(directory / target))
+                    yield InputFile(str(path), status.st_mtime, link=os.path.normpath(path.parent / target))
                 elif file:
                     with file:
                         member = InputFile(str(path), status.st_mtime, InputStream(file), path=path)
                         yield from self._file_or_archive(member, Budget(str(path), status.st_size), 0)
 
+    def _entries(self, directory: Path) -> list[Path]:
+        """List a directory. An unreadable one is recorded, or raises BadFile if it is the input itself."""
+        try:
+            return sorted(directory.iterdir())
+        except OSError as error:
+            if directory == self.path:
+                raise unreadable(str(directory), error.strerror or "") from None
+            self.unreadable[str(directory)] = error.strerror or ""
+            return []
+
     def _file_or_archive(self, member: InputFile, budget: Budget, depth: int) -> Iterator[InputFile]:
+        """Yield a file or, if it is named like an archive, its members. depth: the archives around it."""
         if not member.stream or not ARCHIVE.search(member.name):
             yield member
             return
         stream = decompressed(member.stream, budget)
-        if not _is_archive(stream):
+        if not archives.is_archive(stream):
             if not posixpath.basename(member.name).startswith("._"):  # macOS's extended attributes
                 self.damaged[member.name] = "not an archive"
         elif depth == MAX_NESTING:
@@ -135,28 +141,26 @@ class Walk:
     def _archive(
         self, name: str, stream: InputStream, budget: Budget, depth: int, seekable: BinaryIO | None
     ) -> Iterator[InputFile]:
-        is_zip = stream.head(4) == b"PK\x03\x04"
+        """Yield the files and links of an archive. If it is damaged, record that and stop."""
         try:
-            for inner, modified, link, blocks in (
-                _zip_members(stream, budget, seekable) if is_zip else _tar_members(stream, budget)
-            ):
+            for member in archives.members(stream, budget, seekable):
                 self._count_member()
-                if _leaves(inner):
-                    raise unsafe(inner, name)
-                full = f"{name}/{posixpath.normpath(inner)}"
-                if link:
-                    if _leaves(link):
-                        self.outward_links.append(inner)
-                    target = link if link.startswith("/") else f"{name}/{posixpath.normpath(link)}"
-                    yield InputFile(full, modified, link=target)
-                elif blocks:
-                    yield from self._file_or_archive(
-                        InputFile(full, modified, InputStream(blocks)), budget, depth
-                    )
+                if _leaves_archive(member.name):
+                    raise unsafe(member.name, name)
+                full_name = _inside(name, member.name)
+                if member.link:
+                    if _leaves_archive(member.link):
+                        self.outward_links.append(member.name)
+                    target = member.link if member.link.startswith("/") else _inside(name, member.link)
+                    yield InputFile(full_name, member.modified, link=target)
+                elif member.blocks:
+                    file = InputFile(full_name, member.modified, InputStream(member.blocks))
+                    yield from self._file_or_archive(file, budget, depth)
         except Damaged as error:
             self.damaged[name] = str(error)
 
     def _count_member(self) -> None:
+        """Count a file against MAX_MEMBERS. Raises BadFile."""
         self._count += 1
         if self._count > MAX_MEMBERS:
             raise BadFile(
@@ -166,88 +170,18 @@ class Walk:
             )
 
 
-# Name, modification time, link target (relative to the archive's root), and a regular file's content.
-_Member = tuple[str, float, str, Iterator[bytes] | None]
+def _inside(archive: str, member: str) -> str:
+    """The path that continues inside an archive, to name a member."""
+    return f"{archive}/{posixpath.normpath(member)}"
 
 
-def _is_archive(stream: InputStream) -> bool:
-    head = stream.head(262)
-    return head[257:] == b"ustar" or head.startswith(b"PK\x03\x04")
-
-
-@contextlib.contextmanager
-def _as_damage() -> Iterator[None]:
-    try:
-        yield
-    except DAMAGE as error:
-        raise Damaged(str(error)) from None
-
-
-def _tar_members(stream: InputStream, budget: Budget) -> Iterator[_Member]:
-    source: Any = stream
-    with _as_damage(), tarfile.TarFile(fileobj=source) as archive:
-        while member := archive.next():
-            archive.members.clear()  # type: ignore[attr-defined]  # tarfile would keep every header
-            if max(len(member.name), len(member.linkname)) > MAX_NAME or member.size < 0:
-                raise Damaged("invalid header")
-            budget.require(member.size)
-            folder = posixpath.dirname(member.name) if member.issym() else ""
-            link = posixpath.join(folder, member.linkname) if member.linkname else ""
-            is_plain = member.isfile() and not member.issparse()
-            yield member.name, member.mtime, link, _section(stream, member.size) if is_plain else None
-    # tarfile also stops silently at a missing or invalid header.
-    if stream.last_read != bytes(tarfile.BLOCKSIZE):
-        raise Damaged("unexpected end of data")
-    for _ in stream.blocks():  # reaches the compression's checksum
-        pass
-
-
-def _section(stream: InputStream, size: int) -> Iterator[bytes]:
-    while size:
-        block = stream.read1(size)
-        if not block:
-            raise Damaged("unexpected end of data")
-        size -= len(block)
-        yield block
-
-
-def _zip_members(stream: InputStream, budget: Budget, seekable: BinaryIO | None) -> Iterator[_Member]:
-    with contextlib.ExitStack() as stack:
-        file: IO[bytes] = seekable or stack.enter_context(tempfile.TemporaryFile())
-        if not seekable:  # a zip file's index is at its end
-            file.writelines(stream.blocks())
-            file.flush()
-        with _as_damage(), zipfile.ZipFile(file) as archive:
-            for member in archive.infolist():
-                if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-                    raise Damaged("unsupported compression method")  # zipfile cannot limit their output
-                if member.flag_bits & 1:
-                    raise Damaged("encrypted")
-                budget.spend(member.file_size)
-                name, modified = (
-                    member.filename.replace("\\", "/"),
-                    time.mktime((*member.date_time, 0, 0, -1)),
-                )
-                if stat.S_ISLNK(member.external_attr >> 16) and member.file_size <= MAX_NAME:
-                    target = os.fsdecode(archive.read(member))
-                    yield name, modified, posixpath.join(posixpath.dirname(name), target), None
-                else:
-                    blocks = _zip_blocks(partial(archive.open, member))
-                    yield name, modified, "", None if name.endswith("/") else blocks
-
-
-def _zip_blocks(opener: Callable[[], IO[bytes]]) -> Iterator[bytes]:
-    with opener() as file:
-        while block := file.read(BLOCK):
-            yield block
-
-
-def _leaves(name: str) -> bool:
+def _leaves_archive(name: str) -> bool:
+    """Whether a name in an archive is absolute, or leads above the archive's root."""
     return name.startswith("/") or posixpath.normpath(name).split("/")[0] == ".."
 
 
 def content(stream: InputStream, name: str, limit: int = MAX_BYTES) -> bytes:
-    """A small file, decompressed. Raises BadFile."""
+    """Read a small file into memory, decompressed. Raises BadFile."""
     data = bytearray()
     try:
         for block in decompressed(stream, Budget(shown(name), 0)).blocks():
@@ -264,6 +198,7 @@ def content(stream: InputStream, name: str, limit: int = MAX_BYTES) -> bytes:
 
 
 def open_file(path: Path, name: str) -> BinaryIO:
+    """Open a file for reading; `-` is standard input. Raises BadFile."""
     try:
         return os.fdopen(0, "rb", closefd=False) if path == STDIN else path.open("rb")
     except OSError as error:
@@ -271,8 +206,9 @@ def open_file(path: Path, name: str) -> BinaryIO:
 
 
 def require_stdin_once(*files: Path | str | None) -> None:
-    """files: all inputs of a command. Raises UsageError."""
-    if sum(Path(file) == STDIN for file in files if file) > 1:
+    """Raise UsageError if more than one of a command's inputs is standard input."""
+    paths = [Path(file) for file in files if file]
+    if paths.count(STDIN) > 1:
         raise UsageError(
             Text("Only one input can be read from standard input."),
             fix=Text("Save the others in files."),
@@ -285,7 +221,7 @@ def plain_name(name: str) -> str:
 
 
 def shown(name: str) -> str:
-    """A name for a message: an archive may put control characters or invalid bytes into it."""
+    """Escape the control characters and invalid bytes that a name may have, for use in a message."""
     return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in name)
 
 

@@ -19,7 +19,6 @@ import socket
 import subprocess
 import sys
 import traceback
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
@@ -51,6 +50,7 @@ style = plain
 cache = {0}/cache
 crm_dtd_dir = {1}
 """
+PCS_ERROR = re.compile(r"(?m)^Error: (?!Errors have occurred)(.*)")
 # crmsh continues after some errors, e.g. without a member of a group. It also reports each blocked program.
 CRM_ERROR = re.compile(r"(?m)^\S*ERROR\S*: (?!(?:[0-9]+: )?\S+ exited with)(?:[0-9]+: )?(.*)")
 
@@ -60,58 +60,73 @@ plain_run = subprocess.run
 
 
 class RestrictedPopen(subprocess.Popen):  # type: ignore[type-arg]
+    """Replaces subprocess.Popen for the tool: it never uses a shell, and starts only what is permitted."""
+
     def __init__(self, args: Any, *rest: Any, **options: Any) -> None:
-        environment = {**os.environ, **(options.get("env") or {}), "PATH": os.environ["PATH"]}
         words = shlex.split(args) if isinstance(args, str) else list(args)
-        super().__init__(permitted(words), *rest, **{**options, "shell": False, "env": environment})
+        tool_variables = options.get("env") or {}
+        options["env"] = {**os.environ, **tool_variables, "PATH": os.environ["PATH"]}
+        options["shell"] = False
+        super().__init__(permitted(words), *rest, **options)
 
 
 def run_without_shell(args: Any, **options: Any) -> Any:
-    """crmsh 5 passes its commands to a shell that it starts itself."""
+    """Replace subprocess.run(): crmsh 5 starts /bin/sh itself, with the command after -c or as its input."""
     if args[:1] == ["/bin/sh"]:
         args = args[2] if len(args) > 2 else options.pop("input").decode()
     return plain_run(args, **options)
 
 
 def permitted(words: list[str]) -> list[str]:
-    program, is_pcs = Path(words[0]).name, sys.argv[0].endswith("pcs")
-    if words[1:2] == ["--show-metadata"] and is_pcs:
-        return ["cat", str(metadata(words[2]))]
+    """The command to run in place of one that the tool wants: the same, a harmless substitute, or `false`."""
+    program, arguments = Path(words[0]).name, words[1:]
+    is_pcs = sys.argv[0].endswith("pcs")
+    if arguments[:1] == ["--show-metadata"] and is_pcs:
+        return ["cat", str(metadata_file(arguments[1]))]
     if words[:2] == ["sed", "-r"] and len(words) == 3:  # crmsh's modgroup
         return ["sed", "--sandbox", "-r", "-e", words[2]]
-    if program == "cibadmin" and words[1:] in (["-Q"], ["-Ql"]) and not is_pcs:
+    if program == "cibadmin" and arguments in (["-Q"], ["-Ql"]) and not is_pcs:
         return ["cat", str(CIB)]  # without validation: the caller finds a schema that fits
     if program == "crm_verify":
         return ["true"]
     if "--validate" in words:
         return ["echo", VALID]
-    if not PROGRAMS.fullmatch(program) or any(map(RUNS_AGENT.match, words)):
+    if not PROGRAMS.fullmatch(program) or any(RUNS_AGENT.match(word) for word in words):
         return ["false"]
-    return [shutil.which(program) or shutil.which(words[0]) or "false", *words[1:]]
+    path = shutil.which(program) or shutil.which(words[0]) or "false"
+    return [path, *arguments]
 
 
-def metadata(agent: str) -> Path:
+def metadata_file(agent: str) -> Path:
+    """Save an agent's metadata in a file, once. An agent that is not installed gets a substitute."""
     path = CIB.with_name("agent-" + re.sub(r"[^\w:.-]", "_", agent)[:200])
-    if not path.exists():
-        text = output_of("crm_resource", "--show-metadata", agent) if AGENT.fullmatch(agent) else ""
-        if not text and agent.startswith("ocf:"):
+    if path.exists():
+        return path
+    text = output_of("crm_resource", "--show-metadata", agent) if AGENT.fullmatch(agent) else ""
+    if not text:
+        is_unit = agent.startswith(("systemd:", "service:"))
+        text = METADATA.format(UNIT_ACTIONS if is_unit else "")
+        if agent.startswith("ocf:"):
             with MISSING.open("a") as file:
                 print(agent, file=file)
-        path.write_text(text or METADATA.format(UNIT_ACTIONS * agent.startswith(("systemd:", "service:"))))
+    path.write_text(text)
     return path
 
 
 def output_of(*words: str) -> str:
+    """Run a program without the tool's restrictions. Returns its output, or nothing if it fails."""
     with UnrestrictedPopen(words, stdout=subprocess.PIPE, text=True) as process:
-        text = process.communicate()[0]
+        text, _ = process.communicate()
     return "" if process.returncode else text
 
 
 def unresolved(*_: Any, **__: Any) -> Any:
+    """Replace name resolution: no name is known."""
     raise socket.gaierror
 
 
 def new_output() -> str:
+    """Take what the tool has printed since the last call."""
     sys.stdout.flush()
     sys.stderr.flush()
     text = OUTPUT.read_text(errors="replace")
@@ -119,59 +134,124 @@ def new_output() -> str:
     return text
 
 
-def start_pcs() -> Callable[[Step], str]:
+class PcsTool:
     """pcs keeps state in its modules, so each command runs in a fork of the process that imported them."""
-    program = shutil.which("pcs") or "pcs"
 
-    def call(arguments: list[str]) -> int:
-        sys.argv = [program, *arguments]
-        try:
-            runpy.run_path(program, run_name="__main__")
-        except SystemExit as end:
-            return int(bool(end.code))
-        return 0
+    def __init__(self) -> None:
+        self._program = shutil.which("pcs") or "pcs"
+        self._call(["--version"])
+        is_old = re.search(r"(?m)^0\.1[01]\.", new_output())
+        self._spelling = "old" if is_old else "new"
 
-    call(["--version"])
-    spelling = "old" if re.search(r"(?m)^0\.1[01]\.", new_output()) else "new"
-
-    def apply(step: Step) -> str:
+    def apply(self, step: Step) -> str:
+        """Copy a file or run a command. Returns the error message, which is empty on success."""
         if "copy" in step:
-            Path(step["copy"][1]).write_bytes(Path(step["copy"][0]).read_bytes())
+            source, target = step["copy"]
+            Path(target).write_bytes(Path(source).read_bytes())
             return ""
-        if not (child := os.fork()):
+        has_succeeded = self._call_in_fork(step[self._spelling])
+        output = new_output()
+        if has_succeeded:
+            return ""
+        if errors := PCS_ERROR.findall(output):
+            return "; ".join(errors)
+        lines = output.strip().splitlines()
+        return lines[0] if lines else "failed"
+
+    def _call_in_fork(self, arguments: list[str]) -> bool:
+        """Run pcs in a child process. Returns whether it has succeeded."""
+        child = os.fork()
+        if child == 0:
             code = 1
             try:
-                code = call(with_provider(step[spelling]))
+                code = self._call(with_provider(arguments))
             except Exception as error:  # noqa: BLE001 (pcs crashes on some arguments)
                 sys.stderr.write(f"Error: {error!r}\n")
             finally:
                 sys.stdout.flush()
                 os._exit(code)
-        status, text = os.waitpid(child, 0)[1], new_output()
-        errors = re.findall(r"(?m)^Error: (?!Errors have occurred)(.*)", text)
-        return "; ".join(errors or text.strip().splitlines()[:1] or ["failed"]) if status else ""
+        _, status = os.waitpid(child, 0)
+        return status == 0
 
-    return apply
+    def _call(self, arguments: list[str]) -> int:
+        """Run pcs in this process. Returns 1 if it has failed, and otherwise 0."""
+        sys.argv = [self._program, *arguments]
+        try:
+            runpy.run_path(self._program, run_name="__main__")
+        except SystemExit as end:
+            return 1 if end.code else 0
+        return 0
 
 
 def with_provider(arguments: list[str]) -> list[str]:
-    """pcs completes only the names of installed agents."""
-    at = arguments.index("--") + 4
-    if arguments[at - 3 : at - 1] == ["resource", "create"] and ":" not in "".join(
-        arguments[at : at + 1] or ":"
-    ):
-        agents = sorted(Path("/usr/lib/ocf/resource.d").glob("*/*"))
-        found = (
-            f"ocf:{path.parent.name}:{path.name}"
-            for path in agents
-            if path.name.lower() == arguments[at].lower()
-        )
-        arguments[at] = next(found, f"ocf:heartbeat:{arguments[at]}")
-    return arguments
+    """Complete the agent in `OPTIONS -- resource create NAME AGENT …`; pcs can only if it is installed."""
+    start = arguments.index("--") + 1
+    options, words = arguments[:start], arguments[start:]
+    if words[:2] == ["resource", "create"] and len(words) > 3 and ":" not in words[3]:
+        words[3] = full_agent_name(words[3])
+    return options + words
 
 
-def start_crm() -> Callable[[Step], str]:
-    """`crm` itself would fail on its read-only log, and from 4.5 on refuses users outside of haclient."""
+def full_agent_name(name: str) -> str:
+    """The installed OCF agent of this name, in any case, or else one of the provider heartbeat."""
+    for path in sorted(Path("/usr/lib/ocf/resource.d").glob("*/*")):
+        if path.name.lower() == name.lower():
+            return f"ocf:{path.parent.name}:{path.name}"
+    return f"ocf:heartbeat:{name}"
+
+
+class CrmTool:
+    """Drives crmsh through its modules.
+
+    `crm` itself would fail on its read-only log, and from 4.5 on refuses users outside of haclient.
+    """
+
+    def __init__(self) -> None:
+        set_up_crmsh()
+        root = importlib.import_module("crmsh.ui_root").Root()
+        self._context = importlib.import_module("crmsh.ui_context").Context(root)
+        if error := self.apply({"run": ["configure", "refresh"]}):
+            raise RuntimeError(error)
+
+    def apply(self, step: Step) -> str:
+        """Load statements or run a command. Returns the error message, which is empty on success."""
+        if "load" in step:
+            Path("statements").write_text("\n".join(step["load"]))
+            level, command = "configure", "load update statements"
+        else:
+            level, command = step["run"]
+        has_run = self._context.run(level) and self._context.run(command)
+        output = new_output()
+        has_succeeded = has_run and not CRM_ERROR.search(output) and self._finish(level)
+        output += new_output()
+        if errors := CRM_ERROR.findall(output):
+            return "; ".join(errors[:5])
+        if has_succeeded:
+            return ""
+        return output.strip() or "failed"
+
+    def _finish(self, level: str) -> bool:
+        """Leave a level, so that the file and crmsh's copy of it agree. Returns whether that has worked."""
+        if level == "configure":
+            return self._save() and bool(self._context.run("up"))
+        # The other levels change the file through Pacemaker's programs.
+        return bool(self._context.run("up") and self._context.run("configure refresh"))
+
+    def _save(self) -> bool:
+        """Write crmsh's copy to the CIB file. `commit` would ask the agents, and a running cluster."""
+        Path("saved.xml").unlink(missing_ok=True)
+        if not self._context.run("save xml saved.xml"):
+            return False
+        root = ET.parse("saved.xml").getroot()  # noqa: S314 (crmsh's output)
+        root[:] = [*root.iterfind("configuration"), ET.Element("status")]
+        for block in root.iter("cluster_property_set"):
+            block[:] = [pair for pair in block if pair.get("name") not in OLD_NOTES]
+        CIB.write_bytes(ET.tostring(root))
+        return bool(self._context.run("refresh"))
+
+
+def set_up_crmsh() -> None:
+    """Make crmsh write only into the working directory, and accept any user."""
     schemas = os.environ.get("PCMK_schema_directory", "/usr/share/pacemaker")  # noqa: SIM112
     Path("crm.conf").write_text(CRM_CONF.format(Path.cwd(), schemas))
     os.environ["CRM_CONFIG_FILE"] = "crm.conf"
@@ -181,59 +261,40 @@ def start_crm() -> Callable[[Step], str]:
         log.setup_logging(only_help=True)
     importlib.import_module("crmsh.main").envsetup()
     vars(importlib.import_module("crmsh.utils"))["check_user_access"] = lambda _: None
-    context = importlib.import_module("crmsh.ui_context").Context(
-        importlib.import_module("crmsh.ui_root").Root()
-    )
-
-    def save() -> bool:
-        """`commit` would ask the agents, and a running cluster."""
-        Path("saved.xml").unlink(missing_ok=True)
-        if not context.run("save xml saved.xml"):
-            return False
-        root = ET.parse("saved.xml").getroot()  # noqa: S314 (crmsh's output)
-        root[:] = [*root.iterfind("configuration"), ET.Element("status")]
-        for block in root.iter("cluster_property_set"):
-            block[:] = [pair for pair in block if pair.get("name") not in OLD_NOTES]
-        CIB.write_bytes(ET.tostring(root))
-        return bool(context.run("refresh"))
-
-    def apply(step: Step) -> str:
-        Path("statements").write_text("\n".join(step.get("load", ())))
-        level, command = step.get("run", ("configure", "load update statements"))
-        is_done = context.run(level) and context.run(command)
-        text = new_output()
-        is_done = (
-            is_done and not CRM_ERROR.search(text) and (level != "configure" or save()) and context.run("up")
-        )
-        if is_done and level != "configure":  # drops crmsh's copy, which lacks what other programs change
-            is_done = context.run("configure refresh")
-        text += new_output()
-        return "; ".join(CRM_ERROR.findall(text)[:5]) or ("" if is_done else text.strip() or "failed")
-
-    if error := apply({"run": ["configure", "refresh"]}):
-        raise RuntimeError(error)
-    return apply
 
 
-def convert(tool: str, request: dict[str, Any]) -> dict[str, Any]:
-    root = ET.fromstring(output_of("cibadmin", "--empty", request["schema"]))  # noqa: S314
-    for name, number in request["nodes"].items():
-        ET.SubElement(next(root.iter("nodes")), "node", id=number, uname=name)
+def create_cib(schema: str, nodes: dict[str, str]) -> None:
+    """Write a CIB that has only these nodes, and point Pacemaker's programs to it."""
+    root = ET.fromstring(output_of("cibadmin", "--empty", schema))  # noqa: S314
+    section = next(root.iter("nodes"))
+    for name, number in nodes.items():
+        ET.SubElement(section, "node", id=number, uname=name)
     CIB.write_bytes(ET.tostring(root))
-    MISSING.touch()
     os.environ["CIB_file"] = str(CIB)  # noqa: SIM112
+
+
+def restrict_this_process() -> None:
+    """Take the shell, name resolution and most programs away from the tool, which runs in this process."""
     vars(subprocess).update(Popen=RestrictedPopen, run=run_without_shell)
-    vars(os)["system"] = lambda _: 256
+    vars(os)["system"] = lambda _: 256  # the wait status of exit code 1
     vars(socket).update(getaddrinfo=unresolved, gethostbyname=unresolved)
-    apply = start_pcs() if tool == "pcs" else start_crm()
+
+
+def convert(tool_name: str, request: dict[str, Any]) -> dict[str, Any]:
+    """Apply the steps of a request. The answer has the resulting files, or the first step that fails."""
+    create_cib(request["schema"], request["nodes"])
+    MISSING.touch()
+    restrict_this_process()
+    tool = PcsTool() if tool_name == "pcs" else CrmTool()
     for number, step in enumerate(request["steps"]):
-        if error := apply(step):
+        if error := tool.apply(step):
             return {"step": number, "error": error}
     conf = CONF.read_text() if CONF.exists() else ""
     return {"cib": CIB.read_text(), "corosync_conf": conf, "missing": MISSING.read_text().split()}
 
 
 def main() -> int:
+    """Answer the request on standard input. What the tool prints is diverted into the file OUTPUT."""
     with os.fdopen(os.dup(1), "w") as answer, os.fdopen(os.dup(2), "w") as errors, OUTPUT.open("a") as output:
         os.dup2(output.fileno(), 1)
         os.dup2(output.fileno(), 2)

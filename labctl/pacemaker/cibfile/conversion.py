@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from labctl.base.errors import CommandFailed
 from labctl.base.text import Text, without_colours
@@ -31,22 +31,34 @@ FAILED_THEN = Text("not applied, because the session shows that it failed.")
 
 @dataclass(frozen=True)
 class ConversionStep:
-    """later_lines: those of the further statements that it loads."""
+    """One action of the converter, and the line that it comes from.
+
+    later_lines: those of the further statements that it loads.
+    """
 
     line: InputLine
     action: dict[str, list[str]]
     later_lines: list[InputLine] = field(default_factory=list)
 
     def line_of(self, error: str) -> InputLine:
-        """crmsh quotes the statement that it rejects, or begins with its id."""
-        statements = (statement.split()[:2] for statement in self.action.get("load", ()))
-        for line, words in zip([self.line, *self.later_lines], statements, strict=False):
-            if re.search(rf"'{re.escape(' '.join(words))}[ ']|^{re.escape(words[-1])}[ :]", error):
+        """The line that an error of this step is about."""
+        statements = self.action.get("load", ())
+        for line, statement in zip([self.line, *self.later_lines], statements, strict=False):
+            if _is_about(error, statement):
                 return line
         return self.line
 
 
+def _is_about(error: str, statement: str) -> bool:
+    """Whether an error of crmsh quotes the statement's keyword and id, or begins with the id."""
+    first_words = statement.split()[:2]
+    start, name = " ".join(first_words), first_words[-1]
+    is_quoted = f"'{start} " in error or f"'{start}'" in error
+    return is_quoted or error.startswith((f"{name} ", f"{name}:"))
+
+
 def is_available(runner: CommandRunner, tool: str) -> bool:
+    """Whether the program is on the sandbox's PATH."""
     return runner.run(["sh", "-c", 'command -v "$1"', "sh", tool], timeout=SECONDS, check=False).ok
 
 
@@ -57,30 +69,46 @@ def convert(
     report: LineReport,
     nodes: Mapping[str, str],
 ) -> tuple[CibFile, list[str]]:
-    """The result, and the agents that pcs has not found. Raises BadFile and CommandFailed."""
-    if len(steps) > MAX_STEPS:
-        raise shell.too_many(report.name, MAX_STEPS)
-    for step in steps:
-        if any(encoding.UNDECODED.search(word) for words in step.action.values() for word in words):
-            raise encoding.unknown(report.name, step.line.number)
-    script = scripts.source("convert_text.py")
-    request = {"schema": ASSUMED_SCHEMA, "nodes": nodes, "steps": [step.action for step in steps]}
-    result = runner.run(
-        ["sh", "-c", START, "sh", tool, script],
-        stdin=json.dumps(request),
-        timeout=SECONDS + STEP_SECONDS * len(steps),
-        check=False,
-    )
-    if not result.ok:
-        raise CommandFailed(
-            Text("{tool} failed.", tool=tool), details=replace(result, argv=(tool,)).describe()
-        )
-    answer = json.loads(result.stdout)
+    """Let pcs or crm apply the steps to an empty CIB that has these nodes.
+
+    Returns the result, and the agents that pcs has not found. Raises BadFile and CommandFailed.
+    """
+    _check_steps(steps, report.name)
+    answer = _run_converter(runner, tool, steps, nodes)
     if "error" in answer:
         error = without_colours(answer["error"])
-        report.refuse(steps[answer["step"]].line_of(error), f"{tool}: {shown(error[:600])}")
+        failed_step = steps[answer["step"]]
+        report.refuse(failed_step.line_of(error), f"{tool}: {shown(error[:600])}")
         report.require_complete("cib.pcs_syntax" if tool == "pcs" else "cib.crm_syntax")
     root = parse(answer["cib"].encode(), report.name).root
     for attribute in ("crm_feature_set", "cib-last-written"):  # they describe the converter
         root.attrib.pop(attribute, None)
     return CibFile(root, answer["corosync_conf"], tuple(report.notes())), answer["missing"]
+
+
+def _check_steps(steps: Sequence[ConversionStep], name: str) -> None:
+    """Raise BadFile if there are too many steps, or if one has bytes of an unknown encoding."""
+    if len(steps) > MAX_STEPS:
+        raise shell.too_many(name, MAX_STEPS)
+    for step in steps:
+        for words in step.action.values():
+            if encoding.UNDECODED.search("".join(words)):
+                raise encoding.unknown(name, step.line.number)
+
+
+def _run_converter(
+    runner: CommandRunner, tool: str, steps: Sequence[ConversionStep], nodes: Mapping[str, str]
+) -> dict[str, Any]:
+    """Send the steps to convert_text.py in the sandbox, and return its answer. Raises CommandFailed."""
+    request = {"schema": ASSUMED_SCHEMA, "nodes": nodes, "steps": [step.action for step in steps]}
+    result = runner.run(
+        ["sh", "-c", START, "sh", tool, scripts.source("convert_text.py")],
+        stdin=json.dumps(request),
+        timeout=SECONDS + STEP_SECONDS * len(steps),
+        check=False,
+    )
+    if not result.ok:
+        details = replace(result, argv=(tool,)).describe()
+        raise CommandFailed(Text("{tool} failed.", tool=tool), details=details)
+    answer: dict[str, Any] = json.loads(result.stdout)
+    return answer

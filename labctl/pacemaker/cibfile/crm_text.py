@@ -5,65 +5,28 @@ from __future__ import annotations
 import itertools
 import re
 import shlex
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 
 from labctl.base.text import Text
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cibfile import CibFile, conversion, shell, transcript
+from labctl.pacemaker.cibfile import CibFile, conversion, crm_syntax, foreign, shell, transcript
 from labctl.pacemaker.cibfile.conversion import FAILED_THEN, OTHER_FILE, UNSUPPORTED, ConversionStep
-from labctl.pacemaker.cibfile.shell import ShellCommand
+from labctl.pacemaker.cibfile.crm_syntax import NODE_STATES, STATEMENT, is_statement
+from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
 from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
 
-# The first words of crmsh's statements (crmsh/parse.py, parser_for).
-STATEMENT = re.compile(
-    "(?:node|primitive|group|clone|ms|master|rsc_template|bundle|location|coll?ocation|order|rsc_ticket|monitor"
-    r"|property|rsc_defaults|op_defaults|fencing[-_]topology|tag|user|role|acl_target|acl_group|xml|alert)\s"
-)
-TYPICAL = re.compile(r"(?:^\s*|\bconf(?:igure)? +)(?:primitive\s+\S+\s|rsc_template \S+\s|property .*=)")
-REPEATABLE = ("property", "rsc_defaults", "op_defaults", "monitor")
-# The commands of each level (crmsh/ui_*.py) that are applied, and those that change no configuration.
-CHANGING = {
-    "configure": "modgroup|delete|rm|rename|set|erase",
-    "resource": "start|stop|promote|demote|manage|unmanage|maintenance|move|migrate|ban|clear|unmove"
-    "|unmigrate|unban|param|meta|utilization",
-    "node": "attribute|utilization",
-}
-# These ask a running cluster for its nodes, and do nothing without one.
-NODE_STATES = {
-    "standby": "standby on",
-    "online": "standby off",
-    "maintenance": "maintenance on",
-    "ready": "maintenance off",
-}
-HARMLESS = {
-    "": "status|verify|report|help",
-    "configure": "show|verify|commit|save|graph|ptest|simulate|get[-_]property|validate[-_]all"
-    "|ra|history|upgrade",
-    "resource": "status|show|list|cleanup|refresh|reprobe|restart|failcount|locate|scores"
-    "|constraints|operations",
-    "node": "status|show|list|fence|clearstate|server",
-    "cluster": "status|start|stop|restart|enable|disable|health|wait_for_startup",
-    "corosync": "status|show|get|diff|log|reload",
-    "cib": "list|diff|use",
-    "ra": ".*",
-    "history": ".*",
-    "options": ".*",
-}
-NODE_COMMANDS = "|".join([CHANGING["node"], *NODE_STATES])
-LEAVING = ("up", "end", "cd", "back", "quit", "exit", "bye")
-BARE_COMMAND = re.compile(
-    r"(?!cd [^.]|exit \S|rm |set [-+])(?:configure|resource|node|cib|show|verify|commit|edit|load|filter|"
-    rf"refresh|{'|'.join([*LEAVING, *CHANGING.values(), *NODE_STATES])})(?: |$)"
-)
-SHELL_CALL = re.compile(rf"(?:.*[;&|])?\s*(?:do |then )?{transcript.CALL}")
-FRAGMENT = re.compile(r"\s*(?:params|op|meta|rule|attributes|utilization|operations)\s|\s+[\w-]+=")
-CRM_OPTIONS = ("-F", "--force", "-w", "--wait", "-d", "--debug", "-n", "--no")
+TOP_LEVEL = ""
+STANDARD_INPUT = "-"
 
 
 def is_crm_text(text: str) -> bool:
-    lines = transcript.lines(text, LineReport(""))
-    return any(TYPICAL.search(part.text) for line in lines for part in (line, *line.document))
+    """Whether the text, or a here-document in it, has a statement that only crmsh knows."""
+    for line in transcript.lines(text, LineReport("")):
+        if any(crm_syntax.TYPICAL.search(part.text) for part in (line, *line.document)):
+            return True
+    return False
 
 
 class CrmSession:
@@ -75,125 +38,167 @@ class CrmSession:
     def __init__(self, text: str, name: str) -> None:
         self.report = LineReport(name)
         self.steps: list[ConversionStep] = []
-        self._level, self._changes = "configure", 0
-        self._batch: ConversionStep | None = None
-        self._files: dict[str, Sequence[InputLine]] = {}
-        self._shadows: dict[str, InputLine] = {}
-        lines = transcript.lines(text, self.report)
-        commands = iter(shell.commands([line for line in lines if not _is_for_crmsh(line)], name))
-        command = next(commands, None)
-        # In a listing, an unknown line is a misprint. Elsewhere it is output, or a command for the shell.
-        is_listing = not any(line.prompt or line.document or SHELL_CALL.match(line.text) for line in lines)
-        for line in lines:
-            if line.prompt or line.document or SHELL_CALL.match(line.text):
-                is_listing = False
-            elif STATEMENT.match(line.text.lstrip()):
-                is_listing = True
-            if _is_for_crmsh(line):
-                self._read(line)
-            elif is_listing and not (shell.MESSAGE.match(line.text) or line.text.startswith("```")):
-                self._load(line, line.text)
-            while command and command.line.number <= line.number:
-                self._run(command)
-                command = next(commands, None)
-        for line in self._shadows.values():
+        self._level = "configure"  # of the lines without a prompt
+        self._change_count = 0
+        self._batch: ConversionStep | None = None  # the step that further statements can join
+        self._files: dict[str, Sequence[InputLine]] = {}  # those that the text writes or shows
+        self._uncommitted_shadows: dict[str, InputLine] = {}
+
+        self._read_lines(transcript.lines(text, self.report))
+        for line in self._uncommitted_shadows.values():
             self.report.refuse(line, Text("This shadow CIB is never committed."))
         self.report.require_complete()
 
     def converted(self, runner: CommandRunner) -> CibFile:
-        """Raises BadFile for the text, and CommandFailed if crmsh does not run."""
-        return replace(conversion.convert(runner, "crm", self.steps, self.report, {})[0], syntax="crmsh")
+        """Let crmsh apply the steps. Raises BadFile for the text, and CommandFailed if crmsh does not run."""
+        cib, _ = conversion.convert(runner, "crm", self.steps, self.report, nodes={})
+        return replace(cib, syntax="crmsh")
 
-    def _run(self, command: ShellCommand) -> None:
-        line, (program, *arguments) = command.line, command.words
-        words = list(itertools.dropwhile(CRM_OPTIONS.__contains__, arguments))
+    def _read_lines(self, lines: Sequence[InputLine]) -> None:
+        """Read crmsh's lines and the shell's commands, in the order of the text."""
+        shell_lines = [line for line in lines if not crm_syntax.is_for_crmsh(line)]
+        pending_commands = deque(shell.commands(shell_lines, self.report.name))
+        # In a listing, an unknown line is a misprint. Elsewhere it is output, or a command for the shell.
+        is_in_listing = not any(crm_syntax.is_typed(line) for line in lines)
+        for line in lines:
+            if crm_syntax.is_typed(line):
+                is_in_listing = False
+            elif is_statement(line.text):
+                is_in_listing = True
+
+            is_decoration = foreign.MESSAGE.match(line.text) or line.text.startswith("```")
+            if crm_syntax.is_for_crmsh(line):
+                self._read_crmsh_line(line)
+            elif is_in_listing and not is_decoration:
+                self._load_statement(line, line.text)
+            while pending_commands and pending_commands[0].line.number <= line.number:
+                self._read_shell_command(pending_commands.popleft())
+
+    def _read_shell_command(self, command: ShellCommand) -> None:
+        """Handle a call of crm, remember a file with statements, or check a command of another program."""
+        line, program = command.line, command.words[0]
+        writes_file = program == "cat" and line.document and command.output
+        shows_file = program in ("cat", "vi", "vim") and line.prompt and STATEMENT.match(line.following)
         if program == "crm":
-            if words[-2:] == ["-f", "-"]:
-                del words[-2:]
-            before = self._changes
-            self._files["-"] = line.document
-            level = self._command(line, "", shlex.join(words))
-            if level is not None:
-                self._level = level
-                for inner in line.document:
-                    self._read(inner)
-                if command.obstacle or ("|" in line.text and not line.document):
-                    self.report.refuse(line, command.obstacle or OTHER_FILE)
-            elif command.obstacle and before != self._changes:
-                self.report.refuse(line, command.obstacle)
-        elif program == "cat" and line.document and command.output and not command.obstacle:
+            self._read_call(command)
+        elif writes_file and not command.obstacle:
             self._files[command.output] = line.document
-        elif any(STATEMENT.match(inner.text.lstrip()) for inner in line.document):
-            if not SHELL_CALL.match(line.text):
+        elif any(is_statement(inner.text) for inner in line.document):
+            if not crm_syntax.SHELL_CALL.match(line.text):
                 self.report.refuse(line, command.obstacle or UNSUPPORTED)
-        elif program in ("cat", "vi", "vim") and line.prompt and STATEMENT.match(line.following):
-            self._files[command.words[-1]] = ()  # the session shows its statements
+        elif shows_file:
+            self._files[command.words[-1]] = ()  # its statements are read where the session shows them
         else:
-            shell.check_foreign(command, self.report)
+            foreign.check(command, self.report)
 
-    def _read(self, line: InputLine) -> None:
+    def _read_call(self, command: ShellCommand) -> None:
+        """Handle `crm COMMAND`, or `crm [LEVEL]` with its commands in a here-document."""
+        line = command.line
+        words = list(itertools.dropwhile(lambda word: word in crm_syntax.CRM_OPTIONS, command.words[1:]))
+        if words[-2:] == ["-f", STANDARD_INPUT]:
+            words = words[:-2]
+        self._files[STANDARD_INPUT] = line.document
+
+        changes_before = self._change_count
+        entered_level = self._run(line, TOP_LEVEL, shlex.join(words))
+        if entered_level is None:
+            if command.obstacle and self._change_count > changes_before:
+                self.report.refuse(line, command.obstacle)
+            return
+
+        self._level = entered_level
+        for inner in line.document:
+            self._read_crmsh_line(inner)
+        if command.obstacle:
+            self.report.refuse(line, command.obstacle)
+        elif "|" in line.text and not line.document:
+            self.report.refuse(line, OTHER_FILE)
+
+    def _read_crmsh_line(self, line: InputLine) -> None:
+        """Run a line of crmsh's input, and remember the level that it enters."""
         text = line.text.strip()
-        level = line.level if line.prompt else self._level
-        if not line.prompt and re.match(rf"(?:configure|resource|cib|node (?:{NODE_COMMANDS}))(?: |$)", text):
-            level = ""
-        elif not line.prompt and STATEMENT.match(text):
+        if text.startswith("#"):
+            return
+        if line.prompt:
+            level = line.level
+        elif crm_syntax.LEVEL_COMMAND.match(text):
+            level = TOP_LEVEL
+        elif is_statement(text):
             level = "configure"
-        if not text.startswith("#") and (entered := self._command(line, level, text)) is not None:
-            self._level = entered
+        else:
+            level = self._level
+        entered_level = self._run(line, level, text)
+        if entered_level is not None:
+            self._level = entered_level
 
-    def _command(self, line: InputLine, level: str, text: str) -> str | None:
-        """Returns the level that it enters."""
-        verb, rest = [*text.split(None, 1), "", ""][:2]
-        levels = [name for name in HARMLESS if name.startswith(verb)]
-        if not verb or verb in LEAVING:
-            return "" if verb else level
-        if (not level or verb == "cib") and len(levels) == 1:
-            return self._command(line, levels[0], rest)
-        if re.fullmatch(f"help|ls|--help|--version|{HARMLESS.get(level, '')}", verb) or (verb, level) == (
-            "commit",
-            "",
-        ):
+    def _run(self, line: InputLine, level: str, text: str) -> str | None:
+        """Follow a command through crmsh's levels, and apply it.
+
+        If the command only changes the level, returns the new one.
+        """
+        verb, arguments = _split_verb(text)
+        if not verb:
+            return level
+        if verb in crm_syntax.LEAVING:
+            return TOP_LEVEL
+        sublevel = crm_syntax.level_named(verb)
+        if sublevel and (level == TOP_LEVEL or verb == "cib"):
+            return self._run(line, sublevel, arguments)
+        self._apply(line, level, text)
+        return None
+
+    def _apply(self, line: InputLine, level: str, text: str) -> None:
+        """Add the step for a command of this level, skip it, or refuse its line."""
+        verb, arguments = _split_verb(text)
+        if crm_syntax.is_harmless(level, verb):
             self._batch = None
-        elif line.has_failed and not STATEMENT.match(text):
+        elif line.has_failed and not is_statement(text):
             self.report.note(line, FAILED_THEN)
-        elif level == "configure" and STATEMENT.match(text):
-            self._load(line, text)
+        elif level == "configure" and is_statement(text):
+            self._load_statement(line, text)
         elif level == "configure" and verb == "load":
-            self._load_file(line, rest)
+            self._load_file(line, arguments)
         elif level == "cib" and verb == "new":
-            self._shadows[rest] = line
+            self._uncommitted_shadows[arguments] = line
         elif level == "cib" and verb == "commit":
-            self._shadows.pop(rest or next(reversed(self._shadows), ""), None)
-        elif level == "node" and verb in NODE_STATES and re.fullmatch(r"\w\S*( forever)?", rest):
-            self._command(line, level, f"attribute {rest.split()[0]} set {NODE_STATES[verb]}")
-        elif re.fullmatch(CHANGING.get(level, ""), verb):
+            newest_shadow = next(reversed(self._uncommitted_shadows), "")
+            self._uncommitted_shadows.pop(arguments or newest_shadow, None)
+        elif level == "node" and verb in NODE_STATES and re.fullmatch(r"\w\S*( forever)?", arguments):
+            node = arguments.split()[0]
+            self._apply(line, level, f"attribute {node} set {NODE_STATES[verb]}")
+        elif re.fullmatch(crm_syntax.CHANGING.get(level, ""), verb):
             self._batch = None
-            self._changes += 1
+            self._change_count += 1
             self.steps.append(ConversionStep(line, {"run": [level, text]}))
         else:
             self.report.refuse(line, UNSUPPORTED)
-        return None
 
     def _load_file(self, line: InputLine, arguments: str) -> None:
+        """Handle `configure load METHOD FILE`, if the text has the file's content."""
         method, _, file = arguments.partition(" ")
-        if self._files.get(file) or (file != "-" and file in self._files):
-            if method != "update" and self.steps and self._files[file]:
-                self._command(line, "configure", "erase")
-            for inner in self._files[file]:
-                self._read(inner)
+        if content := self._files.get(file):
+            if method != "update" and self.steps:
+                self._apply(line, "configure", "erase")
+            for inner in content:
+                self._read_crmsh_line(inner)
+        elif file in self._files and file != STANDARD_INPUT:
+            return  # the session has shown the file, so its statements have been read
         elif line.prompt == "root" and not self.steps:  # a file may say how it is loaded
             self.report.note(line, Text("read as a comment."))
         else:
             self.report.refuse(line, OTHER_FILE)
 
-    def _load(self, line: InputLine, statement: str) -> None:
+    def _load_statement(self, line: InputLine, statement: str) -> None:
+        """Add a statement to the current batch, or as a step of its own."""
+        # crmsh keeps a statement despite other errors, such as an unknown agent.
         if line.has_failed and re.search("syntax|already|does not exist", line.following):
             self.report.note(line, FAILED_THEN)
             return
-        self._changes += 1
-        if FRAGMENT.match(line.following):
+        self._change_count += 1
+        if crm_syntax.FRAGMENT.match(line.following):
             self.report.refuse(line, conversion.WRAPPED)
-        if statement.split(maxsplit=1)[0] in REPEATABLE:
+        keyword, _ = _split_verb(statement)
+        if keyword in crm_syntax.REPEATABLE:
             self.steps.append(ConversionStep(line, {"run": ["configure", statement]}))
         elif self._batch and STATEMENT.match(statement):
             self._batch.action["load"].append(statement)
@@ -203,6 +208,9 @@ class CrmSession:
             self.steps.append(self._batch)
 
 
-def _is_for_crmsh(line: InputLine) -> bool:
-    text = line.text.strip()
-    return line.prompt == "crm" if line.prompt else bool(STATEMENT.match(text) or BARE_COMMAND.match(text))
+def _split_verb(text: str) -> tuple[str, str]:
+    """The first word of a command, and the rest. Either may be empty."""
+    parts = text.split(maxsplit=1)
+    verb = parts[0] if parts else ""
+    arguments = parts[1] if len(parts) > 1 else ""
+    return verb, arguments

@@ -2,42 +2,50 @@
 
 from __future__ import annotations
 
-import itertools
-import posixpath
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text, listed
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cibfile import CibFile, conversion, shell, transcript
-from labctl.pacemaker.cibfile.conversion import FAILED_THEN, LIVE, UNSUPPORTED, ConversionStep
+from labctl.pacemaker.cibfile import CibFile, conversion, foreign, pcs_nodes, shell, transcript
+from labctl.pacemaker.cibfile.conversion import FAILED_THEN, UNSUPPORTED, ConversionStep
+from labctl.pacemaker.cibfile.pcs_files import CLUSTER, ScriptFiles, pcs_step
 from labctl.pacemaker.cibfile.pcs_syntax import CHANGES_CIB, CHANGES_COROSYNC, PcsCall
-from labctl.pacemaker.cibfile.shell import ShellCommand
+from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
 from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
-from labctl.pacemaker.corosync_conf import parse_corosync_conf
 
-SETUP_KEYWORDS = ("transport", "totem", "quorum")
 # pcs sets these only with a running SBD, or not at all. It gets them under other names.
 LIVE_PROPERTIES = ("stonith-watchdog-timeout", "fencing-watchdog-timeout", "have-watchdog", "cluster-name")
 UNCHECKED = "labctl-unchecked-"
+ON_COROSYNC_CONF = "--corosync_conf=corosync.conf"
+EDITORS = ("sed", "vi", "vim", "nano", "mv")
+PCS_VARIABLE = re.compile(r"(?i)\$\{?pcs\w*\}?")
+# The start of a row that can only be further arguments of pcs.
 ARGUMENTS = re.compile(
     r"\s*(?:(?:op|meta|clone|promotable|with|rule|setoptions)\b(?!:)|--\w|\w+-[\w-]+=|[\w-]+=\S* +op )"
 )
 
 
 def is_pcs_text(text: str) -> bool:
-    calls = (
-        line.text for line in transcript.lines(text, LineReport("")) if not shell.MESSAGE.match(line.text)
-    )
-    return any(
-        shell.CHANGE.search(re.sub(r"(?i)\$\{?pcs\w*\}?", "pcs resource", call))
-        for call in calls
-        if "pcs" in call.lower()
-    )
+    """Whether a line of the text changes the configuration with pcs, or with a variable such as $PCS."""
+    for line in transcript.lines(text, LineReport("")):
+        if "pcs" not in line.text.lower() or foreign.MESSAGE.match(line.text):
+            continue
+        if foreign.CHANGE.search(PCS_VARIABLE.sub("pcs resource", line.text)):
+            return True
+    return False
+
+
+@dataclass
+class _ClusterSetup:
+    """The script's `pcs cluster setup`, including the nodes that it adds later."""
+
+    line: InputLine
+    call: PcsCall
 
 
 class PcsScript:
@@ -47,47 +55,49 @@ class PcsScript:
         self.report = LineReport(name)
         self.steps: list[ConversionStep] = []
         self.notes: list[str] = []
-        self.with_default_monitor: set[str] = set()
-        self._calls: list[PcsCall] = []
-        self._setup: tuple[InputLine, PcsCall] | None = None
-        self._files = {"": LIVE}
-        self._unpushed: dict[str, InputLine] = {}
-        self._outdated: set[str] = set()  # copies that lack a later change of the cluster
+        self._files = ScriptFiles(self.steps, self.report)
+        self._changes: list[PcsCall] = []
+        self._setup: _ClusterSetup | None = None
+
         for command in shell.commands(transcript.lines(text, self.report), name):
-            if command.words[0] == "pcs":
-                self._add(command, PcsCall.parse(command.words[1:]))
-            elif (
-                command.words[0] == "cp" and len(command.words) > 2 and _key(command.words[-2]) in self._files
-            ):
-                self._copy(command.line, *command.words[-2:])
-            elif command.words[0] in ("sed", "vi", "vim", "nano", "mv") and self._files.keys() & map(
-                _key, command.words
-            ):
-                self.report.refuse(command.line, UNSUPPORTED)
-            else:
-                shell.check_foreign(command, self.report)
-        self._push_remaining()
+            self._read(command)
+        self._files.push_remaining()
         self.report.require_complete()
+
         self.nodes = self._nodes(corosync_conf)
         if self._setup:
-            self.steps.insert(0, _step(*self._setup, "--corosync_conf=corosync.conf"))
+            self.steps.insert(0, pcs_step(self._setup.line, self._setup.call, ON_COROSYNC_CONF))
 
     def converted(self, runner: CommandRunner) -> CibFile:
-        """Raises BadFile for the text, and CommandFailed if pcs does not run."""
-        cib, missing = conversion.convert(runner, "pcs", self.steps, self.report, self.nodes)
+        """Let pcs apply the steps. Raises BadFile for the text, and CommandFailed if pcs does not run."""
+        cib, missing_agents = conversion.convert(runner, "pcs", self.steps, self.report, self.nodes)
+        _restore_live_properties(cib.root)
         notes = [*self.notes, *cib.notes]
-        for pair in cib.root.iterfind("configuration/crm_config/*/nvpair"):
-            pair.attrib.update({key: pair.attrib[key].replace(UNCHECKED, "") for key in ("id", "name")})
-        if missing:
-            notes.append(
-                Text("Not installed, so default operations are assumed: {names}.", names=listed(missing))
-            )
-            _monitor_promoted(cib.root, missing, self.with_default_monitor)
+        if missing_agents:
+            names = listed(missing_agents)
+            notes.append(Text("Not installed, so default operations are assumed: {names}.", names=names))
+            _add_promoted_monitors(cib.root, missing_agents, _with_default_monitor(self._changes))
         return replace(cib, notes=tuple(notes), syntax="pcs")
 
-    def _add(self, command: ShellCommand, call: PcsCall) -> None:
+    def _read(self, command: ShellCommand) -> None:
+        """Handle one command of the script, of whichever program."""
+        match command.words:
+            case ["pcs", *arguments]:
+                self._read_call(command, PcsCall.parse(arguments))
+            case ["cp", *_, source, target] if source in self._files:
+                self._files.copy(command.line, source, target)
+            case [program, *arguments] if program in EDITORS and any(
+                argument in self._files for argument in arguments
+            ):
+                self.report.refuse(command.line, UNSUPPORTED)
+            case _:
+                foreign.check(command, self.report)
+
+    def _read_call(self, command: ShellCommand, call: PcsCall) -> None:
+        """Apply a call of pcs, skip it, or refuse its line."""
         line = command.line
-        if call.changes_nothing or (call.text == "cluster destroy" and not (self.steps or self._setup)):
+        is_initial_cleanup = call.text == "cluster destroy" and not self.steps and not self._setup
+        if call.changes_nothing or is_initial_cleanup:
             return
         if line.has_failed:
             self.report.note(line, FAILED_THEN)
@@ -98,177 +108,134 @@ class PcsScript:
         else:
             self._apply(line, call, command.output)
 
-    def _apply(self, line: InputLine, call: PcsCall, output: str = "") -> None:
+    def _apply(self, line: InputLine, call: PcsCall, output: str) -> None:
+        """Add the steps that have a call's effect on files. output: the file that it is redirected to."""
         match call.words:
             case ["cluster", "setup", *_] if not self._setup:
-                self._setup = line, call
+                self._setup = _ClusterSetup(line, call)
             case ["cluster", "node", "add", *node] if self._setup:
-                first, setup = self._setup
-                end = 3 + len(_node_arguments(setup))
-                self._setup = first, replace(setup, words=(*setup.words[:end], *node, *setup.words[end:]))
-            case ["cluster", "cib", *rest]:
-                if target := next((word for word in rest if "=" not in word), output):
-                    self._copy(line, call.options.get("-f", ""), target)
-            case ["cluster", "cib-push", *rest]:
-                self._push(line, rest)
+                self._setup.call = pcs_nodes.with_node(self._setup.call, node)
+            case ["cluster", "cib", *arguments]:
+                files = [argument for argument in arguments if "=" not in argument]
+                target = files[0] if files else output
+                if target:
+                    self._files.copy(line, call.options.get("-f", CLUSTER), target)
+            case ["cluster", "cib-push", *arguments]:
+                self._files.push(line, arguments)
             case ["stonith", "sbd", "enable" | "disable" as verb, *_]:
-                value = str(verb == "enable").lower()
-                self._apply(line, PcsCall(("property", "set", f"have-watchdog={value}"), {}))
+                value = "true" if verb == "enable" else "false"
+                self._change_cib(line, PcsCall(("property", "set", f"{UNCHECKED}have-watchdog={value}"), {}))
             case ["property", "set" | "unset", *_]:
-                words = (
-                    UNCHECKED * (word.partition("=")[0] in LIVE_PROPERTIES) + word for word in call.words
-                )
-                self._change(line, replace(call, words=tuple(words)))
+                self._change_cib(line, _with_unchecked_properties(call))
             case ["resource", "move", *_]:
                 self._move(line, call)
             case _ if CHANGES_CIB.fullmatch(call.text):
-                self._change(line, call)
+                self._change_cib(line, call)
             case _ if CHANGES_COROSYNC.fullmatch(call.text) and call.words[1] != "setup":
                 if not self._setup:
                     self.report.refuse(line, Text("It needs an earlier `pcs cluster setup`."))
-                self.steps.append(_step(line, call, "--corosync_conf=corosync.conf"))
+                self.steps.append(pcs_step(line, call, ON_COROSYNC_CONF))
             case _:
                 self.report.refuse(line, UNSUPPORTED)
 
-    def _change(self, line: InputLine, call: PcsCall) -> None:
-        file = _key(call.options.get("-f", ""))
-        if file not in self._files:
-            self._copy(line, "", file)
-        if file:
-            self._unpushed.setdefault(file, line)
-        else:
-            self._outdated |= self._files.keys()
-        if (
-            call.words[1] == "create"
-            and "monitor" not in call.words
-            and "--no-default-ops" not in call.options
-        ):
-            self.with_default_monitor.update(call.words[2:3])
-        if (
-            re.match(r"resource create .* (clone|promotable) .*meta ", call.text)
-            and "--future" not in call.options
-        ):
+    def _change_cib(self, line: InputLine, call: PcsCall) -> None:
+        """Add the step for a call that pcs can apply to a CIB file."""
+        has_meta_after_clone = re.match(r"resource create .* (clone|promotable) .*meta ", call.text)
+        if has_meta_after_clone and "--future" not in call.options:
             self.report.note(line, Text("`meta` is applied to the clone, as with pcs --future."))
-        self._calls.append(call)
-        self.steps.append(_step(line, call, "-f", self._files[file]))
+        self._changes.append(call)
+        self._files.change(line, call)
 
     def _move(self, line: InputLine, call: PcsCall) -> None:
-        """Up to pcs 0.10, a move leaves a constraint. Later versions say that they create and remove one."""
+        """Apply `pcs resource move RESOURCE NODE` as the constraint that it leaves up to pcs 0.10.
+
+        Later versions remove the constraint again, and their output says so.
+        """
         if "constraint to move" in line.following or "--autodelete" in call.options:
             return
-        if len(call.words) < 4:
+        _resource, _move, *arguments = call.words
+        if len(arguments) < 2:
             self.report.refuse(line, Text("Its effect depends on where the resource was running."))
         self.report.note(line, Text("the move leaves a constraint, as it does before pcs 0.11."))
-        self._change(line, replace(call, words=("resource", "move-with-constraint", *call.words[2:])))
-
-    def _copy(self, line: InputLine, source: str, target: str) -> None:
-        if lost := self._unpushed.pop(_key(target), None):
-            self.report.refuse(lost, Text("Its file is never pushed to the cluster."))
-        copy = self._files.setdefault(_key(target), f"copy-{len(self._files)}.xml")
-        self._outdated.discard(_key(target))
-        self.steps.append(ConversionStep(line, {"copy": [self._files.get(_key(source), LIVE), copy]}))
-
-    def _push(self, line: InputLine, arguments: Sequence[str]) -> None:
-        words = ["cluster", "cib-push"]
-        for argument in arguments:
-            option, equals, name = argument.rpartition("=")
-            if option != "scope" and _key(name) not in self._files:
-                self.report.refuse(line, conversion.OTHER_FILE)
-                return
-            words.append(argument if option == "scope" else option + equals + self._files[_key(name)])
-            self._unpushed.pop(_key(argument), None)
-        self._outdated |= self._files.keys()
-        options = {"--config": ""} if len(arguments) == 1 else {}
-        self.steps.append(_step(line, PcsCall(tuple(words), options), "-f", LIVE))
-
-    def _push_remaining(self) -> None:
-        """A script may do nothing but build a file."""
-        for file, line in list(self._unpushed.items()):
-            if file in self._outdated:
-                self.report.refuse(line, Text("Its file is never pushed to the cluster."))
-            else:
-                self.report.note(line, Text("its file is assumed to be pushed to the cluster."))
-                self._push(line, [file])
+        self._change_cib(line, replace(call, words=("resource", "move-with-constraint", *arguments)))
 
     def _nodes(self, corosync_conf: str) -> dict[str, str]:
-        """The id of each node."""
+        """The ids of the cluster's nodes by name, from the best source that there is. Raises BadFile."""
         if self._setup:
-            names = [word for word in _node_arguments(self._setup[1]) if "=" not in word]
-        elif entries := parse_corosync_conf(corosync_conf).nodelist:
-            return {
-                entry.name or next(iter(entry.addresses), ""): str(entry.id or number)
-                for number, entry in enumerate(entries, 1)
-            }
-        else:
-            resources = {
-                call.words[2] for call in self._calls if call.words[1] == "create" and call.words[2:]
-            }
-            names = sorted(
-                {node for call in self._calls for node in _mentioned_nodes(call)} - {"", *resources}
+            return pcs_nodes.of_setup(self._setup.call)
+        if nodes := pcs_nodes.of_corosync_conf(corosync_conf):
+            return nodes
+        nodes = pcs_nodes.mentioned(self._changes)
+        if len(nodes) < 2:
+            raise BadFile(
+                Text("{path} does not name the cluster's nodes.", path=self.report.name),
+                fix=Text("Add this line, with your names: pcs cluster setup CLUSTER NODE1 NODE2"),
+                code="cib.no_nodes",
             )
-            if len(names) < 2:
-                raise BadFile(
-                    Text("{path} does not name the cluster's nodes.", path=self.report.name),
-                    fix=Text("Add this line, with your names: pcs cluster setup CLUSTER NODE1 NODE2"),
-                    code="cib.no_nodes",
-                )
-            self.notes.append(
-                Text(
-                    "There is no `pcs cluster setup`; the nodes are assumed to be {names}.",
-                    names=", ".join(names),
-                )
-            )
-        return {name: str(number) for number, name in enumerate(names, 1)}
-
-
-def _step(line: InputLine, call: PcsCall, *target: str) -> ConversionStep:
-    return ConversionStep(
-        line,
-        {"old": [*target, *call.arguments(is_new=False)], "new": [*target, *call.arguments(is_new=True)]},
-    )
-
-
-def _key(file: str) -> str:
-    return file and posixpath.normpath(file)
+        names = ", ".join(nodes)
+        self.notes.append(
+            Text("There is no `pcs cluster setup`; the nodes are assumed to be {names}.", names=names)
+        )
+        return nodes
 
 
 def _is_wrapped(line: InputLine) -> bool:
-    """pcs's own output begins with a capital letter, or with a node's name and a colon."""
+    """Whether the next row looks like the rest of this command, although no backslash joins them."""
     following = line.following
     if line.prompt and re.match(r"""\s*[a-z0-9_=/"'-]""", following):
-        return not re.match(rf"\s*(?:\S+:(?: |$)|{transcript.CALL})", following)
-    is_indented = len(following) - len(following.lstrip()) > len(line.text) - len(line.text.lstrip())
-    return bool(
-        ARGUMENTS.match(following) or ((is_indented or line.prompt) and re.match(r"\s*\w+=", following))
-    )
+        # pcs's output begins with a capital letter, or with a node's name and a colon.
+        is_output_or_command = re.match(rf"\s*(?:\S+:(?: |$)|{transcript.CALL})", following)
+        return not is_output_or_command
+    if ARGUMENTS.match(following):
+        return True
+    # In a script, NAME=VALUE may also be the assignment of a variable.
+    is_indented = _indentation(following) > _indentation(line.text)
+    return bool(re.match(r"\s*\w+=", following)) and (is_indented or bool(line.prompt))
 
 
-def _node_arguments(setup: PcsCall) -> list[str]:
-    return list(itertools.takewhile(lambda word: word not in SETUP_KEYWORDS, setup.words[3:]))
+def _indentation(text: str) -> int:
+    return len(text) - len(text.lstrip())
 
 
-def _mentioned_nodes(call: PcsCall) -> Iterator[str]:
-    match call.words:
-        case ["constraint", "location", _, "prefers" | "avoids", *nodes]:
-            yield from (node.partition("=")[0] for node in nodes)
-        case ["constraint", "location", "add", _, _, node, *_] | ["node", _, node, *_]:
-            yield node
-        case ["stonith", "level", "add", _, node, *_] if not node.startswith(("regexp%", "attrib%")):
-            yield node.removeprefix("node%")
-    for name, _, value in (word.partition("=") for word in call.words):
-        if name in ("pcmk_host_list", "node_list"):
-            yield from re.split(r"[\s,;]+", value)
-        elif name == "pcmk_host_map":
-            yield from re.findall(r"(?:^|[\s;])([^\s;:=]+)[:=]", value)
+def _with_unchecked_properties(call: PcsCall) -> PcsCall:
+    """Give the LIVE_PROPERTIES a prefix, so that pcs sets them without asking a running cluster."""
+    words = []
+    for word in call.words:
+        name = word.partition("=")[0]
+        words.append(UNCHECKED + word if name in LIVE_PROPERTIES else word)
+    return replace(call, words=tuple(words))
 
 
-def _monitor_promoted(root: ET.Element, missing: Sequence[str], resources: set[str]) -> None:
-    """pcs takes a monitor for each role from the metadata of a promotable agent."""
+def _restore_live_properties(root: ET.Element) -> None:
+    """Remove the prefix that the LIVE_PROPERTIES had for pcs."""
+    for pair in root.iterfind("configuration/crm_config/*/nvpair"):
+        for attribute in ("id", "name"):
+            pair.set(attribute, pair.attrib[attribute].replace(UNCHECKED, ""))
+
+
+def _with_default_monitor(calls: Sequence[PcsCall]) -> set[str]:
+    """The resources that are created with their agent's default monitors."""
+    resources = set()
+    for call in calls:
+        match call.words:
+            case [_, "create", name, *_] if "monitor" not in call.words:
+                if "--no-default-ops" not in call.options:
+                    resources.add(name)
+    return resources
+
+
+def _add_promoted_monitors(root: ET.Element, missing_agents: Sequence[str], resources: set[str]) -> None:
+    """Add the monitor of the promoted role that pcs would have taken from a missing agent's metadata."""
     configuration = CibConfiguration(root)
     for clone in root.iterfind("configuration/resources/clone"):
-        for primitive in clone.iter("primitive") if "promotable" in configuration.meta(clone) else ():
-            name, agent = primitive.get("id"), f"ocf:{primitive.get('provider')}:{primitive.get('type')}"
-            if name in resources and agent in missing and primitive.find("operations/op[@role]") is None:
-                for operations in primitive.iterfind("operations"):
-                    monitor = {"id": f"{name}-monitor-promoted", "name": "monitor", "interval": "59s"}
-                    ET.SubElement(operations, "op", monitor, role="Promoted")
+        if "promotable" not in configuration.meta(clone):
+            continue
+        for primitive in clone.iter("primitive"):
+            name = primitive.get("id")
+            agent = f"ocf:{primitive.get('provider')}:{primitive.get('type')}"
+            operations = primitive.find("operations")
+            if name not in resources or agent not in missing_agents or operations is None:
+                continue
+            if operations.find("op[@role]") is None:
+                monitor = {"id": f"{name}-monitor-promoted", "name": "monitor", "interval": "59s"}
+                ET.SubElement(operations, "op", monitor, role="Promoted")

@@ -9,200 +9,160 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from labctl.base.errors import BadFile
 from labctl.base.text import Text
-from labctl.pacemaker.cibfile.transcript import CALL, HERE_DOCUMENT, InputLine, LineReport
+from labctl.pacemaker.cibfile import foreign, shell_syntax
+from labctl.pacemaker.cibfile.shell_syntax import CONDITIONAL, SUBSTITUTION, ShellCommand
+from labctl.pacemaker.cibfile.shell_words import UNKNOWN, WordExpander
+from labctl.pacemaker.cibfile.transcript import HERE_DOCUMENT, InputLine
 
 MAX_COMMANDS = 50_000
 MAX_VALUE = 4096
 MAX_NESTING = 8
-UNKNOWN = "\0"  # stands for a value that only a shell could compute
-PART = r"""'[^']*'|"(?>(?:\\.|[^"\\])*)"|\\.|\$\([^()]*\)|`[^`]*`"""
-# Guides leave the # of Pacemaker's built-in node attributes unquoted.
-TOKEN = re.compile(
-    r"(?P<comment>\#(?!(?:uname|kind|id|is_dc|site-name|cluster-name|health\S*) \w).*)"
-    r"|(?P<redirect>[0-9&]?>>?&?|<+-?)|(?P<operator>&&|\|\||[;|&])"
-    rf"""|(?P<word>(?>(?:{PART}|<[\w-]+>|[^\s;|&<>'"])+))|(?P<quote>['"].*)"""
-)
-# crmsh's $id= and $role= are no variables.
-VARIABLE = re.compile(
-    r"""\\([$"`\\])|\$(?!(?:id|id-ref|role)=)(?:(\w+)|\{(\w+)(?::?[-=]([^}$]*))?\}|[({@*])|`"""
-)
-ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)(\+?)=(.*)")
-SUBSTITUTION = re.compile(r"\$\([^)]*|`[^`]*")
-OPENING, CLOSING = ("if", "for", "while", "until", "case", "{"), ("fi", "done", "esac", "}")
+ASSIGNMENT = re.compile(r"(?P<name>[A-Za-z_]\w*)(?P<appends>\+?)=(?P<value>.*)")
 PREFIXES = ("sudo", "time", "command", "env", "export", "readonly", "declare", "local")
-# Changes of the configuration that are not a plain call of the text's tool.
-CHANGE = re.compile(
-    r"(?:\bpcs|\bcrm|\x00)\s+(?:-\S+\s+(?:\S+\s+)?){0,3}"
-    r"(?:resource|stonith|constraint|property|node|conf(?:igure)?|tag|quorum"
-    r"|cluster(?= (?:setup|cib-push|node)))\s+(?!status|show|config|list|cleanup|refresh)\w"
-    r"|\b(?:(?:resource|stonith) (?:create|update|meta)"
-    r"|constraint (?:order|colocation|location)|property set) "
-    r"|\bcibadmin\b.{0,500} (?:-[CMRDEPBd]|--(?:create|modify|replace|delete|erase|patch))"
-    r"|\bcrm_(?:attribute|standby|master)\b.{0,500} (?:-[vD]|--(?:update|delete|attr-value))"
-    r"|\bcrm_resource\b.{0,500} (?:-[MBUpdD]|--(?:move|ban|clear|un-move|set-|delete))"
-    r"|\bstonith_admin\b.{0,500} (?:-[RDrd]|--(?:de)?register)|\bcrm_shadow\b.{0,500} (?:-C|--commit)"
-)
-MESSAGE = re.compile(r"(?i)\s*(?:(?:deprecation )?warning|error|info|hint|usage|note):")
-CONDITIONAL = Text("It depends on a condition, a loop or a function.")
-
-
-@dataclass(frozen=True)
-class ShellCommand:
-    """output: the file that it is redirected to.  obstacle: why it cannot be applied, if it matters."""
-
-    line: InputLine
-    words: tuple[str, ...]
-    output: str = ""
-    obstacle: str = ""
+CONTROL_CHARACTER = re.compile("[\x01-\x08\x0b-\x1f]")
+UNKNOWN_VALUE = Text("It uses a command's output, or a variable that the file does not set.")
 
 
 def commands(lines: Sequence[InputLine], name: str) -> list[ShellCommand]:
-    """name: of the file. Raises BadFile."""
-    return list(_Interpreter(name).run([command for line in lines for command in _split(line)]))
+    """The commands that a shell would run for these lines, with their final arguments.
 
-
-def check_foreign(command: ShellCommand, report: LineReport) -> None:
-    """Report a command or output that is not applied, if it may change the configuration."""
-    line, program = command.line, command.words[0]
-    if MESSAGE.match(line.text) or (program in ("echo", "printf") and not re.search(r"[|`]|\$\(", line.text)):
-        return
-    if program in ("source", ".") or re.search(r"\.(ba)?sh$", " ".join(command.words[:2])):
-        report.note(line, Text("the script that it calls was not read."))
-    for place, text in [
-        (line, " ".join([*command.words, *SUBSTITUTION.findall(line.text)])),
-        *((inner, inner.text) for inner in line.document),
-    ]:
-        if CHANGE.search(text):
-            report.refuse(place, Text("Only plain calls of either pcs or crm are applied."))
-
-
-def _split(line: InputLine) -> Iterator[ShellCommand]:
-    """The words keep their quotes."""
-    words: list[str] = []
-    output = redirect = obstacle = ""
-    for token in TOKEN.finditer(line.text):
-        if token.lastgroup == "operator":
-            if words:
-                yield ShellCommand(line, tuple(words), output, obstacle)
-            call = " ".join(words)
-            succeeds = re.match(rf"{CALL}|cd |sleep ", call) and not re.search(
-                " (status|show|config)( |$)", call
-            )
-            if token[0] == "||" or (token[0] == "&&" and not succeeds):
-                obstacle = CONDITIONAL
-            words, output, obstacle = [], "", "" if token[0] == ";" else obstacle
-        elif token.lastgroup == "redirect":
-            redirect = token[0]
-        elif token.lastgroup == "quote":
-            words.append(token[0])
-            obstacle = Text("A quotation mark is not closed on this line.")
-        elif token.lastgroup == "word":
-            if not redirect:
-                words.append(token[0])
-            elif redirect == "<":
-                obstacle = Text("It has a placeholder, or reads another file.")
-            output, redirect = token[0] if redirect == ">" else output, ""
-    if words:
-        yield ShellCommand(line, tuple(words), output, obstacle)
+    name: of the file. Raises BadFile.
+    """
+    script: list[ShellCommand] = []
+    for line in lines:
+        script += shell_syntax.split(line)
+    return list(_Interpreter(name).run(script))
 
 
 class _Interpreter:
+    """Follows a script's assignments and loops. name: of the file."""
+
     def __init__(self, name: str) -> None:
-        self._name, self._count = name, 0
-        self._variables: dict[str, str] = {}
+        self._name = name
+        self._step_count = 0
+        self._expander = WordExpander(self._count_step)
 
     def run(self, script: Sequence[ShellCommand], nesting: int = 0) -> Iterator[ShellCommand]:
-        depth, start, obstacle = 0, None, ""
-        for index, command in enumerate(script):
-            self._count_command()
-            words, change = _without_keywords(command.words)
-            if not depth and words[:1] == ("for",) and words[2:3] == ("in",) and nesting < MAX_NESTING:
-                start = index
-            depth = max(depth + change, 0)
-            if start is not None and (not depth or index == len(script) - 1):
-                yield from self._loop(script[start], script[start + 1 : index + bool(depth)], nesting)
-                start = None
-            elif start is None:
-                reason = command.obstacle or (CONDITIONAL if depth else obstacle)
-                yield from self._simple(replace(command, words=words, obstacle=reason))
-                if words[:1] == ("exit",) and not (reason or command.line.prompt):
-                    obstacle = Text("The script exits before it.")
+        """Expand the commands of a script, or of a loop's body. nesting: the number of loops around it."""
+        depth = 0  # of the blocks that are not evaluated, such as conditions
+        has_exited = False
+        remaining = iter(script)
+        for command in remaining:
+            self._count_step()
+            words = shell_syntax.without_keywords(command.words)
+            if depth == 0 and nesting < MAX_NESTING and _is_loop_over_words(words):
+                body = self._take_block(remaining)
+                yield from self._run_loop(replace(command, words=words), body, nesting)
+                continue
 
-    def _loop(self, head: ShellCommand, body: Sequence[ShellCommand], nesting: int) -> Iterator[ShellCommand]:
-        words = _without_keywords(head.words)[0]
-        values = [value for word in words[3:] for value in self._fields(word)]
-        jumps = any({"break", "continue"} & set(command.words[:2]) for command in body)
-        if head.obstacle or jumps or re.search(f"[{UNKNOWN}*?{{]", "".join(values)):
-            values, body = [UNKNOWN], [replace(command, obstacle=CONDITIONAL) for command in body]
+            depth = max(depth + shell_syntax.depth_change(command.words), 0)
+            obstacle = command.obstacle
+            if not obstacle and depth > 0:
+                obstacle = CONDITIONAL
+            if not obstacle and has_exited:
+                obstacle = Text("The script exits before it.")
+            yield from self._run_simple(replace(command, words=words, obstacle=obstacle))
+            # After `exit` at a prompt, the session continues in another shell.
+            if words[:1] == ("exit",) and not obstacle and not command.line.prompt:
+                has_exited = True
+
+    def _take_block(self, remaining: Iterator[ShellCommand]) -> list[ShellCommand]:
+        """Consume the commands of the block that has just been opened, and the keyword that closes it."""
+        body = []
+        depth = 1
+        for command in remaining:
+            self._count_step()
+            depth += shell_syntax.depth_change(command.words)
+            if depth == 0:
+                break
+            body.append(command)
+        return body
+
+    def _run_loop(
+        self, head: ShellCommand, body: Sequence[ShellCommand], nesting: int
+    ) -> Iterator[ShellCommand]:
+        """Repeat a `for` loop's body for each value. If these are unknown, the body gets an obstacle."""
+        _for, variable, _in, *words = head.words
+        values = self._arguments(words)
+        has_unknown_values = re.search(f"[{UNKNOWN}*?{{]", "".join(values))
+        if head.obstacle or has_unknown_values or any(_is_jump(command) for command in body):
+            values = [UNKNOWN]
+            body = [replace(command, obstacle=CONDITIONAL) for command in body]
         for value in values:
-            self._variables[words[1]] = value
+            self._expander.variables[variable] = value
             yield from self.run(body, nesting + 1)
 
-    def _simple(self, command: ShellCommand) -> Iterator[ShellCommand]:
-        words = list(command.words)
-        while words:
-            if (match := ASSIGNMENT.fullmatch(words[0])) and not any(
-                map(CHANGE.search, SUBSTITUTION.findall(words[0]))
-            ):
-                value = " ".join(self._fields(match[3]))
-                is_known = not (
-                    command.obstacle or match[2] or value.startswith("(") or len(value) > MAX_VALUE
-                )
-                self._variables[match[1]] = value if is_known else UNKNOWN
-            elif words[0] not in PREFIXES and not (words[0].startswith("-") and command.words[0] in PREFIXES):
-                break
-            del words[0]
-        if not (fields := [value for word in words for value in self._fields(word)]):
+    def _run_simple(self, command: ShellCommand) -> Iterator[ShellCommand]:
+        """Apply a command's assignments, and yield it with expanded words if it calls a program."""
+        words = self._apply_prefixes(command)
+        expanded = self._arguments(words)
+        if not expanded:
             return
-        if fields[0] in ("read", "unset"):
-            self._variables |= dict.fromkeys(fields[1:], UNKNOWN)
-        line, obstacle = command.line, command.obstacle
-        if (marker := HERE_DOCUMENT.search(line.text)) and not marker[1]:
-            document = (replace(inner, text=self._expanded(inner.text)) for inner in line.document)
-            line = replace(line, document=tuple(document))
-        text = "".join([*fields, *(inner.text for inner in line.document)])
+        program, *arguments = expanded
+        if program in ("read", "unset"):
+            for name in arguments:
+                self._expander.variables[name] = UNKNOWN
+
+        line = self._with_expanded_document(command.line)
+        output = "".join(self._expander.fields(command.output))
+        text = "".join(expanded) + "".join(inner.text for inner in line.document)
+        obstacle = command.obstacle
         if UNKNOWN in text:
-            obstacle = obstacle or Text(
-                "It uses a command's output, or a variable that the file does not set."
-            )
-        elif re.search("[\x01-\x08\x0b-\x1f]", text):
+            obstacle = obstacle or UNKNOWN_VALUE
+        elif CONTROL_CHARACTER.search(text):
             obstacle = Text("It has control characters from editing in a terminal.")
-        program = fields[0] if " " in fields[0] else posixpath.basename(fields[0])
-        yield ShellCommand(line, (program, *fields[1:]), "".join(self._fields(command.output)), obstacle)
+        if " " not in program:
+            program = posixpath.basename(program)
+        yield ShellCommand(line, (program, *arguments), output, obstacle)
 
-    def _fields(self, word: str) -> list[str]:
-        """The word without its quotes. The value of an unquoted variable is split at spaces."""
-        fields, is_quoted = [""], False
-        for part in filter(None, re.split(f"({PART})", word)):
-            if part[0] in "'\"":
-                fields[-1] += part[1:-1] if part[0] == "'" else self._expanded(part[1:-1])
-                is_quoted = True
-            elif part[0] == "\\":
-                fields[-1] += part[1:]
-            else:
-                first, *others = re.split(r"\s+", self._expanded(part))
-                fields[-1:] = [fields[-1] + first, *others]
-        return fields if is_quoted else list(filter(None, fields))
+    def _apply_prefixes(self, command: ShellCommand) -> Sequence[str]:
+        """Apply the leading assignments, and skip prefixes such as `sudo -i`. Returns the remaining words."""
+        has_prefix = bool(command.words) and command.words[0] in PREFIXES
+        for position, word in enumerate(command.words):
+            assignment = ASSIGNMENT.fullmatch(word)
+            is_prefix_option = has_prefix and word.startswith("-")
+            if assignment and not _hides_a_change(word):
+                self._assign(assignment, command)
+            elif word not in PREFIXES and not is_prefix_option:
+                return command.words[position:]
+        return ()
 
-    def _expanded(self, text: str) -> str:
-        def value(match: re.Match[str]) -> str:
-            self._count_command()
-            default = UNKNOWN if match[4] is None else match[4]
-            return match[1] or self._variables.get(match[2] or match[3], default)
+    def _assign(self, assignment: re.Match[str], command: ShellCommand) -> None:
+        """Set a variable. It becomes unknown unless it certainly gets a plain value."""
+        value = " ".join(self._expander.fields(assignment["value"]))
+        is_array = value.startswith("(")
+        if command.obstacle or assignment["appends"] or is_array or len(value) > MAX_VALUE:
+            value = UNKNOWN
+        self._expander.variables[assignment["name"]] = value
 
-        return VARIABLE.sub(value, text)
+    def _arguments(self, words: Sequence[str]) -> list[str]:
+        """The arguments that these words expand to."""
+        arguments = []
+        for word in words:
+            arguments += self._expander.fields(word)
+        return arguments
 
-    def _count_command(self) -> None:
-        self._count += 1
-        if self._count > MAX_COMMANDS:
+    def _with_expanded_document(self, line: InputLine) -> InputLine:
+        """Replace the variables in a line's here-document, unless its delimiter is quoted."""
+        marker = HERE_DOCUMENT.search(line.text)
+        if not marker or marker["quote"]:
+            return line
+        document = [replace(inner, text=self._expander.substituted(inner.text)) for inner in line.document]
+        return replace(line, document=tuple(document))
+
+    def _count_step(self) -> None:
+        """Count a command or an expansion, so that nested loops cannot run for long. Raises BadFile."""
+        self._step_count += 1
+        if self._step_count > MAX_COMMANDS:
             raise too_many(self._name, MAX_COMMANDS)
 
 
 def too_many(name: str, limit: int) -> BadFile:
+    """The error for a text with more commands than the limit."""
     return BadFile(
         Text("{path} has more than {limit} commands.", path=name, limit=limit),
         fix=Text("On a cluster node, run: cibadmin --query > cib.xml"),
@@ -210,11 +170,16 @@ def too_many(name: str, limit: int) -> BadFile:
     )
 
 
-def _without_keywords(words: tuple[str, ...]) -> tuple[tuple[str, ...], int]:
-    """The command, and the number of blocks that it opens; -1 if it closes one."""
-    while words and words[0] in ("do", "then", "else"):
-        words = words[1:]
-    if not words or words[0] in CLOSING:
-        return (), -len(words[:1])
-    is_function = re.match(r"(function [\w-]+( ?\(\))?|[\w-]+ ?\(\)) ?\{", " ".join(words))
-    return words, int(bool(words[0] in OPENING or is_function))
+def _is_loop_over_words(words: tuple[str, ...]) -> bool:
+    """Whether the command is `for NAME in …`."""
+    return len(words) >= 3 and words[0] == "for" and words[2] == "in"
+
+
+def _is_jump(command: ShellCommand) -> bool:
+    """Whether the command is `break` or `continue`, possibly after a keyword such as `then`."""
+    return any(word in ("break", "continue") for word in command.words[:2])
+
+
+def _hides_a_change(word: str) -> bool:
+    """Whether a command substitution in the word changes the configuration, as in OUT=$(pcs …)."""
+    return any(foreign.CHANGE.search(substitution) for substitution in SUBSTITUTION.findall(word))

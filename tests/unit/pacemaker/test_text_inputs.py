@@ -7,6 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile
+from labctl.pacemaker.cibfile import pcs_versions
 from labctl.pacemaker.cibfile.crm_text import CrmSession, is_crm_text
 from labctl.pacemaker.cibfile.encoding import decode
 from labctl.pacemaker.cibfile.pcs_syntax import PcsCall
@@ -126,7 +127,7 @@ def test_nested_loops_are_limited():
 
 def test_a_resource_may_be_called_master():
     call = PcsCall.parse(["constraint", "colocation", "add", "master", "with", "master", "db", "-5"])
-    assert call.arguments(is_new=True)[4:] == ["master", "with", "Promoted", "db", "score=-5"]
+    assert pcs_versions.arguments(call, is_new=True)[4:] == ["master", "with", "Promoted", "db", "score=-5"]
 
 
 @pytest.mark.parametrize(

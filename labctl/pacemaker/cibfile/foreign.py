@@ -1,0 +1,50 @@
+"""Recognizes changes of the configuration that are not a plain call of pcs or crm, and so get refused."""
+
+from __future__ import annotations
+
+import re
+
+from labctl.base.text import Text
+from labctl.pacemaker.cibfile.shell_syntax import SUBSTITUTION, ShellCommand
+from labctl.pacemaker.cibfile.transcript import LineReport
+
+CHANGE = re.compile(
+    r"(?:\bpcs|\bcrm|\x00)\s+(?:-\S+\s+(?:\S+\s+)?){0,3}"
+    r"(?:resource|stonith|constraint|property|node|conf(?:igure)?|tag|quorum"
+    r"|cluster(?= (?:setup|cib-push|node)))\s+(?!status|show|config|list|cleanup|refresh)\w"
+    r"|\b(?:(?:resource|stonith) (?:create|update|meta)"
+    r"|constraint (?:order|colocation|location)|property set) "
+    r"|\bcibadmin\b.{0,500} (?:-[CMRDEPBd]|--(?:create|modify|replace|delete|erase|patch))"
+    r"|\bcrm_(?:attribute|standby|master)\b.{0,500} (?:-[vD]|--(?:update|delete|attr-value))"
+    r"|\bcrm_resource\b.{0,500} (?:-[MBUpdD]|--(?:move|ban|clear|un-move|set-|delete))"
+    r"|\bstonith_admin\b.{0,500} (?:-[RDrd]|--(?:de)?register)|\bcrm_shadow\b.{0,500} (?:-C|--commit)"
+)
+MESSAGE = re.compile(r"(?i)\s*(?:(?:deprecation )?warning|error|info|hint|usage|note):")
+NOT_PLAIN = Text("Only plain calls of either pcs or crm are applied.")
+
+
+def check(command: ShellCommand, report: LineReport) -> None:
+    """Report a command that is not applied, if it may change the configuration."""
+    line = command.line
+    if MESSAGE.match(line.text) or _only_prints(command):
+        return
+    if _calls_script(command):
+        report.note(line, Text("the script that it calls was not read."))
+    substitutions = SUBSTITUTION.findall(line.text)
+    if CHANGE.search(" ".join([*command.words, *substitutions])):
+        report.refuse(line, NOT_PLAIN)
+    for document_line in line.document:
+        if CHANGE.search(document_line.text):
+            report.refuse(document_line, NOT_PLAIN)
+
+
+def _only_prints(command: ShellCommand) -> bool:
+    """Whether it is echo or printf, on a line without a pipe or a command substitution."""
+    runs_more = re.search(r"[|`]|\$\(", command.line.text)
+    return command.words[0] in ("echo", "printf") and not runs_more
+
+
+def _calls_script(command: ShellCommand) -> bool:
+    """Whether it is like `source FILE`, `./setup.sh` or `bash setup.sh`."""
+    start = " ".join(command.words[:2])
+    return command.words[0] in ("source", ".") or start.endswith((".sh", ".bash"))

@@ -12,7 +12,7 @@ from labctl.base.text import Text, without_colours
 from labctl.guest import scripts
 from labctl.pacemaker.cib.schema import SECONDS, CommandRunner
 from labctl.pacemaker.cibfile import ASSUMED_SCHEMA, CibFile, encoding, parse, shell
-from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
+from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
 from labctl.pacemaker.cibfile.unpack import shown
 
 MAX_STEPS = 2000

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from labctl.pacemaker.cibfile import transcript
-from labctl.pacemaker.cibfile.transcript import InputLine
+from labctl.pacemaker.cibfile.line_report import InputLine
 
 # The first words of crmsh's statements (crmsh/parse.py, parser_for).
 STATEMENT = re.compile(
@@ -53,6 +53,8 @@ SHELL_CALL = re.compile(rf"(?:.*[;&|])?\s*(?:do |then )?{transcript.CALL}")
 LEVEL_COMMAND = re.compile(rf"(?:configure|resource|cib|node (?:{NODE_COMMANDS}))(?: |$)")
 # The start of a row that can only be the rest of a statement.
 FRAGMENT = re.compile(r"\s*(?:params|op|meta|rule|attributes|utilization|operations)\s|\s+[\w-]+=")
+# The errors after which crmsh drops a statement. It keeps one despite others, such as an unknown agent.
+REJECTED = re.compile(r"syntax|already|does not exist|command not found|commit \(y/n\)\? *n")
 CRM_OPTIONS = ("-F", "--force", "-w", "--wait", "-d", "--debug", "-n", "--no")
 
 

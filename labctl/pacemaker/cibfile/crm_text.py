@@ -11,11 +11,19 @@ from dataclasses import replace
 
 from labctl.base.text import Text
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cibfile import CibFile, conversion, crm_syntax, foreign, shell, transcript
+from labctl.pacemaker.cibfile import (
+    CibFile,
+    command_output,
+    conversion,
+    crm_syntax,
+    foreign,
+    shell,
+    transcript,
+)
 from labctl.pacemaker.cibfile.conversion import FAILED_THEN, OTHER_FILE, UNSUPPORTED, ConversionStep
 from labctl.pacemaker.cibfile.crm_syntax import NODE_STATES, STATEMENT, is_statement
+from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
 from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
-from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
 
 TOP_LEVEL = ""
 STANDARD_INPUT = "-"
@@ -44,7 +52,7 @@ class CrmSession:
         self._files: dict[str, Sequence[InputLine]] = {}  # those that the text writes or shows
         self._uncommitted_shadows: dict[str, InputLine] = {}
 
-        self._read_lines(transcript.lines(text, self.report))
+        self._read_lines(command_output.assigned(transcript.lines(text, self.report)))
         for line in self._uncommitted_shadows.values():
             self.report.refuse(line, Text("This shadow CIB is never committed."))
         self.report.require_complete()
@@ -57,7 +65,7 @@ class CrmSession:
     def _read_lines(self, lines: Sequence[InputLine]) -> None:
         """Read crmsh's lines and the shell's commands, in the order of the text."""
         shell_lines = [line for line in lines if not crm_syntax.is_for_crmsh(line)]
-        pending_commands = deque(shell.commands(shell_lines, self.report.name))
+        pending_commands = deque(shell.commands(shell_lines, self.report))
         # In a listing, an unknown line is a misprint. Elsewhere it is output, or a command for the shell.
         is_in_listing = not any(crm_syntax.is_typed(line) for line in lines)
         for line in lines:
@@ -111,6 +119,8 @@ class CrmSession:
             self._read_crmsh_line(inner)
         if command.obstacle:
             self.report.refuse(line, command.obstacle)
+        elif line.document and line.has_failed:
+            self.report.refuse(line, shell.UNKNOWN_OUTCOME)
         elif "|" in line.text and not line.document:
             self.report.refuse(line, OTHER_FILE)
 
@@ -190,8 +200,7 @@ class CrmSession:
 
     def _load_statement(self, line: InputLine, statement: str) -> None:
         """Add a statement to the current batch, or as a step of its own."""
-        # crmsh keeps a statement despite other errors, such as an unknown agent.
-        if line.has_failed and re.search("syntax|already|does not exist", line.following):
+        if line.has_failed and crm_syntax.REJECTED.search(line.output):
             self.report.note(line, FAILED_THEN)
             return
         self._change_count += 1

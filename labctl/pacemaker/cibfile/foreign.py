@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from labctl.base.text import Text
+from labctl.pacemaker.cibfile.line_report import CommandFailure, LineReport
 from labctl.pacemaker.cibfile.shell_syntax import SUBSTITUTION, ShellCommand
-from labctl.pacemaker.cibfile.transcript import LineReport
 
 CHANGE = re.compile(
     r"(?:\bpcs|\bcrm|\x00)\s+(?:-\S+\s+(?:\S+\s+)?){0,3}"
@@ -28,10 +28,15 @@ def check(command: ShellCommand, report: LineReport) -> None:
     line = command.line
     if MESSAGE.match(line.text) or _only_prints(command):
         return
-    if _calls_script(command):
+    if _calls_script(command) and line.failure is not CommandFailure.NONE:
+        report.refuse(line, Text("The script has failed, and may have applied only some of its commands."))
+    elif _calls_script(command):
         report.note(line, Text("the script that it calls was not read."))
+    if command.words[0] == "alias" and re.search(r"\b(?:pcs|crm)\b", " ".join(command.words)):
+        report.refuse(line, NOT_PLAIN)
     substitutions = SUBSTITUTION.findall(line.text)
-    if CHANGE.search(" ".join([*command.words, *substitutions])):
+    # In a quoted e-mail, `> pcs …` makes the program's name the target of a redirection.
+    if CHANGE.search(" ".join([command.output, *command.words, *substitutions])):
         report.refuse(line, NOT_PLAIN)
     for document_line in line.document:
         if CHANGE.search(document_line.text):

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from labctl.base.text import Text
 from labctl.pacemaker.cibfile import pcs_versions
 from labctl.pacemaker.cibfile.conversion import LIVE, OTHER_FILE, ConversionStep
+from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
 from labctl.pacemaker.cibfile.pcs_syntax import PcsCall
-from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
 
 CLUSTER = ""  # in place of a file's name
 NEVER_PUSHED = Text("Its file is never pushed to the cluster.")
@@ -34,7 +34,7 @@ class ScriptFiles:
         if file not in self:
             self.copy(line, CLUSTER, file)
         if file == CLUSTER:
-            self._outdated.update(self._sandbox_names)
+            self.mark_outdated()
         else:
             self._unpushed.setdefault(file, line)
         self._steps.append(pcs_step(line, call, "-f", self._sandbox_names[file]))
@@ -63,9 +63,13 @@ class ScriptFiles:
                 self._report.refuse(line, OTHER_FILE)
                 return
             self._unpushed.pop(_normalized(argument), None)
-        self._outdated.update(self._sandbox_names)
+        self.mark_outdated()
         options = {"--config": ""} if len(arguments) == 1 else {}
         self._steps.append(pcs_step(line, PcsCall(tuple(words), options), "-f", LIVE))
+
+    def mark_outdated(self) -> None:
+        """Record that the cluster may differ from each existing copy by more than that copy's changes."""
+        self._outdated.update(self._sandbox_names)
 
     def push_remaining(self) -> None:
         """Push the changed files at the end, because a script may do nothing but build a file."""

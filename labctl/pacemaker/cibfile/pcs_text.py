@@ -11,17 +11,30 @@ from labctl.base.errors import BadFile
 from labctl.base.text import Text, listed
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.cibfile import CibFile, conversion, foreign, pcs_nodes, shell, transcript
+from labctl.pacemaker.cibfile import (
+    CibFile,
+    command_output,
+    conversion,
+    foreign,
+    pcs_nodes,
+    pcs_versions,
+    shell,
+    transcript,
+)
 from labctl.pacemaker.cibfile.conversion import FAILED_THEN, UNSUPPORTED, ConversionStep
+from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
 from labctl.pacemaker.cibfile.pcs_files import CLUSTER, ScriptFiles, pcs_step
 from labctl.pacemaker.cibfile.pcs_syntax import CHANGES_CIB, CHANGES_COROSYNC, PcsCall
 from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
-from labctl.pacemaker.cibfile.transcript import InputLine, LineReport
 
 # pcs sets these only with a running SBD, or not at all. It gets them under other names.
 LIVE_PROPERTIES = ("stonith-watchdog-timeout", "fencing-watchdog-timeout", "have-watchdog", "cluster-name")
 UNCHECKED = "labctl-unchecked-"
 ON_COROSYNC_CONF = "--corosync_conf=corosync.conf"
+META_AFTER_CLONE = Text(
+    "pcs 0.9.156 to 0.12 gives the options after `meta` to the primitive, and not to its clone."
+    " The clone gets them with --future, which later versions will imply."
+)
 EDITORS = ("sed", "vi", "vim", "nano", "mv")
 PCS_VARIABLE = re.compile(r"(?i)\$\{?pcs\w*\}?")
 # The start of a row that can only be further arguments of pcs.
@@ -59,7 +72,8 @@ class PcsScript:
         self._changes: list[PcsCall] = []
         self._setup: _ClusterSetup | None = None
 
-        for command in shell.commands(transcript.lines(text, self.report), name):
+        lines = command_output.assigned(transcript.lines(text, self.report))
+        for command in shell.commands(lines, self.report):
             self._read(command)
         self._files.push_remaining()
         self.report.require_complete()
@@ -101,6 +115,8 @@ class PcsScript:
             return
         if line.has_failed:
             self.report.note(line, FAILED_THEN)
+            if call.words[:2] == ("cluster", "cib-push"):
+                self._files.mark_outdated()  # so that the file is not assumed to be pushed at the end
         elif command.obstacle:
             self.report.refuse(line, command.obstacle)
         elif _is_wrapped(line):
@@ -140,9 +156,8 @@ class PcsScript:
 
     def _change_cib(self, line: InputLine, call: PcsCall) -> None:
         """Add the step for a call that pcs can apply to a CIB file."""
-        has_meta_after_clone = re.match(r"resource create .* (clone|promotable) .*meta ", call.text)
-        if has_meta_after_clone and "--future" not in call.options:
-            self.report.note(line, Text("`meta` is applied to the clone, as with pcs --future."))
+        if pcs_versions.has_meta_after_clone(call) and "--future" not in call.options:
+            self.report.note(line, META_AFTER_CLONE)
         self._changes.append(call)
         self._files.change(line, call)
 
@@ -151,7 +166,7 @@ class PcsScript:
 
         Later versions remove the constraint again, and their output says so.
         """
-        if "constraint to move" in line.following or "--autodelete" in call.options:
+        if "constraint to move" in line.output or "--autodelete" in call.options:
             return
         _resource, _move, *arguments = call.words
         if len(arguments) < 2:

@@ -37,6 +37,18 @@ def arguments(call: PcsCall, *, is_new: bool) -> list[str]:
     return [*flags, "--", *call.words]
 
 
+def has_meta_after_clone(call: PcsCall) -> bool:
+    """Whether it is `resource create … clone … meta …`, whose meaning changes with --future.
+
+    Without that option, the primitive gets the options (pcs/cli/resource/parse_args.py, parse_create_old).
+    """
+    match call.words:
+        case ["resource", "create", _name, _agent, *rest]:
+            _, clone = _split_at_clone(rest)
+            return "meta" in clone
+    return False
+
+
 def _respelled(call: PcsCall, *, is_new: bool) -> PcsCall:
     """Rewrite the commands whose syntax differs between the versions."""
     words = [_with_new_role_name(word) for word in call.words]
@@ -59,9 +71,9 @@ def _respelled(call: PcsCall, *, is_new: bool) -> PcsCall:
             words = ["stonith", "level", "add", level, target, *_level_devices(devices, is_new=is_new)]
         case ["resource", "clone" | "promotable" as verb, resource, *rest]:
             words = ["resource", verb, resource, *_with_meta_keyword(rest)]
-        case ["resource" | "stonith" as kind, "create", name, agent, *rest]:
+        case ["resource" | "stonith" as kind, "create", name, agent, *rest] if "--future" in options:
             rest, group_options = _without_group_keywords(rest)
-            words = [kind, "create", name, agent, *_with_clone_last(rest)]
+            words = [kind, "create", name, agent, *_without_meta_of_clone(rest)]
             options = options | group_options
     return PcsCall(tuple(words), options)
 
@@ -125,7 +137,7 @@ def _with_meta_keyword(words: Sequence[str]) -> list[str]:
 
 
 def _without_group_keywords(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
-    """Turn `group NAME`, `before NAME` and `after NAME` into the options that all versions know."""
+    """Turn `group NAME`, `before NAME` and `after NAME` of --future into options that all versions know."""
     remaining = list(words)
     options = {}
     for keyword in ("group", "before", "after"):
@@ -136,17 +148,16 @@ def _without_group_keywords(words: Sequence[str]) -> tuple[list[str], dict[str, 
     return remaining, options
 
 
-def _with_clone_last(words: Sequence[str]) -> list[str]:
-    """Move the clone's part of `resource create` behind the operations, and drop its `meta` keyword.
+def _without_meta_of_clone(words: Sequence[str]) -> list[str]:
+    """Spell `clone meta OPTIONS` of --future as `clone OPTIONS`, which every version gives to the clone."""
+    primitive, clone = _split_at_clone(words)
+    return primitive + [word for word in clone if word != "meta"]
 
-    Without `meta`, all versions give the options to the clone.
-    """
+
+def _split_at_clone(words: Sequence[str]) -> tuple[list[str], list[str]]:
+    """The words before `clone` or `promotable`, and the rest."""
     primitive = list(itertools.takewhile(lambda word: word not in CLONE_KEYWORDS, words))
-    after_primitive = words[len(primitive) :]
-    clone = list(itertools.takewhile(lambda word: word != "op", after_primitive))
-    operations = after_primitive[len(clone) :]
-    clone = [word for word in clone if word != "meta"]
-    return [*primitive, *operations, *clone]
+    return primitive, list(words[len(primitive) :])
 
 
 def _split_at_first_option(words: Sequence[str]) -> tuple[list[str], list[str]]:

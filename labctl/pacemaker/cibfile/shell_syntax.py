@@ -4,23 +4,30 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from labctl.base.text import Text
-from labctl.pacemaker.cibfile.transcript import CALL, InputLine
+from labctl.pacemaker.cibfile.line_report import InputLine
+from labctl.pacemaker.cibfile.transcript import CALL, NODE_ATTRIBUTE
 
 # A part of a word that may contain spaces: a quotation, an escaped character or a command substitution.
-PART = r"""'[^']*'|"(?>(?:\\.|[^"\\])*)"|\\.|\$\([^()]*\)|`[^`]*`"""
-# Guides leave the # of Pacemaker's built-in node attributes unquoted.
+PART = r"""\$'(?>(?:\\.|[^'\\])*)'|'[^']*'|\$?"(?>(?:\\.|[^"\\])*)"|\\.|\$\([^()]*\)|`[^`]*`"""
+PLACEHOLDER = r"<[\w-]+>"  # guides and redacted posts have these in place of values
 TOKEN = re.compile(
-    r"(?P<comment>\#(?!(?:uname|kind|id|is_dc|site-name|cluster-name|health\S*) \w).*)"
-    r"|(?P<redirect>[0-9&]?>>?&?|<+-?)|(?P<operator>&&|\|\||[;|&])"
-    rf"""|(?P<word>(?>(?:{PART}|<[\w-]+>|[^\s;|&<>'"])+))|(?P<quote>['"].*)"""
+    r"(?P<comment>\#.*)"
+    r"|(?P<redirect>[0-9&]?>>?[&|]?|<+-?)|(?P<operator>&&|\|\||[;|&])"
+    rf"""|(?P<word>(?>(?:{PART}|{PLACEHOLDER}|[^\s;|&<>'"])+))|(?P<quote>['"].*)"""
 )
 SUBSTITUTION = re.compile(r"\$\([^)]*|`[^`]*")
 OPENING = ("if", "for", "while", "until", "case", "{")
 CLOSING = ("fi", "done", "esac", "}")
 FUNCTION = re.compile(r"(function [\w-]+( ?\(\))?|[\w-]+ ?\(\)) ?\{")
+# A comment that was meant as a part of a rule.
+RULE_AS_COMMENT = re.compile(rf"{NODE_ATTRIBUTE} +(?:eq|ne|lte?|gte?) ")
+HISTORY_EXPANSION = re.compile(r'![^\s=("]')
+# The commands whose quotation may continue on later lines. Elsewhere it is an apostrophe in prose.
+TAKES_LONG_TEXT = re.compile(r"\s*(?:(?:sudo|echo|printf|ssh|su|bash|sh|export|:) |\w+=)")
+UNCLOSED = Text("A quotation mark is not closed on this line.")
 CONDITIONAL = Text("It depends on a condition, a loop or a function.")
 
 
@@ -37,8 +44,28 @@ class ShellCommand:
     obstacle: str = ""
 
 
-def split(line: InputLine) -> Iterator[ShellCommand]:
-    """Split a line into commands at ;, &&, || and the like. The words keep their quotes."""
+def split(lines: Sequence[InputLine]) -> Iterator[ShellCommand]:
+    """Split lines into their commands. The words keep their quotes."""
+    open_quote = ""  # the mark that closes a quotation of several lines
+    for line in lines:
+        commands = list(_split_line(line))
+        if open_quote:
+            obstacle = Text("It is inside a quotation that begins on an earlier line.")
+            commands = [replace(command, obstacle=obstacle) for command in commands]
+            if line.text.count(open_quote) % 2 == 1:
+                open_quote = ""
+        elif commands and commands[-1].obstacle == UNCLOSED and TAKES_LONG_TEXT.match(line.text):
+            open_quote = commands[-1].words[-1][0]
+        yield from commands
+
+
+def unquoted(text: str) -> str:
+    """Remove the quotations, escaped characters and command substitutions from shell text."""
+    return re.sub(PART, "", text)
+
+
+def _split_line(line: InputLine) -> Iterator[ShellCommand]:
+    """Split a line into commands at ;, &&, || and the like."""
     obstacle = ""  # passes on to the following commands, up to a semicolon
     for tokens, operator in _between_operators(line.text):
         command = _command(line, tokens, obstacle)
@@ -72,6 +99,11 @@ def depth_change(words: tuple[str, ...]) -> int:
     return 0
 
 
+def may_open_function(words: tuple[str, ...]) -> bool:
+    """Whether the command is the head of a function, or a brace, which may follow such a head."""
+    return words[:1] == ("{",) or bool(FUNCTION.match(" ".join(words)))
+
+
 def _without_continuing_keywords(words: tuple[str, ...]) -> tuple[str, ...]:
     while words and words[0] in ("do", "then", "else"):
         words = words[1:]
@@ -101,16 +133,32 @@ def _command(line: InputLine, tokens: Sequence[re.Match[str]], obstacle: str) ->
             redirection = text
         elif kind == "quote":
             words.append(text)
-            obstacle = Text("A quotation mark is not closed on this line.")
+            obstacle = UNCLOSED
+        elif kind == "comment" and RULE_AS_COMMENT.match(text):
+            obstacle = Text("The shell reads the # as the start of a comment. Put the word in quotes.")
         elif kind == "word":
+            obstacle = obstacle or _obstacle_in_word(text, is_interactive=bool(line.prompt))
             if not redirection:
                 words.append(text)
-            elif redirection == ">":
+            elif redirection in (">", "1>", "&>", ">|"):
                 output = text
             elif redirection == "<":
                 obstacle = Text("It has a placeholder, or reads another file.")
             redirection = ""
     return ShellCommand(line, tuple(words), output, obstacle)
+
+
+def _obstacle_in_word(word: str, *, is_interactive: bool) -> str:
+    """Why the shell would not pass a word on to the program, if it would not."""
+    bare = unquoted(word)
+    if ("(" in bare or ")" in bare) and "$(" not in bare:
+        return Text("The shell does not pass on a parenthesis without quotes.")
+    if is_interactive and "!" in word:
+        parts = re.split(f"({PART})", word)
+        expandable = [part for part in parts if not part.startswith(("'", "$'", "\\"))]
+        if any(HISTORY_EXPANSION.search(part) for part in expandable):
+            return Text("At a prompt, the shell reads the ! as a reference to its history.")
+    return ""
 
 
 def _is_expected_to_succeed(command: ShellCommand) -> bool:

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from labctl.base.errors import BadFile
-from labctl.base.text import Joined, Text, listed
-from labctl.pacemaker.cibfile.unpack import shown
+from labctl.base.text import Text
+from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
 
-SHOWN_LINES = 10
 MAX_LINE = 16384
 # A call of pcs or crm, as opposed to a sentence that begins with their name.
 CALL = (
@@ -20,7 +17,6 @@ CALL = (
 )
 BARE_CALL = re.compile(rf"\s*{CALL}")
 COMMENTED_CHANGE = re.compile(rf"\s*# *{CALL}.*(create|add|set|order|location|primitive|=)")
-ERROR = re.compile(r"\s*(Error|ERROR|Usage):")
 CRM_PROMPT = re.compile(r"\s*crm\([\w./-]{1,80}\)(?P<level>\w{0,20})# ?")
 SHELL_PROMPT = re.compile(
     r"\s*(?:\([\w.-]{1,40}\) )?(?:"
@@ -31,32 +27,16 @@ SHELL_PROMPT = re.compile(
 )
 ROOT_PROMPT = re.compile(rf"\s*# +(?={CALL}|(?:export )?\w+=|cibadmin |crm_\w+ -|cp |for \w+ in )")
 HERE_DOCUMENT = re.compile(r"""(?<!<)<<-? *(?P<quote>['"\\]?)(?P<delimiter>[A-Za-z_]\w*)""")
+SECONDARY_PROMPT = re.compile(r" *> ?")
+QUOTED = re.compile(r"""'[^']*'|"(?>(?:\\.|[^"\\])*)"|\\.""")
+# Pacemaker's built-in node attributes. In crmsh's own input, their # starts no comment.
+NODE_ATTRIBUTE = r"#(?:uname|kind|id|is_dc|site-name|cluster-name|health\S*)(?!\S)"
+COMMENT = re.compile(rf"(?<!\S)(?!{NODE_ATTRIBUTE})#.*")
 # What word processors and web pages make of spaces, quotes and dashes.
 SPACES = str.maketrans("\u00a0\u2009\u202f\u3000", "    ", "\u200b\u2060\u00ad\a")
 QUOTES = str.maketrans("\u2018\u2019\u201c\u201d\u2033", '\'\'"""')
 DASH = re.compile("(?<= )[\u2013\u2014]")
 DASH_OF_LONG_OPTION = re.compile(DASH.pattern + "(?=[a-z]{2})")
-
-
-@dataclass(frozen=True)
-class InputLine:
-    """One line of input, joined with the rows on which it continues.
-
-    prompt: "shell", "root" (a mere #), "crm", or empty.  level: that of crmsh's prompt.
-    following: the next row of the text, unless it has a prompt.  document: its here-document.
-    """
-
-    number: int
-    text: str
-    prompt: str = ""
-    level: str = ""
-    following: str = ""
-    document: tuple[InputLine, ...] = ()
-
-    @property
-    def has_failed(self) -> bool:
-        """Whether the session shows an error message for this line."""
-        return bool(self.prompt and ERROR.match(self.following))
 
 
 class PromptedRow(NamedTuple):
@@ -67,62 +47,25 @@ class PromptedRow(NamedTuple):
     text: str
 
 
-@dataclass
-class LineReport:
-    """Collects the lines of a file that are refused, and remarks on those that are not taken literally."""
-
-    name: str
-    refused: dict[int, str] = field(default_factory=dict)
-    remarks: dict[Text, list[int]] = field(default_factory=dict)
-
-    def refuse(self, line: InputLine, reason: str) -> None:
-        """Record why a line cannot be applied. Only its first reason is kept."""
-        text = " ".join(line.text.split())
-        without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
-        excerpt = shown(without_values[:60])
-        entry = Text("Line {line} ({text}): {reason}", line=line.number, text=excerpt, reason=reason)
-        self.refused.setdefault(line.number, entry)
-
-    def note(self, line: InputLine, remark: Text) -> None:
-        """Record an assumption about a line, or why it is skipped."""
-        self.remarks.setdefault(remark, []).append(line.number)
-
-    def notes(self) -> list[str]:
-        """One message for each remark, with the numbers of its lines."""
-        messages: list[str] = []
-        for remark, numbers in self.remarks.items():
-            lines = listed([str(number) for number in numbers])
-            messages.append(Text("Line {lines} of the input: {remark}", lines=lines, remark=remark))
-        return messages
-
-    def require_complete(self, code: str = "cib.not_applied") -> None:
-        """Raise BadFile if any line was refused."""
-        if not self.refused:
-            return
-        first_numbers = sorted(self.refused)[:SHOWN_LINES]
-        raise BadFile(
-            Text("Lines of {path} that cannot be applied: {count}.", path=self.name, count=len(self.refused)),
-            details=Joined("\n", [self.refused[number] for number in first_numbers]),
-            fix=Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml"),
-            code=code,
-        )
-
-
 def lines(text: str, report: LineReport) -> list[InputLine]:
     """Split a text into its lines of input, without comments.
 
     `# pcs …` is a command after root's prompt, unless other commands have no prompt.
     """
-    rows = [_without_typography(row) for row in text.translate(SPACES).split("\n")]
+    rows = _plain_rows(text, report)
     is_script = text.startswith("#!") or any(BARE_CALL.match(row) for row in rows)
+    all_lines = list(_input_lines(rows, first_number=1, has_root_prompt=not is_script))
+    is_root_session = any(line.prompt == "root" for line in all_lines)
     result = []
-    for line in _input_lines(rows, first_number=1, has_root_prompt=not is_script):
+    for line in all_lines:
         if any(len(part.text) > MAX_LINE for part in (line, *line.document)):
             report.refuse(line, Text("It is longer than {limit} characters.", limit=MAX_LINE))
-        elif not _is_comment(line.text):
+        elif not line.text.lstrip().startswith("#"):
             result.append(line)
         elif COMMENTED_CHANGE.match(line.text):
             report.note(line, Text("read as a comment."))
+        elif is_root_session:  # it may be another program's command, which ends the output before it
+            result.append(InputLine(line.number, "", prompt="root"))
     return result
 
 
@@ -137,12 +80,33 @@ def split_prompt(row: str, *, has_root_prompt: bool) -> PromptedRow:
     return PromptedRow("", "", row)
 
 
+def here_document_marker(text: str) -> re.Match[str] | None:
+    """The match of HERE_DOCUMENT in a line, unless it is in a quotation or a comment."""
+    position = _only_syntax(text).find("<<")
+    return HERE_DOCUMENT.match(text, position) if position >= 0 else None
+
+
+def _only_syntax(text: str) -> str:
+    """Blank out a line's quotations and escaped characters with underscores, and drop its comment."""
+    masked = QUOTED.sub(lambda quoted: "_" * len(quoted.group()), text)
+    return COMMENT.sub("", masked)
+
+
+def _plain_rows(text: str, report: LineReport) -> list[str]:
+    """Split a text into rows, and undo what copying has done to their spaces, quotes and dashes."""
+    rows = []
+    for number, row in enumerate(text.translate(SPACES).split("\n"), 1):
+        rows.append(_without_typography(row.rstrip()))
+        if row.rstrip().endswith("\\") and row[-1].isspace():
+            report.note(InputLine(number, row), Text("the spaces after the backslash are ignored."))
+    return rows
+
+
 def _without_typography(row: str) -> str:
     """Restore the quotes and dashes that a word processor has replaced.
 
     A row with plain quotes has not been through one, so its typographic characters are meant.
     """
-    row = row.rstrip()
     if '"' in row or "'" in row:
         return row
     row = row.translate(QUOTES)
@@ -155,14 +119,18 @@ def _input_lines(
 ) -> Iterator[InputLine]:
     """Group rows into lines, each with its continuation rows and its here-document."""
     position = 0
+    previous_prompt = ""
     while position < len(rows):
         number = first_number + position
         first_row = split_prompt(rows[position], has_root_prompt=has_root_prompt)
+        if previous_prompt and (secondary := SECONDARY_PROMPT.match(rows[position])):
+            first_row = PromptedRow("secondary", "", rows[position][secondary.end() :])
+        previous_prompt = "" if first_row.prompt == "crm" else first_row.prompt
         text, position = _join_continuation(first_row, rows, position + 1)
 
         document: tuple[InputLine, ...] = ()
-        marker = HERE_DOCUMENT.search(text)
-        if marker and not is_document and not _is_comment(first_row.text):
+        marker = here_document_marker(text)
+        if marker and not is_document:
             end = _end_of_document(rows, position, marker["delimiter"])
             body = [_without_secondary_prompt(row, first_row.prompt) for row in rows[position:end]]
             document = tuple(_input_lines(body, first_number + position, is_document=True))
@@ -175,16 +143,21 @@ def _input_lines(
 
 def _join_continuation(first_row: PromptedRow, rows: list[str], position: int) -> tuple[str, int]:
     """Append the rows from `position` on that continue a line. Also returns the position after them."""
-    if _is_comment(first_row.text):
-        return first_row.text, position
     parts = []
     part = first_row.text
-    while part.endswith(("\\", "&&", "||")):
+    while _is_continued(part):
         parts.append(part.removesuffix("\\"))
         next_row = rows[position] if position < len(rows) else ""
         part = _without_secondary_prompt(next_row, first_row.prompt)
         position += 1
     return "".join(parts) + part, position
+
+
+def _is_continued(row: str) -> bool:
+    """Whether a row ends in a backslash, && or ||, outside of a comment and of single quotes."""
+    syntax = _only_syntax(row)
+    is_in_single_quotes = "'" in syntax and '"' not in syntax
+    return syntax.endswith(("\\", "&&", "||")) and not is_in_single_quotes
 
 
 def _end_of_document(rows: list[str], start: int, delimiter: str) -> int:
@@ -205,8 +178,5 @@ def _row_unless_prompted(rows: list[str], position: int) -> str:
 
 def _without_secondary_prompt(row: str, prompt: str) -> str:
     """Remove the `> ` with which a shell asks for the rest of a command that began after a prompt."""
-    return re.sub(r"^ *> ?", "", row) if prompt else row
-
-
-def _is_comment(text: str) -> bool:
-    return text.lstrip().startswith("#")
+    secondary = SECONDARY_PROMPT.match(row)
+    return row[secondary.end() :] if prompt and secondary else row

@@ -27,8 +27,9 @@ pcs constraint location site rule score=-INFINITY not_defined pingd or pingd lt 
 pcs constraint location add near site elm 30
 """,
     "0.12": f"""{SETUP}pcs resource defaults update resource-stickiness=7
-pcs resource create db ocf:acme:store op monitor interval=9 role=Promoted promotable store meta notify=true
-pcs resource create app Dummy group site
+pcs resource create db ocf:acme:store op monitor interval=9 role=Promoted \\
+    promotable store meta notify=true --future
+pcs resource create app Dummy group site --future
 pcs -- constraint colocation add site with Promoted store id=apart score=-500;
 pcs -- constraint location resource%site rule score=-INFINITY 'not_defined pingd or pingd lt 1';
 pcs -- constraint location add near resource%site elm score=30

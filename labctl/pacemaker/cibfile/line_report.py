@@ -1,0 +1,85 @@
+"""A line of a user's text, and the report on the lines that are not applied as they stand."""
+
+from __future__ import annotations
+
+import enum
+import re
+from dataclasses import dataclass, field
+
+from labctl.base.errors import BadFile
+from labctl.base.text import Joined, Text, listed
+from labctl.pacemaker.cibfile.unpack import shown
+
+SHOWN_LINES = 10
+
+
+class CommandFailure(enum.Enum):
+    """Whether a session shows that a command has failed."""
+
+    NONE = enum.auto()
+    POSSIBLE = enum.auto()  # there is an error, but it may be that of another command
+    CERTAIN = enum.auto()
+
+
+@dataclass(frozen=True)
+class InputLine:
+    """One line of input, joined with the rows on which it continues.
+
+    prompt: "shell", "root" (a mere #), "secondary" (>), "crm", or empty.  level: that of crmsh's prompt.
+    following: the next row of the text, unless it has a prompt.  document: its here-document.
+    output: of a command, the lines up to the next one.  failure: what that output says about it.
+    """
+
+    number: int
+    text: str
+    prompt: str = ""
+    level: str = ""
+    following: str = ""
+    document: tuple[InputLine, ...] = ()
+    output: str = ""
+    failure: CommandFailure = CommandFailure.NONE
+
+    @property
+    def has_failed(self) -> bool:
+        return self.failure is CommandFailure.CERTAIN
+
+
+@dataclass
+class LineReport:
+    """Collects the lines of a file that are refused, and remarks on those that are not taken literally."""
+
+    name: str
+    refused: dict[int, str] = field(default_factory=dict)
+    remarks: dict[Text, set[int]] = field(default_factory=dict)
+
+    def refuse(self, line: InputLine, reason: str) -> None:
+        """Record why a line cannot be applied. Only its first reason is kept."""
+        text = " ".join(line.text.split())
+        without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
+        excerpt = shown(without_values[:60])
+        entry = Text("Line {line} ({text}): {reason}", line=line.number, text=excerpt, reason=reason)
+        self.refused.setdefault(line.number, entry)
+
+    def note(self, line: InputLine, remark: Text) -> None:
+        """Record an assumption about a line, or why it is skipped."""
+        self.remarks.setdefault(remark, set()).add(line.number)
+
+    def notes(self) -> list[str]:
+        """One message for each remark, with the numbers of its lines."""
+        messages: list[str] = []
+        for remark, numbers in self.remarks.items():
+            lines = listed([str(number) for number in sorted(numbers)])
+            messages.append(Text("Line {lines} of the input: {remark}", lines=lines, remark=remark))
+        return messages
+
+    def require_complete(self, code: str = "cib.not_applied") -> None:
+        """Raise BadFile if any line was refused."""
+        if not self.refused:
+            return
+        first_numbers = sorted(self.refused)[:SHOWN_LINES]
+        raise BadFile(
+            Text("Lines of {path} that cannot be applied: {count}.", path=self.name, count=len(self.refused)),
+            details=Joined("\n", [self.refused[number] for number in first_numbers]),
+            fix=Text("Correct or remove these lines, or run this on a node: cibadmin --query > cib.xml"),
+            code=code,
+        )

@@ -27,7 +27,7 @@ from labctl.image.sandbox import (
 from labctl.image.store import ImageStore
 from labctl.labfile.family import AUTO, families, families_with, load_family
 from labctl.pacemaker import cibfile
-from labctl.pacemaker.cibfile import conversion, unpack
+from labctl.pacemaker.cibfile import conversion, fragment, unpack
 from labctl.pacemaker.cibfile.crm_text import CrmSession
 from labctl.pacemaker.cibfile.pcs_text import PcsScript
 
@@ -37,9 +37,12 @@ if TYPE_CHECKING:
 _OLDEST = ".".join(map(str, OLDEST_ON_HOST))
 
 
-def read_saved(context: Context, file: Path, corosync_conf: Path | str | None = None) -> cibfile.CibFile:
+def read_saved(
+    context: Context, file: Path, corosync_conf: Path | str | None = None, *, needs_nodes: bool = True
+) -> cibfile.CibFile:
     """As cibfile.read(), but it also accepts text of pcs and crmsh. corosync_conf: replaces the file's own.
 
+    needs_nodes: refuse a text of pcs that names fewer than two nodes.
     Raises BadFile, UsageError, HostLacks and NotPermitted.
     """
     unpack.require_stdin_once(file, corosync_conf)
@@ -47,11 +50,15 @@ def read_saved(context: Context, file: Path, corosync_conf: Path | str | None = 
 
     def convert(syntax: cibfile.InputSyntax, text: str, name: str) -> cibfile.CibFile:
         script = PcsScript(text, name, conf) if syntax == "pcs" else CrmSession(text, name)
+        if isinstance(script, PcsScript) and (cib := script.without_pcs()):
+            return cib
         sandbox = _pcs_sandbox(context) if syntax == "pcs" else _crmsh_sandbox(context)
         with blaming_the_image(sandbox):
             return script.converted(sandbox)
 
     source = cibfile.read(file, convert)
+    if needs_nodes:
+        fragment.require_nodes(source, unpack.shown(str(file)))
     return replace(source, corosync_conf=conf or source.corosync_conf)
 
 

@@ -263,12 +263,18 @@ def set_up_crmsh() -> None:
     vars(importlib.import_module("crmsh.utils"))["check_user_access"] = lambda _: None
 
 
-def create_cib(schema: str, nodes: dict[str, str]) -> None:
-    """Write a CIB that has only these nodes, and point Pacemaker's programs to it."""
+def create_cib(schema: str, nodes: dict[str, str], start: str) -> None:
+    """Write the first CIB, and point Pacemaker's programs to it.
+
+    It has the sections of the CIB `start` if that is given, and otherwise only these nodes.
+    """
     root = ET.fromstring(output_of("cibadmin", "--empty", schema))  # noqa: S314
-    section = next(root.iter("nodes"))
-    for name, number in nodes.items():
-        ET.SubElement(section, "node", id=number, uname=name)
+    if start:
+        root[:] = list(ET.fromstring(start))  # noqa: S314 (labctl's own output)
+    else:
+        section = next(root.iter("nodes"))
+        for name, number in nodes.items():
+            ET.SubElement(section, "node", id=number, uname=name)
     CIB.write_bytes(ET.tostring(root))
     os.environ["CIB_file"] = str(CIB)  # noqa: SIM112
 
@@ -282,7 +288,7 @@ def restrict_this_process() -> None:
 
 def convert(tool_name: str, request: dict[str, Any]) -> dict[str, Any]:
     """Apply the steps of a request. The answer has the resulting files, or the first step that fails."""
-    create_cib(request["schema"], request["nodes"])
+    create_cib(request["schema"], request["nodes"], request["start"])
     MISSING.touch()
     restrict_this_process()
     tool = PcsTool() if tool_name == "pcs" else CrmTool()

@@ -21,12 +21,18 @@ class CibFile:
     root: a <cib> element that has <configuration> and <status>; comments are removed.
     corosync_conf: the text of the corosync.conf in the same archive or directory; empty if there is none.
     notes: what the user should know about the choice of this CIB, e.g. that other nodes have another one.
+    has_guessed_nodes: the text has no list of nodes, so the CIB has only those that it happens to name.
+    extent: whether it is a cluster's whole configuration. That is unknown for commands, and for crmsh's text.
+    lacks_node_attributes: its form cannot show them.
     """
 
     root: ET.Element
     corosync_conf: str = ""
     notes: tuple[str, ...] = ()
     syntax: InputSyntax = "xml"
+    has_guessed_nodes: bool = False
+    extent: Literal["whole", "excerpt", "unknown"] = "whole"
+    lacks_node_attributes: bool = False
 
     @property
     def xml(self) -> str:

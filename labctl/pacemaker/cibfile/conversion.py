@@ -68,13 +68,21 @@ def convert(
     steps: Sequence[ConversionStep],
     report: LineReport,
     nodes: Mapping[str, str],
+    *,
+    start: CibFile | None = None,
 ) -> tuple[CibFile, list[str]]:
-    """Let pcs or crm apply the steps to an empty CIB that has these nodes.
+    """Let pcs or crm apply the steps to the CIB `start`, or else to an empty one that has these nodes.
 
     Returns the result, and the agents that pcs has not found. Raises BadFile and CommandFailed.
     """
     _check_steps(steps, report.name)
-    answer = _run_converter(runner, tool, steps, nodes)
+    request = {
+        "schema": ASSUMED_SCHEMA,
+        "nodes": nodes,
+        "start": start.xml if start else "",
+        "steps": [step.action for step in steps],
+    }
+    answer = _run_converter(runner, tool, request)
     if "error" in answer:
         error = without_colours(answer["error"])
         failed_step = steps[answer["step"]]
@@ -83,7 +91,7 @@ def convert(
     root = parse(answer["cib"].encode(), report.name).root
     for attribute in ("crm_feature_set", "cib-last-written"):  # they describe the converter
         root.attrib.pop(attribute, None)
-    return CibFile(root, answer["corosync_conf"], tuple(report.notes())), answer["missing"]
+    return CibFile(root, answer["corosync_conf"], extent="unknown"), answer["missing"]
 
 
 def _check_steps(steps: Sequence[ConversionStep], name: str) -> None:
@@ -96,15 +104,12 @@ def _check_steps(steps: Sequence[ConversionStep], name: str) -> None:
                 raise encoding.unknown(name, step.line.number)
 
 
-def _run_converter(
-    runner: CommandRunner, tool: str, steps: Sequence[ConversionStep], nodes: Mapping[str, str]
-) -> dict[str, Any]:
-    """Send the steps to convert_text.py in the sandbox, and return its answer. Raises CommandFailed."""
-    request = {"schema": ASSUMED_SCHEMA, "nodes": nodes, "steps": [step.action for step in steps]}
+def _run_converter(runner: CommandRunner, tool: str, request: dict[str, Any]) -> dict[str, Any]:
+    """Send a request to convert_text.py in the sandbox, and return its answer. Raises CommandFailed."""
     result = runner.run(
         ["sh", "-c", START, "sh", tool, scripts.source("convert_text.py")],
         stdin=json.dumps(request),
-        timeout=SECONDS + STEP_SECONDS * len(steps),
+        timeout=SECONDS + STEP_SECONDS * len(request["steps"]),
         check=False,
     )
     if not result.ok:

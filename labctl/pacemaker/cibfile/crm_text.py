@@ -60,7 +60,7 @@ class CrmSession:
     def converted(self, runner: CommandRunner) -> CibFile:
         """Let crmsh apply the steps. Raises BadFile for the text, and CommandFailed if crmsh does not run."""
         cib, _ = conversion.convert(runner, "crm", self.steps, self.report, nodes={})
-        return replace(cib, syntax="crmsh")
+        return replace(cib, notes=tuple(self.report.notes()), syntax="crmsh")
 
     def _read_lines(self, lines: Sequence[InputLine]) -> None:
         """Read crmsh's lines and the shell's commands, in the order of the text."""

@@ -1,35 +1,32 @@
-"""Converts a script or a session of pcs commands, with pcs itself (docs/adr/0062-text-inputs.md)."""
+"""Converts commands of pcs, the output of `pcs config`, or both (docs/adr/0062-text-inputs.md)."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from xml.etree import ElementTree as ET
 
-from labctl.base.errors import BadFile
 from labctl.base.text import Text, listed
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.cibfile import (
     CibFile,
-    command_output,
     conversion,
     foreign,
+    fragment,
+    pcs_config,
     pcs_nodes,
+    pcs_stand_ins,
+    pcs_start,
     pcs_versions,
-    shell,
     transcript,
 )
 from labctl.pacemaker.cibfile.conversion import FAILED_THEN, UNSUPPORTED, ConversionStep
 from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
+from labctl.pacemaker.cibfile.pcs_config import outline
 from labctl.pacemaker.cibfile.pcs_files import CLUSTER, ScriptFiles, pcs_step
 from labctl.pacemaker.cibfile.pcs_syntax import CHANGES_CIB, CHANGES_COROSYNC, PcsCall
 from labctl.pacemaker.cibfile.shell_syntax import ShellCommand
 
-# pcs sets these only with a running SBD, or not at all. It gets them under other names.
-LIVE_PROPERTIES = ("stonith-watchdog-timeout", "fencing-watchdog-timeout", "have-watchdog", "cluster-name")
-UNCHECKED = "labctl-unchecked-"
 ON_COROSYNC_CONF = "--corosync_conf=corosync.conf"
 META_AFTER_CLONE = Text(
     "pcs 0.9.156 to 0.12 gives the options after `meta` to the primitive, and not to its clone."
@@ -44,13 +41,13 @@ ARGUMENTS = re.compile(
 
 
 def is_pcs_text(text: str) -> bool:
-    """Whether a line of the text changes the configuration with pcs, or with a variable such as $PCS."""
+    """Whether the text changes the configuration with pcs or a variable such as $PCS, or lists it."""
     for line in transcript.lines(text, LineReport("")):
         if "pcs" not in line.text.lower() or foreign.MESSAGE.match(line.text):
             continue
         if foreign.CHANGE.search(PCS_VARIABLE.sub("pcs resource", line.text)):
             return True
-    return False
+    return bool(outline.listings(text))
 
 
 @dataclass
@@ -62,36 +59,58 @@ class _ClusterSetup:
 
 
 class PcsScript:
-    """The steps that reproduce a text's configuration in files. Raises BadFile."""
+    """The steps that reproduce a text's configuration in files. Raises BadFile.
+
+    They start from the cluster that a listing in the text shows, or else from an empty one.
+    """
 
     def __init__(self, text: str, name: str, corosync_conf: str = "") -> None:
         self.report = LineReport(name)
         self.steps: list[ConversionStep] = []
-        self.notes: list[str] = []
         self._files = ScriptFiles(self.steps, self.report)
         self._changes: list[PcsCall] = []
         self._setup: _ClusterSetup | None = None
 
-        lines = command_output.assigned(transcript.lines(text, self.report))
-        for command in shell.commands(lines, self.report):
+        start = pcs_start.find(text, self.report)
+        self._listed = pcs_config.read(start.listing, self.report) if start.listing else None
+        for command in start.commands:
             self._read(command)
         self._files.push_remaining()
         self.report.require_complete()
 
-        self.nodes = self._nodes(corosync_conf)
+        known_nodes = self._known_nodes(corosync_conf)
+        self._has_node_list = bool(known_nodes)
+        self.nodes = known_nodes or fragment.numbered(pcs_nodes.required_by(self._changes))
+        if self._listed:
+            fragment.set_nodes(CibConfiguration(self._listed.root), self.nodes)
         if self._setup:
             self.steps.insert(0, pcs_step(self._setup.line, self._setup.call, ON_COROSYNC_CONF))
 
+    def without_pcs(self) -> CibFile | None:
+        """The configuration, if the text is a mere listing, for which pcs is not needed."""
+        return self._finished(self._listed) if self._listed and not self.steps else None
+
     def converted(self, runner: CommandRunner) -> CibFile:
         """Let pcs apply the steps. Raises BadFile for the text, and CommandFailed if pcs does not run."""
-        cib, missing_agents = conversion.convert(runner, "pcs", self.steps, self.report, self.nodes)
-        _restore_live_properties(cib.root)
-        notes = [*self.notes, *cib.notes]
+        cib, missing_agents = conversion.convert(
+            runner, "pcs", self.steps, self.report, self.nodes, start=self._listed
+        )
+        pcs_stand_ins.restore_live_properties(cib.root)
+        if self._listed:
+            cib = replace(
+                self._listed, root=cib.root, corosync_conf=cib.corosync_conf or self._listed.corosync_conf
+            )
         if missing_agents:
+            pcs_stand_ins.add_promoted_monitors(cib.root, missing_agents, self._changes)
             names = listed(missing_agents)
-            notes.append(Text("Not installed, so default operations are assumed: {names}.", names=names))
-            _add_promoted_monitors(cib.root, missing_agents, _with_default_monitor(self._changes))
-        return replace(cib, notes=tuple(notes), syntax="pcs")
+            note = Text("Not installed, so default operations are assumed: {names}.", names=names)
+            cib = replace(cib, notes=(note,))
+        return self._finished(cib)
+
+    def _finished(self, cib: CibFile) -> CibFile:
+        """Add the notes on the text's lines and, if it has no list of nodes, the nodes that it names."""
+        cib = replace(cib, notes=(*self.report.notes(), *cib.notes), syntax="pcs")
+        return cib if self._has_node_list else fragment.with_named_nodes(cib)
 
     def _read(self, command: ShellCommand) -> None:
         """Handle one command of the script, of whichever program."""
@@ -110,7 +129,9 @@ class PcsScript:
     def _read_call(self, command: ShellCommand, call: PcsCall) -> None:
         """Apply a call of pcs, skip it, or refuse its line."""
         line = command.line
-        is_initial_cleanup = call.text == "cluster destroy" and not self.steps and not self._setup
+        is_initial_cleanup = call.text == "cluster destroy" and not (
+            self.steps or self._setup or self._listed
+        )
         if call.changes_nothing or is_initial_cleanup:
             return
         if line.has_failed:
@@ -140,9 +161,9 @@ class PcsScript:
                 self._files.push(line, arguments)
             case ["stonith", "sbd", "enable" | "disable" as verb, *_]:
                 value = "true" if verb == "enable" else "false"
-                self._change_cib(line, PcsCall(("property", "set", f"{UNCHECKED}have-watchdog={value}"), {}))
+                self._apply(line, PcsCall(("property", "set", f"have-watchdog={value}"), {}), output)
             case ["property", "set" | "unset", *_]:
-                self._change_cib(line, _with_unchecked_properties(call))
+                self._change_cib(line, pcs_stand_ins.with_unchecked_properties(call))
             case ["resource", "move", *_]:
                 self._move(line, call)
             case _ if CHANGES_CIB.fullmatch(call.text):
@@ -174,24 +195,12 @@ class PcsScript:
         self.report.note(line, Text("the move leaves a constraint, as it does before pcs 0.11."))
         self._change_cib(line, replace(call, words=("resource", "move-with-constraint", *arguments)))
 
-    def _nodes(self, corosync_conf: str) -> dict[str, str]:
-        """The ids of the cluster's nodes by name, from the best source that there is. Raises BadFile."""
+    def _known_nodes(self, corosync_conf: str) -> dict[str, str]:
+        """The ids of the cluster's nodes by name, from the best source that lists them; else empty."""
         if self._setup:
-            return pcs_nodes.of_setup(self._setup.call)
-        if nodes := pcs_nodes.of_corosync_conf(corosync_conf):
-            return nodes
-        nodes = pcs_nodes.mentioned(self._changes)
-        if len(nodes) < 2:
-            raise BadFile(
-                Text("{path} does not name the cluster's nodes.", path=self.report.name),
-                fix=Text("Add this line, with your names: pcs cluster setup CLUSTER NODE1 NODE2"),
-                code="cib.no_nodes",
-            )
-        names = ", ".join(nodes)
-        self.notes.append(
-            Text("There is no `pcs cluster setup`; the nodes are assumed to be {names}.", names=names)
-        )
-        return nodes
+            return fragment.numbered(pcs_nodes.of_setup(self._setup.call))
+        listed_nodes = CibConfiguration(self._listed.root).cluster_nodes() if self._listed else {}
+        return fragment.numbered(listed_nodes) or fragment.nodes_of_corosync_conf(corosync_conf)
 
 
 def _is_wrapped(line: InputLine) -> bool:
@@ -204,53 +213,5 @@ def _is_wrapped(line: InputLine) -> bool:
     if ARGUMENTS.match(following):
         return True
     # In a script, NAME=VALUE may also be the assignment of a variable.
-    is_indented = _indentation(following) > _indentation(line.text)
+    is_indented = transcript.indentation(following) > transcript.indentation(line.text)
     return bool(re.match(r"\s*\w+=", following)) and (is_indented or bool(line.prompt))
-
-
-def _indentation(text: str) -> int:
-    return len(text) - len(text.lstrip())
-
-
-def _with_unchecked_properties(call: PcsCall) -> PcsCall:
-    """Give the LIVE_PROPERTIES a prefix, so that pcs sets them without asking a running cluster."""
-    words = []
-    for word in call.words:
-        name = word.partition("=")[0]
-        words.append(UNCHECKED + word if name in LIVE_PROPERTIES else word)
-    return replace(call, words=tuple(words))
-
-
-def _restore_live_properties(root: ET.Element) -> None:
-    """Remove the prefix that the LIVE_PROPERTIES had for pcs."""
-    for pair in root.iterfind("configuration/crm_config/*/nvpair"):
-        for attribute in ("id", "name"):
-            pair.set(attribute, pair.attrib[attribute].replace(UNCHECKED, ""))
-
-
-def _with_default_monitor(calls: Sequence[PcsCall]) -> set[str]:
-    """The resources that are created with their agent's default monitors."""
-    resources = set()
-    for call in calls:
-        match call.words:
-            case [_, "create", name, *_] if "monitor" not in call.words:
-                if "--no-default-ops" not in call.options:
-                    resources.add(name)
-    return resources
-
-
-def _add_promoted_monitors(root: ET.Element, missing_agents: Sequence[str], resources: set[str]) -> None:
-    """Add the monitor of the promoted role that pcs would have taken from a missing agent's metadata."""
-    configuration = CibConfiguration(root)
-    for clone in root.iterfind("configuration/resources/clone"):
-        if "promotable" not in configuration.meta(clone):
-            continue
-        for primitive in clone.iter("primitive"):
-            name = primitive.get("id")
-            agent = f"ocf:{primitive.get('provider')}:{primitive.get('type')}"
-            operations = primitive.find("operations")
-            if name not in resources or agent not in missing_agents or operations is None:
-                continue
-            if operations.find("op[@role]") is None:
-                monitor = {"id": f"{name}-monitor-promoted", "name": "monitor", "interval": "59s"}
-                ET.SubElement(operations, "op", monitor, role="Promoted")

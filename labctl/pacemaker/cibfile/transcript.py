@@ -80,6 +80,10 @@ def split_prompt(row: str, *, has_root_prompt: bool) -> PromptedRow:
     return PromptedRow("", "", row)
 
 
+def indentation(row: str) -> int:
+    return len(row) - len(row.lstrip())
+
+
 def here_document_marker(text: str) -> re.Match[str] | None:
     """The match of HERE_DOCUMENT in a line, unless it is in a quotation or a comment."""
     position = _only_syntax(text).find("<<")

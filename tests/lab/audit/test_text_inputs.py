@@ -114,6 +114,16 @@ def test_what_pcs_exports_gives_the_same_resources(read):
     assert summary(read(text).root) == summary(original.root)
 
 
+@pytest.mark.parametrize(("hosts", "is_guess"), [("elm:1;oak:2", False), ("oak:2", True)])
+def test_without_a_setup_the_nodes_are_those_that_the_commands_name(read, hosts, is_guess):
+    source = read(f"""pcs stonith create pdu fence_apc pcmk_host_map='{hosts}'
+pcs stonith level add 1 oak pdu
+pcs constraint location pdu avoids oak
+pcs node standby elm""")
+    assert list(CibConfiguration(source.root).nodes()) == ["elm", "oak"]
+    assert (source.has_guessed_nodes, len(source.notes)) == (is_guess, 1)
+
+
 def test_an_error_of_pcs_names_its_line(read):
     with raises_code("cib.pcs_syntax") as caught:
         read(f"{SETUP}\npcs constraint order missing then other\n")

@@ -13,6 +13,7 @@ from labctl.pacemaker.cibfile.encoding import decode
 from labctl.pacemaker.cibfile.pcs_syntax import PcsCall
 from labctl.pacemaker.cibfile.pcs_text import PcsScript, is_pcs_text
 from tests.rig.errors import raises_code
+from tests.rig.spellings import SmallDesign
 
 CONF = "nodelist {\nnode {\nname: oak\nnodeid: 4\n}\nnode {\nring0_addr: elm\n}\n}\n"
 CREATE = 'pcs resource create app Dummy fake="a b" --group site'
@@ -58,6 +59,12 @@ def test_every_form_gives_the_same_call(text):
     assert (is_pcs_text(text), is_crm_text(text)) == (True, False)
     words = ["resource", "create", "app", "Dummy", "fake=a b"]
     assert calls(text) == [["-f", "cib.xml", "--group=site", "--force", "--", *words]]
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_equivalent_spellings_give_pcs_the_same_calls(seed):
+    design = SmallDesign.generated(seed)
+    assert calls(decode(design.session(seed).encode())) == calls(design.script())
 
 
 def test_loops_over_literal_words_are_unrolled():
@@ -110,19 +117,25 @@ def test_a_refusal_shows_no_value():
     assert "hidden" not in caught.value.details
 
 
-def test_nodes_come_from_the_setup_the_corosync_conf_or_the_commands():
+def test_nodes_come_from_the_setup_or_the_corosync_conf():
     setup = "pcs cluster setup forest ash addr=192.0.2.1 fir totem token=9000\npcs cluster node add yew"
     assert list(PcsScript(setup, "input", CONF).nodes) == ["ash", "fir", "yew"]
     assert PcsScript(CREATE, "input", CONF).nodes == {"oak": "4", "elm": "2"}
-    guessed = PcsScript('pcs stonith create pdu fence_apc pcmk_host_map="ash:1,2;fir:3"', "input")
-    assert (list(guessed.nodes), len(guessed.notes)) == (["ash", "fir"], 1)
-    with raises_code("cib.no_nodes"):
-        PcsScript(CREATE, "input")
 
 
 def test_nested_loops_are_limited():
     with raises_code("cib.too_large"):
         calls("for a in 1 2 3 4 5 6 7 8 9; do\n" * 7 + "true\n" + "done\n" * 7)
+
+
+@pytest.mark.parametrize(
+    ("option", "expected"),
+    [("", "promotable a=1 meta notify=true"), ("--future", "promotable a=1 notify=true")],
+)
+def test_meta_after_a_clone_is_the_clones_only_with_future(option, expected):
+    script = PcsScript(f"pcs resource create db Dummy promotable a=1 meta notify=true {option}", "input")
+    assert " ".join(script.steps[0].action["old"]).endswith(f"Dummy {expected}")
+    assert bool(script.report.notes()) == (not option)
 
 
 def test_a_resource_may_be_called_master():

@@ -326,7 +326,8 @@ def test_being_told_something_needs_no_root(clone: Clone, words: tuple[str, ...]
 def test_saved_clusters_need_no_root_with_the_hosts_pacemaker(clone: Clone, version, command, code) -> None:
     clone.put("id", "echo 1000")
     clone.put("crm_simulate", f"echo Pacemaker {version}")
-    assert clone.lab(*command.split()).rc == code
+    result = clone.lab(*command.split())
+    assert (result.rc, "pacemaker-cli-utils" in result.stderr) == (code, version == "2.1.2")
 
 
 def test_an_environment_of_roots_is_mended_by_root(clone: Clone) -> None:

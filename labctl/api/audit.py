@@ -37,6 +37,7 @@ from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.cibfile.fragment import FragmentAssumptions
 from labctl.pacemaker.scheduler.decision import scheduler_version
 
 if TYPE_CHECKING:
@@ -134,15 +135,26 @@ def _chosen_cluster(lab: LabHandle, running: Mapping[str, Roster], name: str | N
 
 def _read(context: Context, file: File, corosync_conf: File | None, default_conf: str = "") -> AuditInput:
     """Read a saved cluster. default_conf: its corosync.conf if neither file provides one."""
-    source = read_saved(context, Path(file), corosync_conf)
-    conf = source.corosync_conf or default_conf
-    return AuditInput(str(file), source.root, conf, None, source.notes, is_crmsh=source.syntax == "crmsh")
+    source = read_saved(context, Path(file), corosync_conf, needs_nodes=False)
+    source = replace(source, corosync_conf=source.corosync_conf or default_conf)
+    return AuditInput(
+        str(file),
+        source.root,
+        source.corosync_conf,
+        fault_lab=None,
+        notes=source.notes,
+        is_crmsh=source.syntax == "crmsh",
+        assumed=FragmentAssumptions.of(source),
+        lacks_node_attributes=source.lacks_node_attributes,
+    )
 
 
 def _with_twin(
     source: AuditInput, corosync_conf: File | None, agents: Collection[File], family: str
 ) -> AuditInput:
     """Add to a saved cluster the twin that reproduces its failures, if it can have one."""
+    if source.assumed.nodes or source.assumed.adds_fencing:
+        return source  # a twin of the file would lack them
     report, configuration = TwinReport(), CibConfiguration(copy.deepcopy(source.cib))
     conf = source.corosync_conf
     settings = corosync.read(conf, report) if conf else corosync.CorosyncSettings()
@@ -190,8 +202,14 @@ def _audit(
 
     def prepare(cluster: AuditInput, cib: ET.Element) -> Baseline:
         """Bring a cluster to rest with this CIB, which is its own or a changed copy."""
-        saved = saved_cluster(copy.deepcopy(cib), cluster.name, sandbox, family, cluster.notes)
-        baseline = Baseline(saved, cluster.corosync_conf, has_status=has_status(cib), catalog=catalog)
+        saved = saved_cluster(cluster.assumed.applied(cib), cluster.name, sandbox, family, cluster.notes)
+        baseline = Baseline(
+            saved,
+            cluster.corosync_conf,
+            has_status=has_status(cib),
+            catalog=catalog,
+            lacks_node_attributes=cluster.lacks_node_attributes,
+        )
         scheduler.drive([baseline.prepare()])
         return baseline
 

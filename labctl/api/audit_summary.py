@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from xml.etree import ElementTree as ET
 
 from labctl.api.audit_result import Audit, AuditFinding, FindingFailure, ServiceSummary
@@ -28,6 +28,7 @@ from labctl.diagnose.audit.weaknesses import Weakness, weaknesses
 from labctl.diagnose.checks.result import in_node
 from labctl.image.sandbox import version
 from labctl.pacemaker.cib.changes import CibChange
+from labctl.pacemaker.cibfile.fragment import FragmentAssumptions
 
 
 @dataclass(frozen=True)
@@ -38,6 +39,8 @@ class AuditInput:
     fault_lab: None if no lab can reproduce its failures.
     machine: in a lab, the node that runs the commands of fixes.
     is_crmsh: the file has crmsh's syntax.
+    assumed: what a fragment is completed with.
+    lacks_node_attributes: the file's format cannot show them.
     """
 
     name: str
@@ -47,6 +50,8 @@ class AuditInput:
     notes: Sequence[str] = ()
     machine: str = ""
     is_crmsh: bool = False
+    assumed: FragmentAssumptions = field(default_factory=FragmentAssumptions)
+    lacks_node_attributes: bool = False
 
     def command(self, change: CibChange) -> str:
         """Return the command line that makes a change: on a node of the lab, or in the file's syntax."""
@@ -154,6 +159,8 @@ class AuditSummary:
     def _not_judged(self, verdicts: Sequence[ServiceSummary]) -> NotJudged | None:
         """Say why the audit has no verdict on some service, or on any; None if it has judged all."""
         baseline = self._run.baseline
+        if incomplete := self._source.assumed.not_judged():
+            return incomplete
         if not baseline.members:
             message = Text("The cluster has no node that is online, so nothing was examined.")
             return NotJudged(code="audit.no_nodes", message=message, fix=Text("Add the nodes to the file."))
@@ -166,6 +173,11 @@ class AuditSummary:
             message = Text("These services could not be examined: {names}.", names=listed(names))
             fix = "" if baseline.has_status else advice.SUPPLY_STATUS
             return NotJudged(code="audit.not_examined", message=message, fix=fix)
+        if names := self._hidden_attributes():
+            message = Text(
+                "Rules depend on node attributes that the input cannot show: {names}.", names=listed(names)
+            )
+            return NotJudged(code="audit.excerpt", message=message, fix=advice.SUPPLY_STATUS)
         has_error = any(group.is_open and group.first.severity == "error" for group in self.findings)
         if not baseline.services and not has_error:
             message = Text("No service runs, so nothing was examined.")
@@ -173,6 +185,14 @@ class AuditSummary:
                 code="audit.no_services", message=message, fix=Text("Create or enable a resource.")
             )
         return None
+
+    def _hidden_attributes(self) -> list[str]:
+        """Return the node attributes in location rules that no agent sets, if the input omits all values."""
+        if not self._source.lacks_node_attributes:
+            return []
+        baseline = self._run.baseline
+        names = {name for location in baseline.suspects.locations for name in location.attributes}
+        return sorted(name for name in names if baseline.is_undescribed(name))
 
     def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
         """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""

@@ -59,11 +59,13 @@ class Baseline:
         *,
         has_status: bool,
         catalog: AgentCatalog | None = None,
+        lacks_node_attributes: bool = False,
     ) -> None:
         catalog = catalog or AgentCatalog()
         self.cluster = cluster = saved.inquiry.cluster
         self.input_notes = list(saved.notes)
         self.has_status = has_status
+        self._lacks_node_attributes = lacks_node_attributes
         self.has_conf = bool(corosync_conf)
         self.had_pending_actions = has_status and bool(saved.inquiry.changes)
         self.seen_running = _seen_running(cluster)
@@ -230,7 +232,7 @@ class Baseline:
         return set(reach.steps)
 
     def is_undescribed(self, attribute: str) -> bool:
-        """Tell whether an agent may set this node attribute, although no description says so."""
+        """Tell whether a node attribute may be set, although neither the file nor a description says so."""
         cluster, configuration = self.cluster, self.cluster.configuration
         is_built_in = attribute.startswith("#")
         if is_built_in or attribute in self.agents.setters:
@@ -240,7 +242,7 @@ class Baseline:
         if is_permanent:
             return False
         is_in_status = any(attribute in cluster.attributes(node) for node in cluster.nodes)
-        return is_in_status or self._has_unknown_setter
+        return is_in_status or self._lacks_node_attributes or self._has_unknown_setter
 
     @cached_property
     def _has_unknown_setter(self) -> bool:

@@ -49,7 +49,7 @@ def test_the_page_needs_the_token_and_keeps_it_out_of_the_address(server, tab):
 
 
 def test_language_and_theme_outlast_a_reload(server, tab):
-    show(tab, server, states.one_link_down())
+    tab.open(server.url)
     tab.go("course")
     background = tab.page.locator("body")
     light = background.evaluate("(body) => getComputedStyle(body).backgroundColor")
@@ -57,7 +57,7 @@ def test_language_and_theme_outlast_a_reload(server, tab):
     tab.press("theme")
     for _ in range(2):
         expect(tab.see(exercise=True)).to_contain_text(HANGUL)  # from the server
-        expect(tab.see(summary=True)).to_contain_text(HANGUL)  # from the page
+        expect(tab.see(go="course")).to_contain_text(HANGUL)  # from the page
         expect(background).not_to_have_css("background-color", light)
         tab.page.reload()
 

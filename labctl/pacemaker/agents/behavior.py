@@ -61,6 +61,7 @@ class AgentBehavior:
     attributes: Mapping[str, StateValues] = field(default_factory=dict)
     measures: str = ""
     clone_options: Mapping[str, str] = field(default_factory=dict)
+    enforces_clone_options: bool = False
     needs_monitor: bool = True
     holds: str = ""
     replicates: str = ""

@@ -102,6 +102,7 @@ class AgentCatalog:
             attributes={attribute: values for attribute, values in attributes.items() if attribute},
             measures=facts.measures or "",
             clone_options=facts.clone_options if is_promotable else {},
+            enforces_clone_options=facts.enforces_clone_options,
             needs_monitor=facts.needs_monitor,
             holds=filled(facts.holds, parameters),
             replicates=filled(facts.replicates, parameters),

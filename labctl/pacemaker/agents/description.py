@@ -76,6 +76,7 @@ class AgentFacts(_AgentSection):
     attributes: Mapping[Template, AttributeDescription] = {}
     measures: Literal["connectivity", "health"] | None = None
     clone_options: Mapping[str, Template] = {}
+    enforces_clone_options: bool = False
     needs_monitor: bool = True
     can_be_cloned: bool = True
     fatal_configuration: bool = False

@@ -791,7 +791,7 @@ def test_hana_scale_out_is_not_judged_as_scale_up(audit):
 def test_paf_needs_a_second_promotion_after_its_address_has_failed(audit, threshold, outcome):
     lab = with_database(AuditedLab(3)).set("db", migration_threshold=threshold)
     lab.get("db").attrib.update(type="pgsqlms", provider="heartbeat")
-    result = audit(lab, "start", "node")
+    result = audit(lab.set("db-clone", notify="true"), "start", "node")  # without it, PAF does not start
     assert predicted(result, "start:vip").outcome == outcome
     assert predicted(result, POWER).outcome == "recovers"
 

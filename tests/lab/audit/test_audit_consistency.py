@@ -158,6 +158,12 @@ def test_notify_on_the_primitive_does_not_count(audit):
     assert verdicts(result)["mirrors"] == "stopped"
 
 
+def test_a_missing_clone_option_is_a_warning_if_the_agent_starts_without_it(audit):
+    cache = clone("caches", resource("cache", "ocf:heartbeat:redis"), promotable="true")
+    result = audit(FlawedCluster(more=[cache]), "fence-device")
+    assert (result.ok, verdicts(result)["caches"]) == (True, "uncertain")
+
+
 def test_the_description_of_another_providers_agent_is_an_assumption(audit):
     borrowed, described = (audit(mirror(provider), "fence-device") for provider in ("acme", "linbit"))
     [assumption] = set(borrowed.assumptions) - set(described.assumptions)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work
+from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT
 from labctl.pacemaker.cib.changes import SetMeta
@@ -27,35 +27,45 @@ def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
-    """Report the options that a primitive needs, and that its clone lacks.
-
-    Pacemaker reads such an option only from the clone, so it has no effect on the primitive.
-    """
-    cluster = baseline.cluster
+    """Report the options that a primitive needs, and that its clone lacks."""
+    cluster, behavior = baseline.cluster, baseline.agents.behaviors[name]
     clone = cluster.top(name)
     if not cluster.is_clone(clone):
         return
-    required = baseline.agents.behaviors[name].clone_options
-    on_primitive = cluster.configuration.declared(cluster.elements[name], META)
-    wanted = dict(required)
-    if is_true(on_primitive.get("notify")):  # whoever has set it knows that the agent needs it
+    wanted = dict(behavior.clone_options)
+    if is_true(_option_of_primitive(baseline, name, "notify")):  # its author thinks that the agent needs it
         wanted.setdefault("notify", "true")
     for option, value in wanted.items():
         if _matches(cluster.meta(clone, option), value):
             continue
-        values = {"subjects": clone, "option": option, "value": value}
-        if _matches(on_primitive.get(option, ""), value):
-            text = Text(
-                "{option}={value} has no effect on the primitive {name}; it belongs to the clone {subjects}.",
-                name=name,
-                **values,
-            )
+        breach = _missing_option(baseline, name, option, value)
+        if option not in behavior.clone_options:
+            yield breach
+        elif behavior.enforces_clone_options:
+            yield cannot_work(baseline, name, breach)
         else:
-            text = Text("The agent of {subjects} needs the clone option {option}={value}.", **values)
-        breach = RuleBreach(
-            clone, text, Text("Set the option on the clone."), (SetMeta(clone, option, value),)
+            yield may_not_work(name, breach)
+
+
+def _missing_option(baseline: Baseline, name: str, option: str, value: str) -> RuleBreach:
+    """Report that the clone of a primitive lacks an option, which may have been set on the primitive."""
+    clone = baseline.cluster.top(name)
+    values = {"subjects": clone, "option": option, "value": value}
+    if _matches(_option_of_primitive(baseline, name, option), value):
+        text = Text(
+            "{option}={value} has no effect on the primitive {name}; it belongs to the clone {subjects}.",
+            name=name,
+            **values,
         )
-        yield cannot_work(baseline, name, breach) if option in required else breach
+    else:
+        text = Text("The agent of {subjects} needs the clone option {option}={value}.", **values)
+    return RuleBreach(clone, text, Text("Set the option on the clone."), (SetMeta(clone, option, value),))
+
+
+def _option_of_primitive(baseline: Baseline, name: str, option: str) -> str:
+    """Return a meta-attribute that is set on a primitive itself, and not inherited; empty if none is."""
+    cluster = baseline.cluster
+    return cluster.configuration.declared(cluster.elements[name], META).get(option, "")
 
 
 def _matches(value: str, wanted: str) -> bool:

@@ -8,6 +8,7 @@ promotion:  # the last value applies to up-to-date data, in either role
   started: "{adjust_master_score|last}"
   promoted: "{adjust_master_score|last}"
 clone_options: {notify: true}
+enforces_clone_options: true
 provides: [/dev/drbd]
 protected_constraints: [drbd-fence-by-handler-*]
 variants:

@@ -8,3 +8,4 @@ promotion:
   promoted: 1001
   survives_stop: true  # so a crashed primary is recovered on its node
 clone_options: {notify: true}
+enforces_clone_options: true

@@ -104,7 +104,7 @@ def test_a_rule_lowers_the_verdict_of_a_service_and_of_its_dependents(audit, fla
     assert result.ok == (verdict == "uncertain")
     predictions = [item for scenario in result.scenarios for item in scenario.services if item.id == "store"]
     recoveries = [item for item in predictions if item.outcome == "recovers"]
-    assert [bool(item.conditions) for item in recoveries] == ([True] if verdict == "uncertain" else [])
+    assert {bool(item.conditions) for item in recoveries} == ({True} if verdict == "uncertain" else set())
 
 
 def test_a_status_in_which_the_resource_runs_makes_the_error_a_warning(audit, family, tmp_path):

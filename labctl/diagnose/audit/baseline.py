@@ -11,7 +11,8 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.diagnose.audit.attributes import AgentAttributes
 from labctl.diagnose.audit.fencer import Fencer
-from labctl.diagnose.audit.partition import ClusterSide, Steps
+from labctl.diagnose.audit.partition import ClusterSide
+from labctl.diagnose.audit.settling import Steps, settle
 from labctl.diagnose.audit.votes import vote_quorum
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach
@@ -84,7 +85,7 @@ class Baseline:
         if not self.has_status:
             self.agents.preset_bundles(self.cib)
             self._grant_tickets()
-        yield from self.side.settle()
+        yield from settle(self.side)
         if self.side.last is None and self.side.members:
             raise ActionFailed(
                 Text("Pacemaker's scheduler failed on a modified copy of the CIB."), code="scheduler.failed"

@@ -6,7 +6,7 @@ import hashlib
 import threading
 from collections.abc import Mapping, Sequence
 
-from labctl.diagnose.audit.partition import Steps
+from labctl.diagnose.audit.settling import Steps
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Transition, transitions
 

@@ -2,20 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeAlias
 from xml.etree import ElementTree as ET
 
+from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.audit.reasons import reason
 from labctl.diagnose.audit.timing import FENCING_SECONDS, OPERATION_SECONDS, Span, last_of
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, is_true
 from labctl.pacemaker.fencer import FenceAttempt, seconds
 from labctl.pacemaker.scheduler.history import action_options
-
-if TYPE_CHECKING:
-    from labctl.diagnose.audit.partition import ClusterSide
-
-Instance: TypeAlias = tuple[str, str]  # a resource, and its node
 
 ANYWHERE = ""  # in place of the node of an instance
 RECORDED_AS = {"migrate_from": "start", "reload": "start", "reload-agent": "start"}

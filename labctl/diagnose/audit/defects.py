@@ -15,7 +15,7 @@ from labctl.diagnose.why.suspect import Suspect
 
 
 @dataclass(frozen=True)
-class Rejection:
+class RuleRejection:
     """A defect, with the id and the message of the finding that reports it."""
 
     defect: Defect
@@ -32,33 +32,33 @@ class ClusterDefects:
     def __init__(self, baseline: Baseline, weaknesses: Iterable[Weakness]) -> None:
         """Collect the defects among the weaknesses, and assign those of resources to the services."""
         rejections = [
-            Rejection(weakness.breach.defect, weakness.id, weakness.breach.message)
+            RuleRejection(weakness.breach.defect, weakness.id, weakness.breach.message)
             for weakness in weaknesses
             if weakness.breach and weakness.breach.defect
         ]
         self._rejections = sorted(rejections, key=lambda rejection: not rejection.defect.is_certain)
-        self._by_service: dict[str, list[Rejection]] = {}
+        self._by_service: dict[str, list[RuleRejection]] = {}
         for rejection in self._of_kind("resource"):
             for service in _services_that_need(baseline, rejection.defect.name):
                 self._by_service.setdefault(service, []).append(rejection)
 
-    def _of_kind(self, kind: str) -> list[Rejection]:
+    def _of_kind(self, kind: str) -> list[RuleRejection]:
         return [rejection for rejection in self._rejections if rejection.defect.kind == kind]
 
-    def of_service(self, service: str) -> list[Rejection]:
+    def of_service(self, service: str) -> list[RuleRejection]:
         """Return the defects of a service, and of the resources without which it cannot run."""
         return self._by_service.get(service, [])
 
-    def of_device(self, device: str) -> list[Rejection]:
+    def of_device(self, device: str) -> list[RuleRejection]:
         """Return the defects of a fence device, whether or not it is in use."""
         return [rejection for rejection in self._of_kind("fence-device") if rejection.defect.name == device]
 
-    def of_fencing(self, nodes: Collection[str]) -> list[Rejection]:
+    def of_fencing(self, nodes: Collection[str]) -> list[RuleRejection]:
         """Return the defects of the devices on which the fencing of any of these nodes relies."""
         rejections = self._of_kind("fence-device")
         return [rejection for rejection in rejections if not rejection.defect.nodes.isdisjoint(nodes)]
 
-    def of_quorum(self) -> list[Rejection]:
+    def of_quorum(self) -> list[RuleRejection]:
         """Return the defects of corosync's quorum settings."""
         return self._of_kind("quorum")
 
@@ -90,7 +90,7 @@ class ClusterDefects:
         return verdict
 
 
-def _as_causes(rejections: Sequence[Rejection]) -> tuple[Suspect, ...]:
+def _as_causes(rejections: Sequence[RuleRejection]) -> tuple[Suspect, ...]:
     """Convert rejections into the causes of a verdict, each with the id of its rule."""
     return tuple(Suspect("rule", rejection.message, edits=(), id=rejection.rule) for rejection in rejections)
 

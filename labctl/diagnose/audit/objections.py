@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.comparison import exceeding, newly_stopped
-from labctl.diagnose.audit.defects import ClusterDefects, Rejection
+from labctl.diagnose.audit.defects import ClusterDefects, RuleRejection
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import changes_of
 from labctl.diagnose.audit.run import AuditRun
@@ -68,7 +68,7 @@ def _any_remains(findings: Sequence[CauseGroup], after: Sequence[Weakness]) -> b
 
 def _defects_relied_on(
     old: AuditRun, new: AuditRun, findings: Sequence[CauseGroup], after: Sequence[Weakness]
-) -> Iterator[Rejection]:
+) -> Iterator[RuleRejection]:
     """Yield the parts of the changed cluster that a fix relies on, although a rule rejects them."""
     defects = ClusterDefects(new.baseline, after)
     for change in changes_of(findings):
@@ -86,7 +86,9 @@ def _defects_relied_on(
                 yield from defects.of_fencing(fenced_by_scenario.get(weakness.failure, ()))
 
 
-def _defects_behind_change(baseline: Baseline, defects: ClusterDefects, change: CibChange) -> list[Rejection]:
+def _defects_behind_change(
+    baseline: Baseline, defects: ClusterDefects, change: CibChange
+) -> list[RuleRejection]:
     """Return the defects of the fence devices or the quorum to which a change entrusts the cluster."""
     if not isinstance(change, SetProperty | SetMeta | SetDeviceOption):
         return []

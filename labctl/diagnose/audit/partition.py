@@ -1,17 +1,15 @@
-"""One side of a cluster after a failure: the scheduler runs on it until nothing changes."""
+"""The state of one side of a cluster after a failure."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TypeAlias, TypeVar
-from xml.etree import ElementTree as ET
+from typing import TypeAlias
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.attributes import AgentAttributes
-from labctl.diagnose.audit.controller import Instance, SimulatedController
 from labctl.diagnose.audit.reasons import reason
-from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT, OPERATION_SECONDS, Span, last_of
+from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT, OPERATION_SECONDS, Span
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
@@ -19,15 +17,9 @@ from labctl.pacemaker.cib.elements import INFINITY, is_true
 from labctl.pacemaker.fencer import FenceAttempt, seconds
 from labctl.pacemaker.scheduler.decision import Transition
 from labctl.pacemaker.scheduler.history import SimulatedCib
-from labctl.pacemaker.scheduler.placement import Placement, carry_out
-from labctl.pacemaker.status import ClusterView
+from labctl.pacemaker.scheduler.placement import Placement
 
-T = TypeVar("T")
-Steps: TypeAlias = Generator[str, Transition | None, T]
-"""A calculation that yields CIBs and is sent their transitions, so that many can share one command."""
-
-MOST_TRANSITIONS = 12  # and two more for each node, on which a start may fail
-REPETITIONS = 3  # of one transition, after which it is assumed to be the last
+Instance: TypeAlias = tuple[str, str]  # a resource, and its node
 
 
 @dataclass
@@ -82,74 +74,6 @@ class ClusterSide:
         """Return the nodes on which a primitive, or an instance of a unique clone, works in the end."""
         nodes = self.placement.nodes(resource, promoted=promoted)
         return tuple(node for node in nodes if (resource, node) not in self.dead)
-
-    def settle(self) -> Steps[None]:
-        """Ask the scheduler and carry out its transitions, until this side comes to rest."""
-        plans: list[set[tuple[str, str]]] = []
-        for _ in range(MOST_TRANSITIONS + 2 * len(self.cluster.nodes)):
-            self.unstable = set()
-            if not self.members:
-                return
-            self._elect_dc()
-            self.last = yield self.cib.text()
-            if self.last is None:
-                text = Text("Pacemaker's scheduler failed on a modified copy of the CIB")
-                self.doubts.append(reason("not-examined", text))
-                return
-            has_changed = self._carry_out(self.last.graph)
-            plans.append(_planned_actions(self.last.graph))
-            if not has_changed or _keeps_repeating(plans):
-                break
-        else:
-            self.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
-        self._check_self_fencing()
-        # With each try, Pacemaker 2.1.5 also restarts another instance of a promotable clone.
-        self.unstable -= self._retried_forever()
-        if self.last:
-            self._take_placement(self.last.view)
-
-    def _elect_dc(self) -> None:
-        """Make the first member the DC, unless the present DC is a member."""
-        member_ids = [self.cluster.nodes[node].id for node in sorted(self.members)]
-        if self.cib.attributes.get("dc-uuid") not in member_ids:
-            self.cib.attributes["dc-uuid"] = member_ids[0]
-
-    def _carry_out(self, graph: ET.Element) -> bool:
-        """Carry out one transition, and advance the clock. Return whether the CIB has changed."""
-        self.cib.tick()
-        self.blockers = []
-        controller = SimulatedController(self)
-        carry_out(graph, controller.perform)
-        end = last_of(self.clock, *controller.end_times.values())
-        delay = seconds(self.cluster.properties.get("transition-delay"))
-        self.clock = end.plus(most=delay, expected=delay)
-        return controller.has_changed
-
-    def _check_self_fencing(self) -> None:
-        """Add a doubt if nodes without quorum must fence themselves, but one of them cannot be fenced.
-
-        The DC fences itself last, so with the wrong devices it is the DC that survives.
-        """
-        fences_itself = self.cluster.properties.get("no-quorum-policy") in ("suicide", "fence")
-        has_unfenceable_node = any(blocker.code == "unfenceable" for blocker in self.blockers)
-        if fences_itself and not self.is_quorate and has_unfenceable_node:
-            text = Text("the nodes without quorum must fence themselves, but the last one cannot")
-            self.doubts.append(reason("race", text))
-
-    def _retried_forever(self) -> set[str]:
-        """Return the primitives whose failing start the cluster repeats forever."""
-        names: set[str] = set()
-        for blocker in self.blockers:
-            if blocker.code == "retries":
-                names.update(blocker.resources)
-        return names
-
-    def _take_placement(self, view: ClusterView) -> None:
-        """Keep the final placement, and mark the instances that Pacemaker lists as failed."""
-        self.placement = Placement.of(view)
-        for resource in view.resources:
-            if resource.failed:
-                self.dead.update((resource.id, node) for node in resource.nodes)
 
     def remove_member(self, node: str) -> None:
         """Take a fenced or stopped node out of the membership, and derive quorum again."""
@@ -215,22 +139,3 @@ class ClusterSide:
                 **values,
             )
         return Suspect("retries", text, edits=(), resources=(name,), nodes=(node,))
-
-
-def _planned_actions(graph: ET.Element) -> set[tuple[str, str]]:
-    """Return the operation and the node of each action in a transition graph."""
-    actions = set()
-    for action in graph.iterfind("synapse/action_set/*"):
-        operation = action.get("operation_key", action.get("operation", ""))
-        actions.add((operation, action.get("on_node", "")))
-    return actions
-
-
-def _keeps_repeating(plans: list[set[tuple[str, str]]]) -> bool:
-    """Tell whether the last transitions all had the same actions, which counts as being at rest.
-
-    The scheduler may plan the same restarts each time. A real cluster is idle after one such transition,
-    because only an unexpected event makes the controller ask again (abort_transition_graph()).
-    """
-    recent = plans[-REPETITIONS:]
-    return len(recent) == REPETITIONS and all(plan == recent[0] for plan in recent)

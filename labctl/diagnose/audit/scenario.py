@@ -10,8 +10,9 @@ from labctl.diagnose.audit.attributes import AgentAttributes
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.injection import FailureInjector
-from labctl.diagnose.audit.partition import ClusterSide, Steps
+from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.audit.reasons import FENCE_RACE, reason
+from labctl.diagnose.audit.settling import Steps, settle
 from labctl.diagnose.why.suspect import Suspect
 
 # The side that fences at least so much earlier than the other is assumed to win.
@@ -186,7 +187,7 @@ class PlayedScenario:
         """
         resets_without_quorum = self.baseline.fencer.is_diskless and self.baseline.side.is_quorate
         if side.is_quorate or not resets_without_quorum:
-            yield from side.settle()
+            yield from settle(side)
         if resets_without_quorum and not side.is_quorate:  # it may have lost quorum while it settled
             side.fenced |= side.members
             side.members = frozenset()

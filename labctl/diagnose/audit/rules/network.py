@@ -12,6 +12,7 @@ from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.audit.rules.quorum import ONE_LINK
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList
 from labctl.diagnose.audit.run import AuditRun
+from labctl.diagnose.audit.settling import settle
 
 RULES = RuleList()
 NetworkSharing = Literal["shared", "separate", "unknown"]
@@ -90,7 +91,7 @@ def _ineffective_watchers(
     moved_by_failure = baseline.linked(failing_watchers)
     home_nodes = {baseline.home(service)[0] for service in services}
     sides = {node: _side_without_connectivity(baseline, node, attributes) for node in home_nodes}
-    run.scheduler.drive([side.settle() for side in sides.values()])
+    run.scheduler.drive([settle(side) for side in sides.values()])
     for service in services:
         node = baseline.home(service)[0]
         stays = all(node in sides[node].nodes(part) for part in service.parts)

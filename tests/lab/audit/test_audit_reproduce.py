@@ -128,6 +128,7 @@ def test_operations_devices_a_remote_node_and_the_quorum_device(make_lab, tmp_pa
     twin.run(found["node:far"].reproduce[2:])
     twin.lab.wait_for_resource("edge", state="stopped")
 
+    twin.lab.node("oak").run("pcs", "resource", "disable", "local")  # or it gets elm fenced again
     twin.lab.power("on", "elm")
     twin.lab.wait_for_node("elm")
     twin.lab.wait_for_resource("web")

@@ -30,7 +30,11 @@ CHANGE_CODES: dict[events.SymptomCode, str] = {
 
 @dataclass
 class LoggedCause:
-    """unknown: what the files leave open.  proof: records besides the incident's steps."""
+    """The first cause of an incident.
+
+    unknown: what the files leave open.  proof: records besides the incident's steps.
+    fencing: the record of a fencing that the message tells.
+    """
 
     code: str
     message: str
@@ -38,11 +42,15 @@ class LoggedCause:
     resource: str = ""
     unknown: list[str] = field(default_factory=list)
     proof: Sequence[LogRecord] = ()
+    fencing: LogRecord | None = None
 
 
 @dataclass(frozen=True)
 class CauseReader:
-    """reasons: those of the first cause.  warned: the nodes that have logged any warning before it."""
+    """Reads an incident's first cause from the logs.
+
+    reasons: those of the first cause.  warned: the nodes that have logged any warning before it.
+    """
 
     draft: IncidentDraft
     index: RecordIndex
@@ -50,34 +58,24 @@ class CauseReader:
     warned: frozenset[str]
 
     def cause(self) -> LoggedCause:
+        """Name the cause, by the kind of the incident's first step."""
         origin = self.draft.origin
-        record, node = origin.record, node_of(origin.record)
+        record, event = origin.record, origin.event
         if origin.loss:
             return self._of_loss(origin.loss)
-        if code := PLAIN_CODES.get(type(origin.event)):
-            return self._of_corosync_stop() or LoggedCause(code, clause(record), node)
-        match event := origin.event:
+        if type(event) in PLAIN_CODES:
+            plain = LoggedCause(PLAIN_CODES[type(event)], clause(record), node_of(record))
+            return self._of_corosync_stop() or plain
+        match event:
             case events.OperationFailed():
                 return self._of_failure(record, event)
             case events.SelfReset():
-                return LoggedCause(
-                    "node-lost" if self.draft.of(events.PeerLost) else "node-restarted", clause(record), node
-                )
+                code = "node-lost" if self.draft.of(events.PeerLost) else "node-restarted"
+                return LoggedCause(code, clause(record), node_of(record))
             case events.QuorumLost():
-                question = Text(
-                    "No leaving node was read for that time. Check the quorum device and expected_votes."
-                )
-                return LoggedCause(
-                    "quorum-lost", clause(record), node, unknown=self._unless_explained(question)
-                )
+                return self._of_quorum_loss(record)
             case events.UnfencingFailed():
-                failures = self.index.between(origin.at - 60, origin.at + 1, events.FenceDeviceFailed)
-                proof = [
-                    failure
-                    for failure in failures
-                    if (failure.event.action, failure.event.target) == ("on", node)
-                ]
-                return LoggedCause("unfencing-failed", clause(record), node, proof=proof[-1:])
+                return self._of_failed_unfencing(record)
             case events.FencingEvent() | events.FencingOutlived():
                 return _of_fencing(record)
             case events.NodeStarted():
@@ -85,20 +83,40 @@ class CauseReader:
         return self._of_change()
 
     def _unless_explained(self, *questions: str) -> list[str]:
-        codes = {reason.record.event.code for reason in self.reasons}.difference(UNKNOWN_ERRORS)
-        is_explained = any(not MEANINGS[code].is_minor for code in codes)
-        return [] if is_explained else list(questions)
+        """Return the open questions, or none if a major reason with a known meaning answers them."""
+        for reason in self.reasons:
+            code = reason.record.event.code
+            if code not in UNKNOWN_ERRORS and not MEANINGS[code].is_minor:
+                return []
+        return list(questions)
+
+    def _of_quorum_loss(self, record: LogRecord) -> LoggedCause:
+        """Describe a loss of quorum that no loss of a node precedes."""
+        question = Text("No leaving node was read for that time. Check the quorum device and expected_votes.")
+        return LoggedCause(
+            "quorum-lost", clause(record), record.host, unknown=self._unless_explained(question)
+        )
+
+    def _of_failed_unfencing(self, record: LogRecord) -> LoggedCause:
+        """Describe a failed unfencing, with the device's last failure as proof."""
+        node = node_of(record)
+        attempts = self.index.between(record.at - 60, record.at + 1, events.FenceDeviceFailed)
+        attempts = [other for other in attempts if other.event.action == "on" and other.event.target == node]
+        return LoggedCause("unfencing-failed", clause(record), node, proof=attempts[-1:])
 
     def _of_corosync_stop(self) -> LoggedCause | None:
-        """Corosync has ended in order, but while Pacemaker was running."""
+        """Describe a shutdown, if Pacemaker has lost corosync only because that was stopped in order."""
         record = self.draft.origin.record
+        if not isinstance(record.event, events.CorosyncDisconnected):
+            return None
         stops = self.index.between(record.at - 10, record.at + 1, events.CorosyncStopped, record.host)
-        if not (stops and isinstance(record.event, events.CorosyncDisconnected)):
+        if not stops:
             return None
         text = Joined("; ", [clause(stops[0]), clause(record)])
         return LoggedCause("shutdown", text, record.host, proof=stops[:1])
 
     def _of_failure(self, record: LogRecord, failure: events.OperationFailed) -> LoggedCause:
+        """Describe a failed operation, and ask for its node's log if that is missing."""
         code = "operation-timeout" if failure.is_timeout else "operation-failed"
         cause = LoggedCause(code, clause(record), failure.node, failure.resource)
         if not self.index.has_log(failure.node, record.at):
@@ -108,7 +126,7 @@ class CauseReader:
         return cause
 
     def _of_restart(self) -> LoggedCause:
-        """No node has logged a loss or a fencing before it."""
+        """Describe the restart of nodes whose loss or fencing no node has logged."""
         nodes = sorted({record.host for record in self.draft.of(events.NodeStarted)})
         text = Text("{node} restarted without a clean shutdown of the cluster software", node=names(nodes))
         if missing := self.index.without_log(self.draft.origin.at):
@@ -123,22 +141,28 @@ class CauseReader:
         return LoggedCause("node-restarted", text, _single(nodes), unknown=self._unless_explained(question))
 
     def _of_change(self) -> LoggedCause:
-        if any(plan.awaits_unfencing for plan in self.draft.plans[:1]):
+        """Describe a stop or move that no fault precedes, as far as the logs say why."""
+        if self.draft.plans and self.draft.plans[0].awaits_unfencing:
             text = Text(
                 "resources were restarted to unfence their nodes, as for a new or changed fence device"
             )
             return LoggedCause("unfencing", text)
         origin = self.draft.origin
-        resource, node = resource_of(origin.record), node_of(origin.record)
         for record, _, is_proven in self.reasons:
+            symptom = record.event
             # The scheduler repeats an old ban, which cannot be that of a node on which the resource runs.
-            if is_proven and record.event.code in CHANGE_CODES:
-                return LoggedCause(
-                    CHANGE_CODES[record.event.code], clause(record), record.event.node, record.event.resource
-                )
+            if is_proven and symptom.code in CHANGE_CODES:
+                return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
+        node = node_of(origin.record)
         for request in self.index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
             if request.event.node == node:
                 return LoggedCause("standby", clause(request), node, proof=[request])
+        return self._of_stated_reason()
+
+    def _of_stated_reason(self) -> LoggedCause:
+        """Describe a stop or move by the reason that the scheduler has logged with it, if any."""
+        origin = self.draft.origin
+        resource, node = resource_of(origin.record), node_of(origin.record)
         stated = origin.event.reason if isinstance(origin.event, events.ActionPlanned) else ""
         if "definition change" in stated:
             text = Text("the parameters of {resource} were changed", resource=resource)
@@ -148,57 +172,60 @@ class CauseReader:
             text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=stated)
         elif not self.reasons:
             text = Text("{event}; the cause is unknown", event=text)
-        question = (
-            Text("The scheduler's input of this transition would tell the cause.")
-            if self.draft.plans
-            else Text("The DC's log and the scheduler's input would tell the cause.")
-        )
-        return LoggedCause("quorum" if stated == "no quorum" else "unknown", text, node, resource, [question])
+        if self.draft.plans:
+            question = Text("The scheduler's input of this transition would tell the cause.")
+        else:
+            question = Text("The DC's log and the scheduler's input would tell the cause.")
+        code = "quorum" if stated == "no quorum" else "unknown"
+        return LoggedCause(code, text, node, resource, unknown=[question])
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
-        nodes, single = names(loss.nodes), _single(loss.affected)
-        lost_contact = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=nodes)
+        """Describe the loss of nodes, by its kind."""
+        lost_nodes, node = names(loss.nodes), _single(loss.affected)
+        lost_contact = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=lost_nodes)
         if loss.pause:
             question = Text(
                 "Corosync cannot tell why: e.g. a paused or migrated virtual machine, swapping, or CPU load."
             )
             return LoggedCause(
-                "node-paused", clause(loss.pause), single, unknown=self._unless_explained(question)
+                "node-paused", clause(loss.pause), node, unknown=self._unless_explained(question)
             )
         if loss.kind == "split":
             return self._of_split(loss)
         if loss.kind == "isolated":
             question = Text(
-                "The logs of {nodes} would tell whether they failed or the network did.", nodes=nodes
+                "The logs of {nodes} would tell whether they failed or the network did.", nodes=lost_nodes
             )
-            return LoggedCause("isolated", lost_contact, single, unknown=[question])
-        if single and (
-            stops := self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, single)
-        ):
-            return LoggedCause("shutdown", clause(stops[0]), single, proof=stops[:1])
+            return LoggedCause("isolated", lost_contact, node, unknown=[question])
+        if node:
+            stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, node)
+            if stops:
+                return LoggedCause("shutdown", clause(stops[0]), node, proof=stops[:1])
         if cause := self._of_undecided_fencing(loss):
             return cause
         if loss.kind == "node-left":
-            question = Text("The logs of corosync on {nodes} would tell why.", nodes=nodes)
-            return LoggedCause(
-                "node-left", Text("{node} left the cluster", node=nodes), single, unknown=[question]
-            )
-        questions = (self._about_silence(loss, node) for node in loss.nodes)
-        return LoggedCause("node-lost", lost_contact, single, unknown=self._unless_explained(*questions))
+            text = Text("{node} left the cluster", node=lost_nodes)
+            question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
+            return LoggedCause("node-left", text, node, unknown=[question])
+        questions = [self._about_silence(loss, name) for name in loss.nodes]
+        return LoggedCause("node-lost", lost_contact, node, unknown=self._unless_explained(*questions))
 
     def _of_undecided_fencing(self, loss: NodeLoss) -> LoggedCause | None:
-        """The requester's or the DC's log is missing, and the fencing itself may have caused the loss."""
-        fenced = next((record for record in self.draft.fencings if [record.event.target] == loss.nodes), None)
+        """Describe a fencing that may itself have caused the loss, if no log has its decision."""
+        fencings = [record for record in self.draft.fencings if loss.nodes == [record.event.target]]
+        if not fencings:
+            return None
+        fencing = fencings[0]
         requests: list[LogRecord] = [
             *self.draft.of(events.FenceDecided),
             *self.draft.of(events.FenceRequested),
         ]
-        if not fenced or any(request.at <= fenced.at for request in requests):
+        if any(request.at <= fencing.at for request in requests):
             return None
-        if fenced.at - loss.at < 1.5:
-            cause = _of_fencing(fenced)
-        elif events.outside_program(fenced.event.client):
-            cause = _of_unexplained_fencing(fenced)
+        if fencing.at - loss.at < 1.5:  # too soon to be a reaction to the loss
+            cause = _of_fencing(fencing)
+        elif events.outside_program(fencing.event.client):
+            cause = _of_unexplained_fencing(fencing)
         else:
             return None
         cause.unknown.append(
@@ -207,6 +234,7 @@ class CauseReader:
         return cause
 
     def _about_silence(self, loss: NodeLoss, node: str) -> str:
+        """Say what would tell why a node went silent, given what its own log has."""
         name = node_name(node)
         if not self.index.has_log(node, loss.at):
             return Text(
@@ -214,11 +242,11 @@ class CauseReader:
                 " tell them apart.",
                 node=name,
             )
-        fencing = min(
-            (record.at for record in self.draft.of(events.FencingEvent) if record.event.target == node),
-            default=self.draft.last,
-        )
-        if self.index.between(loss.since, fencing, events.KernelBooted, node):
+        fencing_times = [
+            record.at for record in self.draft.of(events.FencingEvent) if record.event.target == node
+        ]
+        unfenced_until = min(fencing_times, default=self.draft.last)
+        if self.index.between(loss.since, unfenced_until, events.KernelBooted, node):
             return Text(
                 "{node} rebooted without being fenced. Its console, crash dump or BMC would tell why.",
                 node=name,
@@ -236,45 +264,45 @@ class CauseReader:
         )
 
     def _of_split(self, loss: NodeLoss) -> LoggedCause:
+        """Describe a split from the side of its first observer. Its node is the loser, if any."""
         observer = self.draft.origin.record.host
-        others = [node for node in loss.nodes if loss.saw(observer, node)]
-        side = sorted({*loss.nodes, *loss.observers} - set(others))
-        side = [node for node in side if not node.startswith(UNNAMED)]
+        far_side = [node for node in loss.nodes if loss.saw(observer, node)]
+        near_side = sorted({*loss.nodes, *loss.observers}.difference(far_side))
         text = Text(
             "the network between {side} and {others} failed while both sides were running",
-            side=names(side),
-            others=names(others),
+            side=names(node for node in near_side if not node.startswith(UNNAMED)),
+            others=names(far_side),
         )
-        inquorate = sorted({record.host for record in self.draft.of(events.QuorumLost)})
-        loser = _single(inquorate or [record.event.target for record in self.draft.fencings[:1]])
+        losers = sorted({record.host for record in self.draft.of(events.QuorumLost)})
+        if not losers and self.draft.fencings:
+            losers = [self.draft.fencings[0].event.target]
         question = Text("Corosync cannot tell which part failed: an interface, a switch or a firewall.")
-        return LoggedCause("split", text, loser, unknown=self._unless_explained(question))
+        return LoggedCause("split", text, _single(losers), unknown=self._unless_explained(question))
 
 
 def _single(nodes: Sequence[str]) -> str:
+    """Return the only node of a list; empty if it has none or several."""
     return nodes[0] if len(nodes) == 1 else ""
 
 
 def _of_fencing(record: LogRecord) -> LoggedCause:
-    """Nothing precedes the decision, or even the result."""
-    node = node_of(record)
-    match record.event:
-        case events.FenceDecided(reason=reason) if "was requested" in reason:
+    """Describe a fence decision or result that nothing precedes, by its stated reason or its client."""
+    event, node = record.event, node_of(record)
+    if isinstance(event, events.FenceDecided):
+        if "was requested" in event.reason:
             text = Text(
                 "the fencing of {node} was requested through its attribute terminate", node=node_name(node)
             )
             return LoggedCause("fence-requested", text, node)
-        case events.FenceDecided(reason=reason):
-            return LoggedCause("node-unseen" if events.UNSEEN in reason else "fencing", clause(record), node)
-        case events.FenceResult(client=client) if program := events.outside_program(client):
-            return LoggedCause(
-                "fence-requested",
-                Text("{client} asked to fence {node}", client=program, node=node_name(node)),
-                node,
-            )
+        code = "node-unseen" if events.UNSEEN in event.reason else "fencing"
+        return LoggedCause(code, clause(record), node)
+    if isinstance(event, events.FenceResult) and (program := events.outside_program(event.client)):
+        text = Text("{client} asked to fence {node}", client=program, node=node_name(node))
+        return LoggedCause("fence-requested", text, node)
     return _of_unexplained_fencing(record)
 
 
 def _of_unexplained_fencing(record: LogRecord) -> LoggedCause:
+    """Describe a fencing whose reason is in none of the logs."""
     question = Text("The scheduler's messages on the DC would tell why the node was to be fenced.")
-    return LoggedCause("unknown", clause(record), node_of(record), unknown=[question])
+    return LoggedCause("unknown", clause(record), node_of(record), unknown=[question], fencing=record)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from labctl.base.text import Joined, Text, listed
@@ -15,10 +15,11 @@ from labctl.diagnose.why.saved import SavedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.logs.events import ActionPlanned, FenceDecided, OperationFailed
-from labctl.pacemaker.scheduler.decision import Change
 
 MOST_INPUTS = 2  # in which a cause is looked for
 MOST_RESOURCES = 3  # whose stop or move is examined
+MOST_PLANS = 20  # among which those inputs are chosen
+MOST_OBSTACLES = 4  # that are named for a resource that stays down
 DISRUPTIVE = frozenset({"fence", "recover", "restart", "stop", "move", "demote"})
 OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
 """The cluster in a transition's input; None if that is missing or unreadable."""
@@ -26,7 +27,10 @@ OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
 
 @dataclass
 class SchedulerVerdict:
-    """cause: of an intended change.  remedies: commands that undo it, or let a stopped resource run."""
+    """What the scheduler says about an incident.
+
+    cause: of an intended change.  remedies: commands that undo it, or let a stopped resource run.
+    """
 
     is_confirmed: bool = False
     cause: IncidentCause | None = None
@@ -35,139 +39,193 @@ class SchedulerVerdict:
 
 
 def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
-    """Raises LabError if the scheduler cannot be run."""
+    """Ask the scheduler what has caused a change, what a fault has caused, and why resources stay down.
+
+    Raises LabError if the scheduler cannot be run.
+    """
     verdict, origin = SchedulerVerdict(), draft.origin
-    plans = [plan for plan in draft.plans if plan.at >= origin.at - 1]
-    if isinstance(draft.steps[0].event, CHANGES) and draft.plans:
-        first = draft.plans[0]
-        if not isinstance(origin.event, OperationFailed) or all(
-            action.verb != "Recover" for action in first.disruptions
-        ):
-            _explain_change(verdict, first, open_plan, is_cause=draft.is_intended)
+    later_plans = [plan for plan in draft.plans if plan.at >= origin.at - 1]
+    if _begins_with_planned_change(draft):
+        _explain_change(verdict, draft.plans[0], open_plan, is_cause=draft.is_intended)
     if not isinstance(origin.event, CHANGES):
-        acting = [plan for plan in plans[:20] if plan.disruptions or _fences(draft, plan)]
-        # The side that has survived a split comes first.
-        fencers = {record.event.executor for record in draft.fencings}
-        for plan in sorted(acting, key=lambda plan: plan.host not in fencers and bool(origin.loss))[
-            :MOST_INPUTS
-        ]:
+        for plan in _reactions(draft, later_plans)[:MOST_INPUTS]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
                 _test_cause(verdict, draft, plan, saved)
-    # What was down for longer than the cluster took to settle has been held back by something.
-    last = plans[-1] if plans else None
-    stuck = [outage for outage in draft.outages if last and (outage.end is None or outage.end > last.at + 60)]
-    if stuck and last and not draft.is_intended and (saved := open_plan(last)):
-        for resource in list(dict.fromkeys(outage.resource for outage in stuck))[:MOST_RESOURCES]:
-            _explain_stop(verdict, resource, saved.of_resource(resource))
+    if later_plans and not draft.is_intended:
+        last_plan = later_plans[-1]
+        held_back = _still_down_after(draft, last_plan)
+        if held_back and (saved := open_plan(last_plan)):
+            for resource in held_back[:MOST_RESOURCES]:
+                _explain_stop(verdict, resource, saved.of_resource(resource))
     return verdict
 
 
-def _fences(draft: IncidentDraft, plan: LoggedPlan) -> bool:
+def _begins_with_planned_change(draft: IncidentDraft) -> bool:
+    """Whether the incident's first plan is a change of its own, and not the recovery from its failure."""
+    if not draft.plans or not isinstance(draft.steps[0].event, CHANGES):
+        return False
+    recovers = any(action.verb == "Recover" for action in draft.plans[0].disruptions)
+    return not (recovers and isinstance(draft.origin.event, OperationFailed))
+
+
+def _reactions(draft: IncidentDraft, plans: list[LoggedPlan]) -> list[LoggedPlan]:
+    """Select the plans that stop, move or fence something. After a loss, the surviving side's come first."""
+    reactions = [plan for plan in plans[:MOST_PLANS] if plan.disruptions or _decides_fencing(draft, plan)]
+    if draft.origin.loss:
+        survivors = {record.event.executor for record in draft.fencings}
+        reactions.sort(key=lambda plan: plan.host not in survivors)
+    return reactions
+
+
+def _still_down_after(draft: IncidentDraft, plan: LoggedPlan) -> list[str]:
+    """List the resources that were still down a minute after a plan; something has held them back."""
+    resources = []
+    for outage in draft.outages:
+        is_still_down = outage.end is None or outage.end > plan.at + 60
+        if is_still_down and outage.resource not in resources:
+            resources.append(outage.resource)
+    return resources
+
+
+def _decides_fencing(draft: IncidentDraft, plan: LoggedPlan) -> bool:
+    """Whether the plan's DC has logged one of the incident's fence decisions with it."""
     return any(record.host == plan.host and abs(record.at - plan.at) < 3 for record in draft.of(FenceDecided))
 
 
 def _number(plan: LoggedPlan) -> str:
+    """Return the number of the plan's transition; empty if it was not logged."""
     return str(plan.saved.event.number) if plan.saved else ""
 
 
 def _test_cause(
     verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster
 ) -> None:
+    """Confirm the logged fault in the verdict, if the scheduler would disrupt less without it."""
     inquiry, origin = saved.inquiry, draft.origin
-    suspects: list[Suspect]
-    if isinstance(failure := origin.event, OperationFailed):
-        suspects = [
-            suspect for suspect in inquiry.suspects.of([failure.resource]) if suspect.code == "failed"
-        ]
-        suspects = [suspect for suspect in suspects if failure.node in suspect.nodes]
-        removed = Text("Without the failure of {resource}, it does not.", resource=failure.resource)
+    if isinstance(origin.event, OperationFailed):
+        suspects, contrast = _suspects_of_failure(saved, origin.event)
     else:
-        nodes = set(origin.loss.nodes) if origin.loss else {node_of(origin.record)}
-        suspects = [
-            suspect
-            for suspect in inquiry.suspects.general
-            if suspect.code == "quorum"
-            or (suspect.code in ("offline", "shutdown") and nodes.intersection(suspect.nodes))
-        ]
-        names = listed([inquiry.cluster.short(node) for suspect in suspects for node in suspect.nodes])
-        removed = (
-            Text("With {nodes} online and healthy, it does not.", nodes=names)
-            if names
-            else Text("With quorum, it does not.")
-        )
+        nodes = origin.loss.nodes if origin.loss else [node_of(origin.record)]
+        suspects, contrast = _suspects_of_absence(saved, nodes)
     if not suspects:
         return
     remaining = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
-    caused = [
-        change
-        for change in inquiry.changes
-        if change.action in DISRUPTIVE and (change.subject, change.action) not in remaining
+    disruptions = [
+        (change.subject, change.action) for change in inquiry.changes if change.action in DISRUPTIVE
     ]
+    caused = [f"{action} {subject}" for subject, action in disruptions if (subject, action) not in remaining]
     if caused:
         verdict.is_confirmed = True
         verdict.findings.append(
             Text(
                 "On the input of transition {number}, the scheduler decides: {actions}. {contrast}",
                 number=_number(plan),
-                actions=listed(list(dict.fromkeys(map(_action, caused))), 6),
-                contrast=removed,
+                actions=listed(list(dict.fromkeys(caused)), 6),
+                contrast=contrast,
             )
         )
 
 
-def _action(change: Change) -> str:
-    """In Pacemaker's words."""
-    return f"{change.action} {change.subject}"
+def _suspects_of_failure(saved: SavedCluster, failure: OperationFailed) -> tuple[list[Suspect], str]:
+    """Find a failed operation in the scheduler's input. Also returns the sentence about its removal."""
+    of_resource = saved.inquiry.suspects.of([failure.resource])
+    suspects = [
+        suspect for suspect in of_resource if suspect.code == "failed" and failure.node in suspect.nodes
+    ]
+    return suspects, Text("Without the failure of {resource}, it does not.", resource=failure.resource)
 
 
-def _causes(account: ResourceAccount | None) -> Iterator[tuple[str, Suspect]]:
-    """The confirmed causes of a stop or move, each with the resource that it applies to."""
-    for finding in account.findings if account else ():
+def _suspects_of_absence(saved: SavedCluster, nodes: list[str]) -> tuple[list[Suspect], str]:
+    """Find these nodes' absence, and a lack of quorum, in the scheduler's input.
+
+    Also returns the sentence about their removal.
+    """
+    suspects = []
+    short_names = []
+    for suspect in saved.inquiry.suspects.general:
+        is_absence = suspect.code in ("offline", "shutdown") and not set(nodes).isdisjoint(suspect.nodes)
+        if is_absence or suspect.code == "quorum":
+            suspects.append(suspect)
+            short_names += [saved.inquiry.cluster.short(node) for node in suspect.nodes]
+    if short_names:
+        return suspects, Text("With {nodes} online and healthy, it does not.", nodes=listed(short_names))
+    return suspects, Text("With quorum, it does not.")
+
+
+def _confirmed_causes(account: ResourceAccount | None) -> list[tuple[str, Suspect]]:
+    """List the confirmed causes of a stop or move, each with the resource that it applies to."""
+    if account is None:
+        return []
+    causes = []
+    for finding in account.findings:
         if finding.effect != "missing":
-            yield from ((cause.resource, cause.suspect) for cause in finding.causes)
+            causes += [(cause.resource, cause.suspect) for cause in finding.causes]
+    return causes
 
 
 def _explain_change(
     verdict: SchedulerVerdict, plan: LoggedPlan, open_plan: OpenPlan, *, is_cause: bool
 ) -> None:
-    if (saved := open_plan(plan)) is None:
+    """Add to the verdict why a plan stops or moves resources.
+
+    is_cause: the change is the incident's cause; otherwise something has failed during it.
+    """
+    saved = open_plan(plan)
+    cause = _cause_of_plan(plan, saved, verdict) if saved else None
+    if saved is None or cause is None:
         return
-    cluster = saved.inquiry.cluster
-    devices = {primitive_of(resource.id) for resource in cluster.view.resources if resource.fences}
-    actions = [action for action in plan.disruptions if action.resource not in devices]
-    actions.sort(key=lambda action: action.is_dependent)
-    causes: dict[str, IncidentCause] = {}
-    for action in actions[:MOST_RESOURCES]:
-        # One change of the configuration can have several parts.
-        if not (causes and action.is_dependent) and (part := _cause_of(action, saved, verdict)):
-            causes.setdefault(part.message, part)
-    if not causes:
-        return
-    cause, *others = causes.values()
-    if others:
-        cause = cause.model_copy(update={"message": Joined("; ", list(causes))})
     if not is_cause:
         verdict.remedies.clear()
         verdict.findings.append(
             Text("The operation was part of a planned change: {cause}.", cause=cause.message)
         )
         return
-    verdict.cause, verdict.is_confirmed = cause, True
+    verdict.cause = cause
+    verdict.is_confirmed = True
     verdict.findings.append(
         Text("The scheduler confirms the cause on the input of transition {number}.", number=_number(plan))
     )
-    written = [saved.cib.get(name) for name in ("update-client", "update-user", "update-origin")]
-    if all(written) and (time := saved.cib.get("cib-last-written")):
-        verdict.findings.append(
-            Text(
-                "The configuration was last changed with {client} by {user} on {node}, at {time}.",
-                **dict(zip(("client", "user", "node"), written, strict=True)),
-                time=time,
-            )
-        )
+    if last_change := _last_change(saved):
+        verdict.findings.append(last_change)
 
 
-def _cause_of(action: ActionPlanned, saved: SavedCluster, verdict: SchedulerVerdict) -> IncidentCause | None:
+def _last_change(saved: SavedCluster) -> str:
+    """Say who has last changed the configuration; empty if the CIB does not record all of that."""
+    client, user = saved.cib.get("update-client"), saved.cib.get("update-user")
+    node, time = saved.cib.get("update-origin"), saved.cib.get("cib-last-written")
+    if not (client and user and node and time):
+        return ""
+    return Text(
+        "The configuration was last changed with {client} by {user} on {node}, at {time}.",
+        client=client,
+        user=user,
+        node=node,
+        time=time,
+    )
+
+
+def _cause_of_plan(plan: LoggedPlan, saved: SavedCluster, verdict: SchedulerVerdict) -> IncidentCause | None:
+    """Combine the causes of a plan's first stops and moves: one change can have several parts."""
+    resources = saved.inquiry.cluster.view.resources
+    devices = {primitive_of(resource.id) for resource in resources if resource.fences}
+    actions = [action for action in plan.disruptions if action.resource not in devices]
+    actions.sort(key=lambda action: action.is_dependent)
+    by_message: dict[str, IncidentCause] = {}
+    for action in actions[:MOST_RESOURCES]:
+        if by_message and action.is_dependent:
+            break  # the rest only follows from other resources
+        if cause := _cause_of_action(action, saved, verdict):
+            by_message.setdefault(cause.message, cause)
+    causes = list(by_message.values())
+    if len(causes) > 1:
+        return causes[0].model_copy(update={"message": Joined("; ", list(by_message))})
+    return causes[0] if causes else None
+
+
+def _cause_of_action(
+    action: ActionPlanned, saved: SavedCluster, verdict: SchedulerVerdict
+) -> IncidentCause | None:
+    """Find why the scheduler stops or moves one resource. Its remedy is added to the verdict."""
     resource, cluster = action.resource, saved.inquiry.cluster
     reasons = [change.reason for change in saved.inquiry.changes if change.subject == resource]
     if not reasons:
@@ -178,29 +236,33 @@ def _cause_of(action: ActionPlanned, saved: SavedCluster, verdict: SchedulerVerd
     if any("definition change" in reason for reason in reasons):
         text = Text("the parameters of {resource} were changed", resource=resource)
         return IncidentCause(code="reconfigured", message=text, resource=resource, node="")
-    causes = list(_causes(saved.of_resource(resource)))
-    # Where it ran, not why the other nodes cannot take it.
-    causes = [
-        (name, suspect) for name, suspect in causes if not suspect.nodes or action.node in suspect.nodes
-    ] or causes
+
+    causes = _confirmed_causes(saved.of_resource(resource))
     if not causes:
         return None
-    subject, suspect = causes[0]
-    verdict.remedies += [suspect.argv] if suspect.argv else []
+    # Prefer why it leaves its node to why the other nodes cannot take it.
+    on_its_node = [
+        (name, suspect) for name, suspect in causes if not suspect.nodes or action.node in suspect.nodes
+    ]
+    subject, suspect = on_its_node[0] if on_its_node else causes[0]
+    if suspect.argv:
+        verdict.remedies.append(suspect.argv)
     node = action.node if action.node in suspect.nodes else next(iter(suspect.nodes), "")
     return IncidentCause(code=suspect.code, message=suspect.text, resource=subject, node=node)
 
 
 def _explain_stop(verdict: SchedulerVerdict, resource: str, account: ResourceAccount | None) -> None:
-    findings = (
-        [finding for finding in account.findings if finding.effect in ("stopped", "unpromoted")]
-        if account
-        else []
-    )
-    suspects = merged(dict.fromkeys(cause.suspect for finding in findings for cause in finding.causes))
-    if suspects:
-        reasons = Joined("; ", [suspect.text for suspect in suspects[:4]])
+    """Add to the verdict what keeps a resource stopped or unpromoted, and the commands that remove it."""
+    if account is None:
+        return
+    suspects = []
+    for finding in account.findings:
+        if finding.effect in ("stopped", "unpromoted"):
+            suspects += [cause.suspect for cause in finding.causes]
+    obstacles = merged(dict.fromkeys(suspects))[:MOST_OBSTACLES]
+    if obstacles:
+        reasons = Joined("; ", [obstacle.text for obstacle in obstacles])
         verdict.findings.append(
             Text("{resource} stayed down: {reasons}.", resource=resource, reasons=reasons)
         )
-        verdict.remedies += [suspect.argv for suspect in suspects[:4] if suspect.argv]
+        verdict.remedies += [obstacle.argv for obstacle in obstacles if obstacle.argv]

@@ -15,17 +15,27 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 # These are no faults: an administrator or a rule has asked for them.
 CHANGES = (events.ActionPlanned, events.OperationSucceeded)
 INTENDED = (*CHANGES, events.ShutdownRequested)
+FAULTS = (events.OperationFailed, events.FenceRequested, events.UnfencingFailed, events.SelfReset)
+# The cluster's reactions, and the events that they can react to.
+REACTIONS = (events.FenceDecided, events.QuorumLost, *CHANGES)
+TRIGGERS = (*FAULTS, events.PeerLost, events.DaemonFailed, events.ShutdownRequested)
 SIMULTANEOUS_SECONDS = 3.0
+MOST_SIMULTANEOUS = 200  # steps among which the first cause is looked for
 
 
 class CauseLink(NamedTuple):
+    """The step that has led to another one, and what the two have in common."""
+
     cause: IncidentStep
     basis: LinkBasis
 
 
 @dataclass(eq=False, slots=True)
 class IncidentStep:
-    """link: None for the first step of an incident.  loss: all reports, if the step is the loss of nodes."""
+    """One occurrence in an incident.
+
+    link: None for the incident's first step.  loss: all reports, if the step is the loss of nodes.
+    """
 
     record: LogRecord
     incident: IncidentDraft
@@ -47,11 +57,15 @@ class IncidentStep:
 
 
 def by(basis: LinkBasis, cause: IncidentStep | None) -> CauseLink | None:
+    """Link to a cause on this basis; None if there is no such cause."""
     return CauseLink(cause, basis) if cause else None
 
 
 def by_time(cause: IncidentStep | None, at: float, seconds: float) -> CauseLink | None:
-    """The last resort, for steps that the logs do not connect."""
+    """Link to a cause only because it was at most `seconds` before `at`.
+
+    This is the last resort, for steps that the logs do not connect.
+    """
     return CauseLink(cause, "time") if cause and at - cause.at <= seconds else None
 
 
@@ -72,7 +86,10 @@ class Outage:
 
 @dataclass(eq=False)
 class IncidentDraft:
-    """before: the last transition that precedes it.  last: the time of its latest step or transition."""
+    """An incident before it is put into words.
+
+    before: the last transition that precedes it.  last: the time of its latest step or transition.
+    """
 
     before: LoggedPlan | None
     last: float
@@ -81,20 +98,21 @@ class IncidentDraft:
     outages: list[Outage] = field(default_factory=list)
 
     def of(self, kind: type[E]) -> list[EventRecord[E]]:
+        """List the records of the steps whose event is of this type."""
         return [step.record for step in self.steps if reports(step.record, kind)]
 
     @property
     def fencings(self) -> list[EventRecord[events.FenceResult]]:
-        """The successful ones."""
+        """The results of the successful fencings."""
         return [record for record in self.of(events.FenceResult) if not record.event.error]
 
     @property
     def unfenced(self) -> list[str]:
         """The nodes whose fencing has failed at least once."""
-        failed = [record.event.target for record in self.of(events.FenceResult) if record.event.error]
-        # The controller gives up an unfencing in the same words.
-        abandoned = [] if self.of(events.UnfencingFailed) else self.of(events.FenceAbandoned)
-        return failed + [record.event.target for record in abandoned]
+        nodes = [record.event.target for record in self.of(events.FenceResult) if record.event.error]
+        if not self.of(events.UnfencingFailed):  # the controller gives up an unfencing in the same words
+            nodes += [record.event.target for record in self.of(events.FenceAbandoned)]
+        return nodes
 
     @property
     def is_unrecovered(self) -> bool:
@@ -103,6 +121,7 @@ class IncidentDraft:
 
     @property
     def is_intended(self) -> bool:
+        """Whether its first cause is a stop, move or shutdown, and no fault."""
         return isinstance(self.origin.event, INTENDED)
 
     @property
@@ -113,26 +132,42 @@ class IncidentDraft:
         different daemons' and nodes' lines is not reliable, so the more basic fault wins.
         """
         first = self.steps[0]
-        faults = (events.OperationFailed, events.FenceRequested, events.UnfencingFailed, events.SelfReset)
         if isinstance(first.event, INTENDED):
-            first = next((step for step in self.steps if isinstance(step.event, faults)), first)
-        near = (step for step in self.steps[:200] if abs(step.at - first.at) <= SIMULTANEOUS_SECONDS)
+            first = _first_of(self.steps, FAULTS) or first
         if isinstance(first.event, events.DaemonFailed):
-            return min(near, key=_crash_order)
-        if isinstance(first.event, (events.FenceDecided, events.QuorumLost, *CHANGES)):
-            basic = (*faults, events.PeerLost, events.DaemonFailed, events.ShutdownRequested)
-            return next((step for step in near if isinstance(step.event, basic)), first)
+            return min(self._simultaneous_with(first), key=_crash_order)
+        if isinstance(first.event, REACTIONS):
+            return _first_of(self._simultaneous_with(first), TRIGGERS) or first
         return first
 
+    def _simultaneous_with(self, step: IncidentStep) -> list[IncidentStep]:
+        """List the steps within a few seconds of this one, including itself."""
+        early_steps = self.steps[:MOST_SIMULTANEOUS]
+        return [other for other in early_steps if abs(other.at - step.at) <= SIMULTANEOUS_SECONDS]
 
-def _crash_order(step: IncidentStep) -> tuple[bool, bool]:
-    """Pacemaker's daemons exit when corosync does."""
-    is_corosync = isinstance(step.event, events.DaemonFailed) and step.event.daemon == "corosync"
-    return not is_corosync, isinstance(step.event, events.CorosyncDisconnected)
+
+def _first_of(steps: list[IncidentStep], kinds: tuple[type[events.LoggedEvent], ...]) -> IncidentStep | None:
+    """Find the first step whose event is of one of these types."""
+    for step in steps:
+        if isinstance(step.event, kinds):
+            return step
+    return None
+
+
+def _crash_order(step: IncidentStep) -> int:
+    """Sort the crash of corosync before its effects: Pacemaker's daemons exit when corosync does."""
+    if isinstance(step.event, events.CorosyncDisconnected):
+        return 1
+    if isinstance(step.event, events.DaemonFailed) and step.event.daemon == "corosync":
+        return 0
+    return 2
 
 
 class IncidentGraph:
-    """trigger: the latest fault or request, until the DC has completed a transition for it."""
+    """The incidents so far.
+
+    trigger: the latest fault or request, until the DC has completed a transition for it.
+    """
 
     def __init__(self) -> None:
         self.incidents: list[IncidentDraft] = []
@@ -140,10 +175,12 @@ class IncidentGraph:
         self.last_plan: LoggedPlan | None = None
 
     def add(self, record: LogRecord, link: CauseLink | None, *, is_trigger: bool = False) -> IncidentStep:
-        """A step without a link begins an incident."""
-        if link is None:
-            self.incidents.append(IncidentDraft(self.last_plan, record.at))
-        incident = link.cause.incident if link else self.incidents[-1]
+        """Add a step to the incident of its cause. A step without a link begins a new incident."""
+        if link:
+            incident = link.cause.incident
+        else:
+            incident = IncidentDraft(before=self.last_plan, last=record.at)
+            self.incidents.append(incident)
         step = IncidentStep(record, incident, link)
         incident.steps.append(step)
         incident.last = record.at

@@ -8,8 +8,7 @@ from bisect import bisect, insort
 from dataclasses import replace
 from typing import get_args
 
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, resource_of, with_event
-from labctl.pacemaker.logs.clocks import MAX_ZONE, ZONE_STEP
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, resource_of, with_event
 from labctl.pacemaker.logs.events import (
     UNNAMED_OPERATION,
     ActionPlanned,
@@ -18,86 +17,116 @@ from labctl.pacemaker.logs.events import (
     OperationFailed,
     TransitionSaved,
 )
+from labctl.pacemaker.logs.lines import DAY
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
+from labctl.pacemaker.logs.zones import MAX_ZONE, ZONE_STEP
 
 SAME_FAILURE_SECONDS = 15.0
 RECOVERY_SECONDS = 600.0  # a recovery that the scheduler still plans after this is assumed to be a new one
+BEST_SOURCES = get_args(FailureSource)  # the best one first
 FailureRecord = EventRecord[OperationFailed]
 
 
 def operation_key(record: FailureRecord) -> tuple[str, str, str]:
-    """Some daemons call a probe a monitor."""
+    """Identify a failed operation by resource, node and action. Some daemons call a probe a monitor."""
     return resource_of(record), record.event.node, record.event.operation.replace("probe", "monitor")
 
 
 def find_failures(index: RecordIndex) -> list[FailureRecord]:
-    """The node's own log is best; Pacemaker 1.1 leaves monitors out of it."""
-    times: dict[tuple[str, str, str], list[float]] = {}
+    """List each failed operation once, oldest first.
+
+    The node's own report is best. Those of other daemons count if it is missing, as for monitors in 1.1.
+    """
+    report_times: dict[tuple[str, str, str], list[float]] = {}  # sorted, by operation_key()
     failures: list[FailureRecord] = []
-    sources = get_args(FailureSource)
-    for record in sorted(index.all(OperationFailed), key=lambda record: sources.index(record.event.source)):
+    reports = sorted(index.all(OperationFailed), key=lambda record: BEST_SOURCES.index(record.event.source))
+    for record in reports:
+        key = operation_key(record)
         delay = _report_delay(index, record)
-        if delay is None or (
-            record.event.operation == UNNAMED_OPERATION
-            and any(key[:2] == operation_key(record)[:2] for key in times)
-        ):
+        if delay is None:
             continue
-        known = times.setdefault(operation_key(record), [])
-        is_copy = bisect(known, record.at - delay) != bisect(known, record.at + SAME_FAILURE_SECONDS)
-        if record.event.source == "node" or not is_copy:
-            failure = with_event(record, _completed(index, record))
-            # In logs with whole seconds, the DC's reaction can be merged ahead of the failure.
-            if not is_copy and _is_acted_on(record, decisions := _decisions(index, record.at, record.at)):
-                failure.position = min(failure.position, *(decision.position - 1 for decision in decisions))
-            failures.append(failure)
-        insort(known, record.at)
+        if record.event.operation == UNNAMED_OPERATION and any(
+            known[:2] == key[:2] for known in report_times
+        ):
+            continue  # another report names the operation that has failed there
+        times = report_times.setdefault(key, [])
+        is_copy = bisect(times, record.at - delay) < bisect(times, record.at + SAME_FAILURE_SECONDS)
+        insort(times, record.at)
+        if is_copy and record.event.source != "node":
+            continue
+        failure = with_event(record, _completed(index, record))
+        if not is_copy:
+            failure.position = _position_before_reaction(index, record)
+        failures.append(failure)
     return sorted(failures, key=ORDER)
 
 
+def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int:
+    """Place a failure before the DC's reaction, which logs with whole seconds can merge ahead of it."""
+    decisions = _decisions(index, failure.at, failure.at)
+    if not _is_acted_on(failure, decisions):
+        return failure.position
+    first_decision = min(decision.position for decision in decisions)
+    return min(failure.position, first_decision - 1)
+
+
 def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
-    """How long before this report the failure can have happened; None if it is an old one."""
+    """Estimate how long before this report the failure can have happened; None if it is an old one."""
     event, at = record.event, record.at
     if event.epoch is not None:  # a node that joins learns the old failures, too
-        age = at + record.skew - event.epoch
-        if record.zone is None and abs(age) <= MAX_ZONE:
-            age = math.remainder(age, ZONE_STEP)
-        return SAME_FAILURE_SECONDS if min(abs(age), abs(at - event.epoch)) <= SAME_FAILURE_SECONDS else None
+        return SAME_FAILURE_SECONDS if _is_logged_at(record, event.epoch) else None
     if event.source != "scheduler":
         return SAME_FAILURE_SECONDS
+
+    # The scheduler repeats a failure in every run, until it is cleared.
     if _is_acted_on(record, _decisions(index, at, at + 2)):
         return RECOVERY_SECONDS
     if clock := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
         hours, minutes, seconds = map(int, clock.groups())
-        age = math.remainder(
-            at + record.skew + (record.zone or 0) - hours * 3600 - minutes * 60 - seconds, 86400
-        )
+        wall_clock = at + record.skew + (record.zone or 0)
+        age = math.remainder(wall_clock - (hours * 3600 + minutes * 60 + seconds), DAY)
         return math.inf if abs(age) <= SAME_FAILURE_SECONDS else None
     # Only a complete transition shows that the scheduler had nothing to do about it.
-    return None if index.between(at, at + 2, TransitionSaved, record.host) else math.inf
+    is_transition_complete = index.between(at, at + 2, TransitionSaved, record.host)
+    return None if is_transition_complete else math.inf
+
+
+def _is_logged_at(record: FailureRecord, epoch: int) -> bool:
+    """Whether a record was logged at about this time in UTC, by its writer's clock or by the merged one."""
+    age = record.at + record.skew - epoch
+    if record.zone is None and abs(age) <= MAX_ZONE:
+        age = math.remainder(age, ZONE_STEP)  # in whichever zone it was logged
+    return abs(age) <= SAME_FAILURE_SECONDS or abs(record.at - epoch) <= SAME_FAILURE_SECONDS
 
 
 def _decisions(index: RecordIndex, start: float, end: float) -> list[LogRecord]:
+    """List the scheduler's actions and fence decisions in a period."""
     return [*index.between(start, end, ActionPlanned), *index.between(start, end, FenceDecided)]
 
 
 def _is_acted_on(failure: FailureRecord, decisions: list[LogRecord]) -> bool:
+    """Whether one of the decisions recovers the failed resource, or fences its node for the failure."""
     resource, node, operation = operation_key(failure)
-    unnamed = ["resource failure"] if operation in ("stop", UNNAMED_OPERATION) else []  # in 1.1's reason
+    fence_reasons = [f"{failure.event.resource} failed"]
+    if operation in ("stop", UNNAMED_OPERATION):
+        fence_reasons.append("resource failure")  # Pacemaker 1.1 does not name the resource
     for decision in decisions:
-        match event := decision.event:
-            case FenceDecided(target, reason) if target == node and reason.startswith(
-                (f"{failure.event.resource} failed", *unnamed)
-            ):
-                return True
-            case ActionPlanned(verb="Recover") if (event.resource, event.node) == (resource, node):
-                return True
+        event = decision.event
+        if node_of(decision) != node:
+            continue
+        if isinstance(event, FenceDecided) and event.reason.startswith(tuple(fence_reasons)):
+            return True
+        if isinstance(event, ActionPlanned) and event.verb == "Recover" and event.resource == resource:
+            return True
     return False
 
 
 def _completed(index: RecordIndex, failure: FailureRecord) -> OperationFailed:
-    """With the result and exit reason that only the scheduler's copy has."""
+    """Return the failure's event, with the result and exit reason that only the scheduler's copy has."""
     event = replace(failure.event, resource=resource_of(failure))
-    for copy in () if event.exit_reason else index.between(failure.at, failure.at + 5, OperationFailed):
+    if event.exit_reason:
+        return event
+    for copy in index.between(failure.at, failure.at + 5, OperationFailed):
         if copy.event.source == "scheduler" and operation_key(copy) == operation_key(failure):
             result = event.result if event.source == "node" else copy.event.result
             return replace(event, result=result, exit_reason=copy.event.exit_reason)

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import shlex
-from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone
 
 from labctl.base.text import Text
-from labctl.diagnose.incidents.causes import CauseReader
+from labctl.diagnose.incidents.causes import CauseReader, LoggedCause
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
-from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep, Outage
-from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, resource_of
-from labctl.diagnose.incidents.node_links import COPY_SECONDS
+from labctl.diagnose.incidents.consequences import ListedStep, listed_steps
+from labctl.diagnose.incidents.draft import IncidentDraft, Outage
+from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, reports, resource_of
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import advice_for, prevention
@@ -36,13 +35,16 @@ from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.messages import event_of
 from labctl.pacemaker.logs.records import LogRecord
 
-MOST_CONSEQUENCES, MOST_TRANSITIONS = 200, 50
-COUNTED = ("failed", "not-fenced", "device-failed", "not-unfenced")  # their repeats are given as a number
+MOST_TRANSITIONS = 50
+MOST_PROVEN_LOSSES = 4  # whose proof is in the evidence
 
 
 @dataclass(frozen=True)
 class IncidentFormatter:
-    """mask: removes passwords.  input_name: a transition's input in the report; empty if it is missing."""
+    """Makes the result models of incidents and faults.
+
+    mask: removes passwords.  input_name: a transition's input in the report; empty if it is missing.
+    """
 
     index: RecordIndex
     devices: Collection[str]
@@ -58,191 +60,220 @@ class IncidentFormatter:
         context: Sequence[ContextLine],
         verdict: SchedulerVerdict,
     ) -> Incident:
-        origin = draft.origin
-        zone = origin.record.zone
-        quoted = {reason.record.event for reason in reasons}
-        context = [line for line in context if event_of(line.program, line.message) not in quoted]
-        warned = frozenset([*(line.host for line in context), *(reason.record.host for reason in reasons)])
-        logged = CauseReader(
-            draft, self.index, [reason for reason in reasons if reason.step is origin], warned
-        ).cause()
-        cause = verdict.cause or logged
+        """Put an incident into words. context: the warnings at that time.  verdict: the scheduler's."""
+        zone = draft.origin.record.zone
+        warnings = _without_reasons(context, reasons)
+        logged_cause = self._logged_cause(draft, reasons, warnings)
+        cause = verdict.cause or logged_cause
         message = with_reason(cause.message, draft, reasons)
-        unknown = [] if verdict.cause else logged.unknown
-        if draft.outages and (missing := self.index.without_log(origin.at)):
-            unknown.append(
-                Text("The downtime is uncertain without the log of {nodes}.", nodes=names(missing))
-            )
-        consequences = self._consequences(draft)
-        losses = [step.loss for step in draft.steps if step.loss]
-        records: list[LogRecord] = [*logged.proof, *(record for loss in losses[:4] for record in loss.proof)]
-        records += [plan.saved for plan in draft.plans[:1] if plan.saved]
-        records += [step.record for step in consequences]
-        records += draft.of(events.FenceDeviceActed)[:1]
-        records += [reason.record for reason in reasons]
-        lines = {
-            (record.file, record.line): record for record in (origin.record, *sorted(records, key=ORDER))
-        }
-        nearby = {reason.record for reason in reasons if not reason.is_proven}
-        evidence = {record: self._evidence(record, is_context=record in nearby) for record in lines.values()}
-        before = self.input_name(draft.before) if draft.before and self.offers_twin else ""
+        steps = listed_steps(draft, self.devices)
+        consequences = [self._consequence(entry, zone) for entry in steps]
+        advice = prevention(draft, cause.code, reasons, self.corosync)
+        open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
-            time=stamp(origin.since, zone),
-            nodes=_distinct(
-                [cause.node],
-                origin.loss.affected if origin.loss else [node_of(origin.record)],
-                (step.node for step in consequences.values()),
-            ),
-            resources=_distinct(
-                [cause.resource],
-                (step.resource for step in consequences.values()),
-                (outage.resource for outage in draft.outages),
-            ),
-            summary=self.mask(summary(message, draft, reasons)),
+            time=stamp(draft.origin.since, zone),
+            nodes=_affected_nodes(draft, cause.node, consequences),
+            resources=_affected_resources(draft, cause.resource, consequences),
+            summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
             intended=draft.is_intended and not reasons,
             cause=IncidentCause(
                 code=cause.code, message=self.mask(message), resource=cause.resource, node=cause.node
             ),
-            reasons=[
-                IncidentReason(
-                    time=stamp(record.at, zone),
-                    code=record.event.code,
-                    node=node_of(record),
-                    message=self.mask(clause(record)),
-                    proven=is_proven,
-                    evidence=self._evidence(record, is_context=not is_proven),
-                )
-                for record, _, is_proven in sorted(
-                    reasons, key=lambda reason: (reason.record.at, reason.record.position)
-                )
-            ],
+            reasons=self._reasons(reasons, zone),
             confirmed=verdict.is_confirmed,
-            findings=list(map(self.mask, verdict.findings)),
-            consequences=list(consequences.values()),
+            findings=[self.mask(finding) for finding in verdict.findings],
+            consequences=consequences,
             downtime=[_downtime(outage, zone) for outage in draft.outages],
-            unknown=unknown,
-            prevention=_distinct(map(self.mask, prevention(draft, cause.code, reasons, self.corosync))),
+            unknown=[*open_questions, *self._doubts_about_downtime(draft)],
+            prevention=_distinct(map(self.mask, advice)),
             hints=_distinct(map(shlex.join, verdict.remedies)),
-            evidence=[
-                *evidence.values(),
-                *(self.warning(line) for line in context if (line.file, line.line) not in lines),
-            ],
-            transitions=[
-                SavedTransition(number=plan.saved.event.number, node=plan.host, file=self.input_name(plan))
-                for plan in draft.plans[:MOST_TRANSITIONS]
-                if plan.saved
-            ],
-            twin=shlex.join(["labctl", "import", before]) if before else "",
+            evidence=self._all_evidence(
+                _cited_records(draft, logged_cause, steps, reasons), reasons, warnings
+            ),
+            transitions=self._transitions(draft),
+            twin=self._twin_command(draft),
         )
 
-    def fault(self, repeats: Sequence[LogRecord], rank: int) -> LoggedFault:
-        first = repeats[0]
-        message = clause(first)
-        if isinstance(event := first.event, events.OperationFailed):
-            time = event.local_time or (
-                stamp(event.epoch, first.zone or 0) if event.epoch else Text("an earlier time")
+    def _logged_cause(
+        self, draft: IncidentDraft, reasons: Sequence[StepReason], warnings: Sequence[ContextLine]
+    ) -> LoggedCause:
+        """Read the first cause from the logs alone."""
+        origin = draft.origin
+        reasons_of_origin = [reason for reason in reasons if reason.step is origin]
+        warned_nodes = {line.host for line in warnings} | {reason.record.host for reason in reasons}
+        return CauseReader(draft, self.index, reasons_of_origin, frozenset(warned_nodes)).cause()
+
+    def _doubts_about_downtime(self, draft: IncidentDraft) -> list[str]:
+        """Say so if the resources may have run on nodes without a log."""
+        missing = self.index.without_log(draft.origin.at)
+        if draft.outages and missing:
+            return [Text("The downtime is uncertain without the log of {nodes}.", nodes=names(missing))]
+        return []
+
+    def _consequence(self, entry: ListedStep, zone: int | None) -> Consequence:
+        """Put one listed step into words."""
+        step = entry.step
+        message = clause(step.record)
+        if entry.count > 1:
+            message = Text("{event} ({count} times)", event=message, count=entry.count)
+        return Consequence(
+            time=stamp(step.at, zone),
+            kind=consequence_kind(step.event),
+            resource=resource_of(step.record),
+            node=node_of(step.record),
+            message=self.mask(message),
+            caused_by=entry.caused_by,
+            link=step.link.basis if step.link else "time",
+        )
+
+    def _reasons(self, reasons: Sequence[StepReason], zone: int | None) -> list[IncidentReason]:
+        """Put an incident's reasons into words, oldest first."""
+        oldest_first = sorted(reasons, key=lambda reason: (reason.record.at, reason.record.position))
+        return [
+            IncidentReason(
+                time=stamp(reason.record.at, zone),
+                code=reason.code,
+                node=node_of(reason.record),
+                message=self.mask(clause(reason.record)),
+                proven=reason.is_proven,
+                evidence=self._evidence(reason.record, is_context=not reason.is_proven),
             )
-            message = Text("still recorded from {time}: {failure}", time=time, failure=message)
-        elif pauses := [
-            (record.event.seconds, clause(record))
-            for record in repeats
-            if isinstance(record.event, events.CorosyncPaused)
-        ]:
-            message = max(pauses)[1]
+            for reason in oldest_first
+        ]
+
+    def _all_evidence(
+        self, records: Sequence[LogRecord], reasons: Sequence[StepReason], warnings: Sequence[ContextLine]
+    ) -> list[Evidence]:
+        """Quote the lines of the records, and then the warnings; each line once."""
+        unproven = {reason.record for reason in reasons if not reason.is_proven}
+        by_line = {(record.file, record.line): record for record in records}
+        evidence = [self._evidence(record, is_context=record in unproven) for record in by_line.values()]
+        evidence += [self.warning(line) for line in warnings if (line.file, line.line) not in by_line]
+        return evidence
+
+    def _transitions(self, draft: IncidentDraft) -> list[SavedTransition]:
+        """List the incident's transitions, with their inputs in the report."""
+        transitions = []
+        for plan in draft.plans[:MOST_TRANSITIONS]:
+            if plan.saved:
+                number = plan.saved.event.number
+                transitions.append(SavedTransition(number=number, node=plan.host, file=self.input_name(plan)))
+        return transitions
+
+    def _twin_command(self, draft: IncidentDraft) -> str:
+        """Give the command that imports the state before the incident; empty without that input."""
+        if not (draft.before and self.offers_twin):
+            return ""
+        input_name = self.input_name(draft.before)
+        return shlex.join(["labctl", "import", input_name]) if input_name else ""
+
+    def fault(self, repeats: Sequence[LogRecord], rank: int) -> LoggedFault:
+        """Put a fault outside the incidents into words. repeats: all its records, oldest first."""
+        first = repeats[0]
         return LoggedFault(
             time=stamp(first.at, first.zone),
             last=stamp(repeats[-1].at, first.zone),
             count=len(repeats),
             rank=rank,
-            code=fault_code(event),
+            code=fault_code(first.event),
             node=node_of(first),
             resource=resource_of(first),
-            message=self.mask(message),
+            message=self.mask(_fault_message(_most_telling(repeats))),
             advice=self.mask(advice_for(first)),
             evidence=self._evidence(first),
         )
 
     def warning(self, line: ContextLine) -> Evidence:
+        """Quote a warning that was only logged nearby."""
         return Evidence(
             file=line.file, line=line.line, node=line.host, text=self.mask(line.text), context=True
         )
 
     def _evidence(self, record: LogRecord, *, is_context: bool = False) -> Evidence:
+        """Quote a record's line. is_context: it was only logged nearby."""
         text = self.mask(record.text.decode(errors="replace"))
         return Evidence(file=record.file, line=record.line, node=record.host, text=text, context=is_context)
 
-    def _consequences(self, draft: IncidentDraft) -> dict[IncidentStep, Consequence]:
-        origin, originals = draft.origin, self._originals(draft)
-        counts = Counter(
-            first
-            for step, first in originals.items()
-            if step is first
-            or (
-                consequence_kind(step.event) in COUNTED
-                and (step.record.host, step.event) == (first.record.host, first.event)
-                and step.at > first.at + 0.5
-            )
-        )
-        # The cause's message does not state these.
-        is_listed = isinstance(origin.event, events.OperationSucceeded | events.FenceResult)
-        shown = [step for step in counts if is_listed or step is not origin][:MOST_CONSEQUENCES]
-        positions = {step: position for position, step in enumerate(shown)}
-        return {
-            step: Consequence(
-                time=stamp(step.at, origin.record.zone),
-                kind=consequence_kind(step.event),
-                resource=resource_of(step.record),
-                node=node_of(step.record),
-                message=self.mask(
-                    clause(step.record)
-                    if counts[step] == 1
-                    else Text("{event} ({count} times)", event=clause(step.record), count=counts[step])
-                ),
-                caused_by=positions.get(originals.get(step.link.cause, origin)) if step.link else None,
-                link=step.link.basis if step.link else "time",
-            )
-            for step in shown
-        }
 
-    def _originals(self, draft: IncidentDraft) -> dict[IncidentStep, IncidentStep]:
-        """For each step, the first one that reports the same."""
-        originals: dict[IncidentStep, IncidentStep] = {}
-        latest: dict[tuple[str, ...], IncidentStep] = {}
-        for step in draft.steps:
-            event, kind, node = step.event, consequence_kind(step.event), node_of(step.record)
-            if not kind or (kind == "started" and resource_of(step.record) in self.devices):
-                continue
-            detail = [getattr(event, name, "") for name in ("resource", "operation", "daemon", "device")]
-            key = (kind, node, type(event).__name__, step.record.host if kind == "to-fence" else "", *detail)
-            previous = latest.get(key)
-            is_repeat = previous and (
-                kind in (*COUNTED, "to-fence", "fence-delayed") or step.at - previous.at <= COPY_SECONDS
-            )
-            originals[step] = originals[previous] if previous and is_repeat else step
-            if kind == "fenced":  # any later decision about the node, or by it, is a new one
-                latest = {
-                    other: value
-                    for other, value in latest.items()
-                    if other[0] != "to-fence" or node not in other
-                }
-            latest[key] = step
-        return originals
+def _without_reasons(context: Sequence[ContextLine], reasons: Sequence[StepReason]) -> list[ContextLine]:
+    """Leave out the warnings that are already given as reasons."""
+    symptoms = {reason.record.event for reason in reasons}
+    return [line for line in context if event_of(line.program, line.message) not in symptoms]
+
+
+def _affected_nodes(draft: IncidentDraft, node_of_cause: str, consequences: list[Consequence]) -> list[str]:
+    """List the nodes of an incident, beginning with that of its cause."""
+    origin = draft.origin
+    nodes = [node_of_cause]
+    nodes += origin.loss.affected if origin.loss else [node_of(origin.record)]
+    nodes += [consequence.node for consequence in consequences]
+    return _distinct(nodes)
+
+
+def _affected_resources(
+    draft: IncidentDraft, resource_of_cause: str, consequences: list[Consequence]
+) -> list[str]:
+    """List the resources of an incident, beginning with that of its cause."""
+    resources = [resource_of_cause]
+    resources += [consequence.resource for consequence in consequences]
+    resources += [outage.resource for outage in draft.outages]
+    return _distinct(resources)
+
+
+def _cited_records(
+    draft: IncidentDraft, cause: LoggedCause, steps: Sequence[ListedStep], reasons: Sequence[StepReason]
+) -> list[LogRecord]:
+    """List the records that an incident's statements rest on: that of its cause, and then all by time."""
+    records = list(cause.proof)
+    losses = [step.loss for step in draft.steps if step.loss]
+    for loss in losses[:MOST_PROVEN_LOSSES]:
+        records += loss.proof
+    if draft.plans and draft.plans[0].saved:
+        records.append(draft.plans[0].saved)
+    records += [entry.step.record for entry in steps]
+    records += draft.of(events.FenceDeviceActed)[:1]
+    records += [reason.record for reason in reasons]
+    return [draft.origin.record, *sorted(records, key=ORDER)]
+
+
+def _most_telling(repeats: Sequence[LogRecord]) -> LogRecord:
+    """Choose the record that stands for a repeated fault: the longest of pauses, and otherwise the first."""
+    pauses = [record for record in repeats if reports(record, events.CorosyncPaused)]
+    if pauses:
+        return max(pauses, key=lambda pause: pause.event.seconds)
+    return repeats[0]
+
+
+def _fault_message(record: LogRecord) -> str:
+    """Put a fault outside the incidents into words. A failed operation among them is an old one."""
+    event = record.event
+    if not isinstance(event, events.OperationFailed):
+        return clause(record)
+    if event.local_time:
+        time = event.local_time
+    elif event.epoch:
+        time = stamp(event.epoch, record.zone or 0)
+    else:
+        time = Text("an earlier time")
+    return Text("still recorded from {time}: {failure}", time=time, failure=clause(record))
 
 
 def stamp(at: float, zone: int | None) -> str:
-    """Without an offset if the zone is unknown."""
-    moment = datetime.fromtimestamp(at, UTC)
-    moment = (
-        moment.replace(tzinfo=None) if zone is None else moment.astimezone(timezone(timedelta(seconds=zone)))
-    )
+    """Format a time in ISO 8601, in its zone; without an offset if the zone is unknown."""
+    if zone is None:
+        moment = datetime.fromtimestamp(at, UTC).replace(tzinfo=None)
+    else:
+        moment = datetime.fromtimestamp(at, timezone(timedelta(seconds=zone)))
     return moment.isoformat(timespec="milliseconds")
 
 
-def _distinct(*groups: Iterable[str]) -> list[str]:
-    return list(dict.fromkeys(text for group in groups for text in group if text))
+def _distinct(texts: Iterable[str]) -> list[str]:
+    """Remove empty and repeated texts, and keep the order."""
+    return list(dict.fromkeys(text for text in texts if text))
 
 
 def _downtime(outage: Outage, zone: int | None) -> Downtime:
+    """Make the result model of an outage."""
     return Downtime(
         resource=outage.resource,
         promoted=outage.promoted,

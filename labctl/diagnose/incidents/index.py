@@ -13,15 +13,18 @@ from labctl.pacemaker.logs.merge import MergedLogs
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 TIME, ORDER = attrgetter("at"), attrgetter("position")
+# These do not make their writer a member: a central syslog also has hosts outside the cluster.
+OF_ANY_HOST = (events.Logged, events.Symptom, events.KernelBooted, events.ShutdownRequested)
 E = TypeVar("E", bound=LoggedEvent)
 
 
 def reports(record: LogRecord, kind: type[E]) -> TypeGuard[EventRecord[E]]:
+    """Whether a record's event is of this type. Type checkers then know that, too."""
     return isinstance(record.event, kind)
 
 
 def with_event(record: LogRecord, event: E) -> EventRecord[E]:
-    """The same line as the source of another event."""
+    """Copy a record, as the source of another event."""
     return EventRecord(
         event,
         record.at,
@@ -36,7 +39,7 @@ def with_event(record: LogRecord, event: E) -> EventRecord[E]:
 
 
 def node_of(record: LogRecord) -> str:
-    """The node that a record is about."""
+    """Name the node that a record is about; that is its writer, unless the event names another."""
     match event := record.event:
         case events.FencingEvent():
             return event.target
@@ -52,7 +55,7 @@ def node_of(record: LogRecord) -> str:
 
 
 def resource_of(record: LogRecord) -> str:
-    """The primitive that a record is about, if any."""
+    """Name the primitive that a record is about, without an instance's number; empty if there is none."""
     match event := record.event:
         case events.OperationEvent() | events.ActionPlanned() | events.Symptom() | events.StatusProblem():
             return event.resource.partition(":")[0]
@@ -60,30 +63,37 @@ def resource_of(record: LogRecord) -> str:
 
 
 class RecordIndex:
-    """nodes: the cluster's members, including those without a log."""
+    """The merged records by type and time. nodes: the cluster's members, including those without a log."""
 
     def __init__(self, logs: MergedLogs, nodes: Iterable[str]) -> None:
+        """Index the records. nodes: the configured members; without any, those that have joined count."""
         self.logs = logs
         self._by_type: dict[type, list[EventRecord[Any]]] = {}
+        cluster_writers = set()
         for record in logs.records:
-            for kind in type(record.event).__mro__[:-2]:  # without LoggedEvent and object
+            for kind in type(record.event).__mro__[:-2]:  # its classes, without LoggedEvent and object
                 self._by_type.setdefault(kind, []).append(record)
-        # A central syslog also has hosts outside the cluster.
-        anywhere = (events.Logged, events.Symptom, events.KernelBooted, events.ShutdownRequested)
-        writers = {record.host for record in logs.records if not isinstance(record.event, anywhere)}
-        self.nodes = sorted({*writers, *(nodes or map(node_of, self.all(events.PeerJoined)))} - {""})
+            if not isinstance(record.event, OF_ANY_HOST):
+                cluster_writers.add(record.host)
+        members = set(nodes) or {node_of(record) for record in self.all(events.PeerJoined)}
+        self.nodes = sorted((cluster_writers | members) - {""})
 
     def all(self, kind: type[E]) -> list[EventRecord[E]]:
+        """List the records with an event of this type, oldest first."""
         return self._by_type.get(kind, [])
 
     def between(self, start: float, end: float, kind: type[E], host: str = "") -> list[EventRecord[E]]:
+        """List the records of a type from `start` to `end`, both included. host: only this writer's."""
         records = self.all(kind)
-        records = records[bisect_left(records, start, key=TIME) : bisect_right(records, end, key=TIME)]
-        return [record for record in records if record.host == host] if host else records
+        first, after_last = bisect_left(records, start, key=TIME), bisect_right(records, end, key=TIME)
+        if host:
+            return [record for record in records[first:after_last] if record.host == host]
+        return records[first:after_last]
 
     def has_log(self, node: str, at: float) -> bool:
         """Whether a log of the node reaches back to this time."""
         return node in self.logs.spans and self.logs.spans[node][0] <= at
 
     def without_log(self, at: float) -> list[str]:
+        """List the members that have no log of this time."""
         return [node for node in self.nodes if not self.has_log(node, at)]

@@ -24,8 +24,9 @@ NamedInput = tuple[str, ET.Element]
 
 @dataclass(frozen=True)
 class ClusterFiles:
-    """read_input: a node's scheduler input by its path there, with a name for it; None if it is missing.
+    """The logs and configuration of a cluster, from a report or from a running lab.
 
+    read_input: a node's scheduler input by its path there, with a name for it; None if it is missing.
     load: runs the scheduler on one; None for an answer from the logs alone.
     """
 
@@ -44,19 +45,26 @@ class SchedulerInputs:
     def __init__(self, files: ClusterFiles) -> None:
         self._files, self._load = files, files.load
         self._header = cache(self._read_header)
-        self._last: tuple[str, SavedCluster] | None = None
+        self._last_opened: dict[str, SavedCluster] = {}  # at most one, by its name
         self.has_zone = True
         self.notes: list[str] = []
 
     def _read_header(self, host: str, path: str) -> tuple[str, float | None]:
-        named = self._files.read_input(host, path) if path else None
-        executed = named[1].get("execution-date", "") if named else ""
-        return named[0] if named else "", float(executed) if re.fullmatch("[0-9]{1,11}", executed) else None
+        """Read an input's name in the report, and its time. They are empty and None if it is missing."""
+        named_input = self._files.read_input(host, path) if path else None
+        if named_input is None:
+            return "", None
+        name, cib = named_input
+        executed = cib.get("execution-date", "")
+        return name, float(executed) if re.fullmatch("[0-9]{1,11}", executed) else None
 
     def time(self, host: str, path: str) -> float | None:
-        return self._header(host, path)[1]
+        """Return when the scheduler ran on a node's input, in UTC; None if that is unknown."""
+        _, executed = self._header(host, path)
+        return executed
 
     def name(self, plan: LoggedPlan) -> str:
+        """Return the name of a plan's input in the report; empty if it is missing or of another time."""
         if plan.saved is None:
             return ""
         name, executed = self._header(plan.host, plan.saved.event.path)
@@ -65,16 +73,24 @@ class SchedulerInputs:
         return name if -10 <= plan.written - executed <= SAME_INPUT_SECONDS else ""
 
     def _open(self, plan: LoggedPlan) -> SavedCluster | None:
-        if not (self._load and plan.saved and (name := self.name(plan))):
+        """Load a plan's input for the scheduler; None if the input or the scheduler is not available."""
+        if self._load is None or plan.saved is None:
             return None
-        if not self._last or self._last[0] != name:
-            if (named := self._files.read_input(plan.host, plan.saved.event.path)) is None:
+        name = self.name(plan)
+        if not name:
+            return None
+        if name not in self._last_opened:
+            named_input = self._files.read_input(plan.host, plan.saved.event.path)
+            if named_input is None:
                 return None
-            self._last = name, self._load(named[1], name)
-            self.notes += [note for note in self._last[1].notes if note not in self.notes]
-        return self._last[1]
+            _, cib = named_input
+            saved = self._load(cib, name)
+            self._last_opened = {name: saved}
+            self.notes += [note for note in saved.notes if note not in self.notes]
+        return self._last_opened[name]
 
     def verdict(self, draft: IncidentDraft) -> SchedulerVerdict:
+        """Ask the scheduler about an incident. If it cannot run, that becomes a note, and no error."""
         try:
             return confirm(draft, self._open)
         except Cancelled:

@@ -3,19 +3,33 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Collection, Mapping
+from collections import defaultdict
+from collections.abc import Collection, Mapping
 
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentGraph
 from labctl.diagnose.incidents.failures import find_failures
+from labctl.diagnose.incidents.fence_links import FenceLinker
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, reports
 from labctl.diagnose.incidents.losses import NodeLoss, find_losses
 from labctl.diagnose.incidents.membership import membership_changes
+from labctl.diagnose.incidents.node_conditions import NodeConditions
 from labctl.diagnose.incidents.node_links import NodeLinker
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.diagnose.incidents.plans import LoggedPlan, find_plans
 from labctl.diagnose.incidents.resource_links import ResourceLinker
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
+
+Occurrence = NodeLoss | LoggedPlan | LogRecord
+# The records of these events are combined into occurrences of their own.
+COMBINED = (events.OperationFailed, events.PeerLost, events.PeerJoined, events.ActionPlanned)
+FAULTS = (
+    events.FencingEvent,
+    events.QuorumLost,
+    events.OperationFailed,
+    events.DaemonFailed,
+    events.SelfReset,
+)
 
 
 def find_incidents(
@@ -26,79 +40,93 @@ def find_incidents(
     *,
     is_excerpt: bool,
 ) -> list[IncidentDraft]:
-    """Oldest first. ids: the nodes' names by corosync's id."""
-    numbered = {
-        record.event.resource for record in index.all(events.ActionPlanned) if ":" in record.event.instance
-    }
-    graph, tracker = IncidentGraph(), OutageTracker(index, devices, {*clones, *numbered})
-    nodes = NodeLinker(graph, tracker)
-    resources = ResourceLinker(graph, tracker, index, nodes.nodes, devices)
-    handlers: list[tuple[type[events.LoggedEvent], Callable[[LogRecord], None]]] = [
-        (events.ControllerIdle, resources.on_idle),
-        (events.ControllerIdle, nodes.on_idle),
-        (events.UnfencingFailed, resources.on_unfencing_failure),
-        (events.FencingEvent, nodes.on_fencing),
-        (events.PeerJoined, nodes.on_join),
-        (events.NodeStarted, nodes.on_start),
-        (events.CorosyncStopped, nodes.on_corosync_stop),
-        (events.DaemonFailed, nodes.on_crash),
-        (events.SelfReset, nodes.on_crash),
-        (events.FencingOutlived, nodes.on_crash),
-        (events.ShutdownRequested, nodes.on_shutdown),
-        (events.QuorumLost, nodes.on_quorum_lost),
-    ]
+    """Link the logs' occurrences into incidents, oldest first. ids: the nodes' names by corosync's id."""
+    all_clones = set(clones)
+    for record in index.all(events.ActionPlanned):
+        if ":" in record.event.instance:  # only a clone's instances have numbers
+            all_clones.add(record.event.resource)
+    linker = _Linker(index, devices, all_clones)
     for occurrence in _occurrences(index, ids):
+        linker.add(occurrence)
+    incidents = linker.graph.incidents
+    return [draft for draft in incidents if _matters(draft) or (is_excerpt and _may_matter(draft, index))]
+
+
+class _Linker:
+    """Passes each occurrence to the rules for its kind, which share one graph and the nodes' conditions."""
+
+    def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
+        self.graph = IncidentGraph()
+        tracker = OutageTracker(index, devices, clones)
+        conditions: dict[str, NodeConditions] = defaultdict(NodeConditions)
+        self._nodes = NodeLinker(self.graph, tracker, conditions)
+        self._fencing = FenceLinker(self.graph, tracker, conditions)
+        self._resources = ResourceLinker(self.graph, tracker, index, conditions, devices)
+
+    def add(self, occurrence: Occurrence) -> None:
+        """Link the next occurrence."""
         if isinstance(occurrence, NodeLoss):
-            nodes.on_loss(occurrence)
+            self._nodes.on_loss(occurrence)
         elif isinstance(occurrence, LoggedPlan):
-            resources.on_plan(occurrence)
+            self._resources.on_plan(occurrence)
         elif reports(occurrence, events.OperationFailed):
-            resources.on_failure(occurrence)
+            self._resources.on_failure(occurrence)
         elif reports(occurrence, events.OperationSucceeded):
             if occurrence.event.operation == "start":
-                nodes.on_operation(occurrence)
-            resources.on_success(occurrence)
+                self._nodes.on_resource_start(occurrence)
+            self._resources.on_success(occurrence)
         else:
-            for kind, handle in handlers:
-                if isinstance(occurrence.event, kind):
-                    handle(occurrence)
-    return [
-        draft for draft in graph.incidents if _matters(draft) or (is_excerpt and _may_matter(draft, index))
-    ]
+            self._add_other_record(occurrence)
+
+    def _add_other_record(self, record: LogRecord) -> None:
+        """Link a record about nodes, fencing or the DC. Other events are no steps."""
+        match record.event:
+            case events.ControllerIdle():
+                self._resources.on_idle(record)
+                self._nodes.on_idle(record)
+            case events.UnfencingFailed():
+                self._resources.on_unfencing_failure(record)
+            case events.FencingEvent():
+                self._fencing.on_fencing(record)
+            case events.PeerJoined():
+                self._nodes.on_join(record)
+            case events.NodeStarted():
+                self._nodes.on_start(record)
+            case events.CorosyncStopped():
+                self._nodes.on_corosync_stop(record)
+            case events.DaemonFailed() | events.SelfReset() | events.FencingOutlived():
+                self._nodes.on_crash(record)
+            case events.ShutdownRequested():
+                self._nodes.on_shutdown(record)
+            case events.QuorumLost():
+                self._nodes.on_quorum_lost(record)
 
 
-def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[NodeLoss | LoggedPlan | LogRecord]:
+def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]:
+    """List what has happened, in order: each failure, loss and plan once, and all other records."""
     changes = membership_changes(index, ids)
-    combined = (events.OperationFailed, events.PeerLost, events.PeerJoined, events.ActionPlanned)
-    occurrences: list[NodeLoss | LoggedPlan | LogRecord] = [
-        *find_failures(index),
-        *find_losses(index, changes),
-        *(record for record in changes if reports(record, events.PeerJoined)),
-        *(record for record in index.logs.records if not isinstance(record.event, combined)),
-        *find_plans(index),
-    ]
+    occurrences: list[Occurrence] = [*find_failures(index), *find_losses(index, changes)]
+    occurrences += [record for record in changes if reports(record, events.PeerJoined)]
+    occurrences += [record for record in index.logs.records if not isinstance(record.event, COMBINED)]
+    occurrences += find_plans(index)
     return sorted(occurrences, key=ORDER)
 
 
 def _may_matter(draft: IncidentDraft, index: RecordIndex) -> bool:
-    """An excerpt may lack the lines that tell a failure from an orderly leave, or that show the effects."""
+    """Whether an excerpt may just lack the lines that would show a leave or a change to be an incident."""
     is_complete = index.between(draft.origin.at, math.inf, events.ControllerIdle)
     return bool(draft.origin.loss) or (not is_complete and any(plan.disruptions for plan in draft.plans))
 
 
 def _matters(draft: IncidentDraft) -> bool:
-    """A node that leaves in order, or a change that touches no service, is no incident."""
+    """Whether a draft is an incident. An orderly leave, or a change that touches no service, is none."""
     loss = draft.origin.loss
-    if not (draft.is_intended or (loss and loss.kind == "node-left")):
+    is_orderly = draft.is_intended or (loss and loss.kind == "node-left")
+    if not is_orderly or draft.outages:
         return True
-    has_stopped = any(
-        record.event.operation in ("stop", "demote") for record in draft.of(events.OperationSucceeded)
-    )
-    faults = (
-        events.FencingEvent,
-        events.QuorumLost,
-        events.OperationFailed,
-        events.DaemonFailed,
-        events.SelfReset,
-    )
-    return bool(draft.outages) or has_stopped or any(isinstance(step.event, faults) for step in draft.steps)
+    for step in draft.steps:
+        if isinstance(step.event, FAULTS):
+            return True
+        if isinstance(step.event, events.OperationSucceeded) and step.event.operation in ("stop", "demote"):
+            return True
+    return False

@@ -26,7 +26,7 @@ INPUT_PATH = re.compile(r"/var/lib/pacemaker/pengine/pe-[a-z]+-\d+\.bz2")
 
 
 def read_journal(node: CommandRunner, name: str, since: float) -> LogSource:
-    """The last seconds of a node's journal, with all programs. Raises LabError."""
+    """Fetch the last `since` seconds of a node's journal, with all programs. Raises LabError."""
     command = ["bash", "-c", LAST_BYTES, str(MAX_BYTES), *JOURNAL, f"--since=-{since:.0f}s"]
     content = node.run(command, timeout=SECONDS).stdout.encode()
     return LogSource(f"{name}:journal", name, time.time(), lambda: io.BytesIO(content))
@@ -38,15 +38,18 @@ def live_files(
     scheduler: CommandRunner | None,
     cib: ET.Element | None,
 ) -> ClusterFiles:
-    """nodes: those that respond, by their names in the cluster.  scheduler: the node that runs it."""
+    """Describe a running cluster's files; its scheduler inputs are fetched when they are needed.
+
+    nodes: those that respond, by their names in the cluster.  scheduler: the node that runs it.
+    """
 
     def read_input(host: str, path: str) -> NamedInput | None:
+        """Fetch a scheduler input from a node; None if it cannot be read."""
         if host not in nodes or not INPUT_PATH.fullmatch(path):
             return None
         try:
-            content = bz2.decompress(
-                base64.b64decode(nodes[host].run(["base64", path], timeout=SECONDS).stdout)
-            )
+            encoded = nodes[host].run(["base64", path], timeout=SECONDS).stdout
+            content = bz2.decompress(base64.b64decode(encoded))
         except (ActionFailed, OSError, ValueError):
             return None
         root = xml_or_none(content.decode(errors="replace"))
@@ -54,10 +57,9 @@ def live_files(
 
     if scheduler is None:
         return ClusterFiles(logs, read_input, None, cib, is_live=True)
-    return ClusterFiles(
-        logs,
-        read_input,
-        lambda root, name: SavedCluster(root, name, scheduler, (sys.maxsize,)),
-        cib,
-        is_live=True,
-    )
+
+    def load(root: ET.Element, name: str) -> SavedCluster:
+        """Prepare an input for the cluster's own scheduler, which accepts any of its feature sets."""
+        return SavedCluster(root, name, scheduler, (sys.maxsize,))
+
+    return ClusterFiles(logs, read_input, load, cib, is_live=True)

@@ -15,6 +15,7 @@ SAME_LOSS_SECONDS = 20.0  # between the reports of different nodes
 DETECTION_SECONDS = 90.0  # from the lost token to the new membership; clouds use a consensus of 36 s
 QUORUM_SECONDS = 35.0  # until quorum is recalculated; a quorum device has a sync_timeout of 30 s
 LONGEST_PAUSE_SECONDS = 86400.0
+MOST_RECENT = 8  # losses that a further report can belong to
 
 LossKind = Literal["node-paused", "split", "isolated", "node-lost", "node-left"]
 LossReports = list[EventRecord[PeerLost]]
@@ -22,8 +23,9 @@ LossReports = list[EventRecord[PeerLost]]
 
 @dataclass(eq=False)
 class NodeLoss:
-    """kind: "isolated" if only the side without quorum has logs, "node-left" if no timeout is logged.
+    """The loss of one or more nodes, as all nodes have reported it.
 
+    kind: "isolated" if only the side without quorum has logs, "node-left" if no timeout is logged.
     since: when the first node missed the token.  proof: the records that decide the kind.
     affected: the nodes that are out of the cluster; both sides of a split if neither alone has lost quorum.
     """
@@ -45,11 +47,12 @@ class NodeLoss:
 
     @property
     def nodes(self) -> list[str]:
-        """Those that any side has lost."""
+        """The nodes that any side has lost."""
         return sorted({record.event.node for record in self.sightings})
 
     @property
     def observers(self) -> list[str]:
+        """The nodes that have reported the loss."""
         return sorted({record.host for record in self.sightings})
 
     @property
@@ -58,15 +61,19 @@ class NodeLoss:
         return self.kind in ("split", "isolated")
 
     def saw(self, observer: str, node: str) -> bool:
+        """Whether `observer` has reported the loss of `node`."""
         return any((record.host, record.event.node) == (observer, node) for record in self.sightings)
 
 
 def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
-    """changes: those of membership_changes()."""
+    """Combine the reports of lost nodes into losses, and classify these. changes: of membership_changes()."""
+    sightings = [record for record in changes if reports(record, PeerLost)]
     losses: list[NodeLoss] = []
-    for batch in _batches([record for record in changes if reports(record, PeerLost)]):
-        if loss := next((loss for loss in reversed(losses[-8:]) if _belongs(index, loss, batch)), None):
-            loss.sightings += batch
+    for batch in _batches(sightings):
+        for loss in reversed(losses[-MOST_RECENT:]):
+            if _belongs(index, loss, batch):
+                loss.sightings += batch
+                break
         else:
             losses.append(NodeLoss(batch))
     for loss in losses:
@@ -75,7 +82,7 @@ def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
 
 
 def _batches(sightings: LossReports) -> list[LossReports]:
-    """The nodes that one node has lost at once."""
+    """Group the reports by the nodes that one observer has lost at once, with one report for each node."""
     batches: list[LossReports] = []
     latest: dict[str, LossReports] = {}
     for record in sightings:
@@ -91,59 +98,95 @@ def _batches(sightings: LossReports) -> list[LossReports]:
 
 
 def _belongs(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> bool:
-    """Another report of the same nodes, or the view of the other side, which can come much later."""
+    """Whether a later batch of reports describes the same loss.
+
+    It may name the same nodes, or be the view of the other side, which can come much later.
+    """
     observer, at, ring = batch[0].host, batch[0].at, batch[0].event.ring
-    lost = {record.event.node for record in batch}
-    if at - loss.at > LONGEST_PAUSE_SECONDS or index.between(loss.at, at, events.CorosyncStarted, observer):
+    if at - loss.at > LONGEST_PAUSE_SECONDS:
+        return False
+    if index.between(loss.at, at, events.CorosyncStarted, observer):
         return False
     if ring and ring == loss.sightings[0].event.ring:
         return True
-    if any(
-        record.event.joined
-        for record in index.between(loss.at + 1, at - SAME_RING_SECONDS, events.RingFormed, observer)
-    ):
+    rings_between = index.between(loss.at + 1, at - SAME_RING_SECONDS, events.RingFormed, observer)
+    if any(record.event.joined for record in rings_between):
         return False
+
+    lost = {record.event.node for record in batch}
     rejoined = {record.event.node for record in index.between(loss.at, at - 1, PeerJoined, observer)}
-    if at - loss.at <= QUORUM_SECONDS and not lost.isdisjoint(loss.nodes):
+    names_same_node = not lost.isdisjoint(loss.nodes)
+    if names_same_node and at - loss.at <= QUORUM_SECONDS:
         return rejoined.isdisjoint(lost)
-    is_mutual = observer in loss.nodes and any(
-        loss.saw(node, observer) or node.startswith(UNNAMED) for node in lost
-    )
-    return is_mutual and observer not in loss.observers and rejoined.isdisjoint(loss.observers)
+
+    is_other_side = observer in loss.nodes and observer not in loss.observers
+    is_mutual = any(loss.saw(node, observer) or node.startswith(UNNAMED) for node in lost)
+    return is_other_side and is_mutual and rejoined.isdisjoint(loss.observers)
 
 
-def _token_lost(index: RecordIndex, host: str, at: float) -> list[EventRecord[events.TokenLost]]:
-    """The node's first report of a lost token in the membership that ends at this time."""
-    start = at - DETECTION_SECONDS
-    for kind in (events.RingFormed, events.CorosyncStarted, PeerLost):
-        for earlier in index.between(start, at - SAME_RING_SECONDS, kind, host):
-            start = earlier.at
-    return index.between(start, at, events.TokenLost, host)[:1]
+def _first_lost_tokens(index: RecordIndex, hosts: list[str], at: float) -> list[LogRecord]:
+    """Find each host's first report of a lost token, in the membership that ends at this time."""
+    tokens: list[LogRecord] = []
+    for host in hosts:
+        membership_start = at - DETECTION_SECONDS
+        for kind in (events.RingFormed, events.CorosyncStarted, PeerLost):
+            changes = index.between(membership_start, at - SAME_RING_SECONDS, kind, host)
+            if changes:
+                membership_start = changes[-1].at
+        tokens += index.between(membership_start, at, events.TokenLost, host)[:1]
+    return tokens
 
 
 def _classify(index: RecordIndex, loss: NodeLoss) -> None:
+    """Set the kind of a loss, its start, its proof and the affected nodes."""
     at, nodes, observers = loss.at, loss.nodes, loss.observers
-    tokens = sorted((token for host in observers for token in _token_lost(index, host, at)), key=ORDER)
-    missed = index.between(at - 1, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
-    loss.since, loss.proof, loss.affected = tokens[0].at if tokens else at, [*tokens[:1], *missed[:1]], nodes
-    pauses = [
-        pause
-        for pause in index.between(loss.since - 2, at + LONGEST_PAUSE_SECONDS, CorosyncPaused)
-        if pause.host in (*nodes, *observers) and pause.at - pause.event.seconds <= loss.since - 0.5
-    ]
-    logged = [node for node in nodes if index.has_log(node, at)]
-    alive = [token for node in logged for token in _token_lost(index, node, at + SAME_RING_SECONDS)]
+    tokens = sorted(_first_lost_tokens(index, observers, at), key=ORDER)
+    unannounced = index.between(at - 1, at + SAME_RING_SECONDS, events.LeaveMessageMissed)
+    loss.since = tokens[0].at if tokens else at
+    loss.proof = [*tokens[:1], *unannounced[:1]]
+    loss.affected = nodes
+
+    pause = _longest_pause(index, loss) if loss.proof else None
+    # A lost node that has missed the token itself was still running.
+    with_log = [node for node in nodes if index.has_log(node, at)]
+    signs_of_life = _first_lost_tokens(index, with_log, at + SAME_RING_SECONDS)
+    were_all_running = bool(with_log) and len(signs_of_life) == len(with_log)
+    is_mutual = not set(nodes).isdisjoint(observers)
     inquorate = {record.host for record in index.between(at - 1, at + QUORUM_SECONDS, events.QuorumLost)}
-    if pauses and loss.proof:
-        loss.pause = max(pauses, key=lambda pause: pause.event.seconds)
-        loss.kind, loss.proof, loss.affected = "node-paused", [loss.pause, *loss.proof], [loss.pause.host]
-    elif set(nodes) & set(observers) or (logged and len(alive) == len(logged)):
-        loss.kind, loss.proof = "split", list(dict.fromkeys([*loss.proof, *alive]))
-        sides = {*nodes, *observers}
-        # The smaller side may be fenced before it logs a membership.
-        is_minority = set(nodes).isdisjoint(observers) and len(nodes) < len(observers)
-        loss.affected = sorted(inquorate & sides or (nodes if is_minority else sides))
+
+    if pause:
+        loss.kind = "node-paused"
+        loss.pause = pause
+        loss.proof.insert(0, pause)
+        loss.affected = [pause.host]
+    elif is_mutual or were_all_running:
+        loss.kind = "split"
+        loss.proof = list(dict.fromkeys([*loss.proof, *signs_of_life]))
+        loss.affected = _losing_side(nodes, observers, inquorate)
     elif not loss.proof:
         loss.kind = "node-left"
-    elif not logged and len(nodes) > 1 and inquorate >= set(observers):
-        loss.kind, loss.affected = "isolated", observers
+    elif not with_log and len(nodes) > 1 and inquorate.issuperset(observers):
+        loss.kind = "isolated"
+        loss.affected = observers
+
+
+def _longest_pause(index: RecordIndex, loss: NodeLoss) -> EventRecord[CorosyncPaused] | None:
+    """Find the longest pause of corosync, on either side, that began before the token was missed."""
+    involved = {*loss.nodes, *loss.observers}
+    pauses = []
+    for pause in index.between(loss.since - 2, loss.at + LONGEST_PAUSE_SECONDS, CorosyncPaused):
+        began = pause.at - pause.event.seconds
+        if pause.host in involved and began <= loss.since - 0.5:
+            pauses.append(pause)
+    return max(pauses, key=lambda pause: pause.event.seconds, default=None)
+
+
+def _losing_side(lost: list[str], observers: list[str], inquorate: set[str]) -> list[str]:
+    """List the nodes that a split has put out of the cluster; all of them if the logs show no loser."""
+    both_sides = {*lost, *observers}
+    if without_quorum := inquorate & both_sides:
+        return sorted(without_quorum)
+    # The smaller side may be fenced before it logs a membership.
+    if set(lost).isdisjoint(observers) and len(lost) < len(observers):
+        return lost
+    return sorted(both_sides)

@@ -29,22 +29,24 @@ UNCLOSED = re.compile(rf"""(?i)({_NAME}["']?\s?[=:]\s?)(?:"[^"]*|'[^']*)$""")
 
 
 class PasswordMask:
+    """Removes the passwords of a CIB, and anything that looks like one, from texts."""
+
     def __init__(self, configuration: CibConfiguration) -> None:
         self._without_configured = masker(configuration)
         self._masked = lru_cache(maxsize=4096)(self._without_passwords)
 
     def __call__(self, text: str) -> str:
-        """Of a message, only the values are changed, so that it stays translatable."""
+        """Mask a text. Of a message, only the values are changed, so that it stays translatable."""
         if isinstance(text, Joined):
-            return Joined(text.between, map(self, text.parts), text.end)
+            return Joined(text.between, [self(part) for part in text.parts], text.end)
         if type(text) is Text:
-            return text.with_values(
-                **{name: self(value) for name, value in text.values.items() if isinstance(value, str)}
-            )
+            values = {name: self(value) for name, value in text.values.items() if isinstance(value, str)}
+            return text.with_values(**values)
         masked = self._masked(text)
-        return text if masked == text else masked
+        return text if masked == text else masked  # an unchanged text keeps its type
 
     def _without_passwords(self, text: str) -> str:
+        """Replace each password in a plain string by REMOVED."""
         masked = self._without_configured(UNCLOSED.sub(rf"\g<1>{REMOVED}", text))
         for pattern in IN_LOGS:
             masked = pattern.sub(rf"\g<1>{REMOVED}", masked)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, with_event
 from labctl.pacemaker.logs.events import (
@@ -23,67 +23,104 @@ UNNAMED = "node "  # precedes the id of a node whose name is unknown
 
 
 def membership_changes(index: RecordIndex, configured: Mapping[int, str]) -> list[LogRecord]:
-    """All PeerLost and PeerJoined records. configured: the names of node ids in the CIB or corosync.conf."""
+    """List all PeerLost and PeerJoined records: Pacemaker's, and those that corosync's memberships imply.
+
+    configured: the names of node ids in the CIB or corosync.conf.
+    """
     names = _names_from_pacemaker(index) | dict(configured)
     _add_writers(index, names)
     _add_fence_targets(index, names)
     records: list[LogRecord] = []
     for ring in index.all(RingFormed):
-        for kind, ids in ((PeerLost, ring.event.left), (PeerJoined, ring.event.joined)):
-            for node_id in ids:
-                if node_id in names or not _named_with(index, ring, kind):
-                    name = names.get(node_id, f"{UNNAMED}{node_id}")
-                    records.append(
-                        with_event(
-                            ring, PeerLost(name, ring.event.ring) if kind is PeerLost else PeerJoined(name)
-                        )
-                    )
+        lost = _node_names(index, ring, ring.event.left, PeerLost, names)
+        joined = _node_names(index, ring, ring.event.joined, PeerJoined, names)
+        records += [with_event(ring, PeerLost(node, ring.event.ring)) for node in lost]
+        records += [with_event(ring, PeerJoined(node)) for node in joined]
     return sorted([*records, *index.all(PeerLost), *index.all(PeerJoined)], key=ORDER)
 
 
-def _named_with(index: RecordIndex, ring: EventRecord[RingFormed], kind: type[NodeEvent]) -> set[str]:
-    return {
-        record.event.node
-        for record in index.between(ring.at - 1, ring.at + SAME_RING_SECONDS, kind, ring.host)
-    }
+def _node_names(
+    index: RecordIndex,
+    ring: EventRecord[RingFormed],
+    ids: Sequence[int],
+    kind: type[NodeEvent],
+    names: Mapping[int, str],
+) -> list[str]:
+    """Name the ids that have left or joined a ring. An unknown one is omitted if Pacemaker names it."""
+    nodes = []
+    for node_id in ids:
+        if node_id in names:
+            nodes.append(names[node_id])
+        elif not _reported_by_pacemaker(index, ring, kind):
+            nodes.append(f"{UNNAMED}{node_id}")
+    return nodes
+
+
+def _reported_by_pacemaker(
+    index: RecordIndex, ring: EventRecord[RingFormed], kind: type[NodeEvent]
+) -> set[str]:
+    """Find the nodes that Pacemaker on the same host has seen leave or join (`kind`) with this ring."""
+    records = index.between(ring.at - 1, ring.at + SAME_RING_SECONDS, kind, ring.host)
+    return {record.event.node for record in records}
 
 
 def _names_from_pacemaker(index: RecordIndex) -> dict[int, str]:
+    """Learn the name of each id that has left or joined alone, from Pacemaker's report of that change."""
     names: dict[int, str] = {}
+
+    def learn(ring: EventRecord[RingFormed], ids: Sequence[int], kind: type[NodeEvent]) -> None:
+        """Name the id, if corosync and Pacemaker each report exactly one node."""
+        if len(ids) == 1 and ids[0] not in names:
+            reported = _reported_by_pacemaker(index, ring, kind)
+            if len(reported) == 1:
+                names[ids[0]] = reported.pop()
+
     for ring in index.all(RingFormed):
+        learn(ring, ring.event.left, PeerLost)
         # A node that starts sees itself join, and Pacemaker then lists all members.
         is_starting = index.between(ring.at - 30, ring.at, CorosyncStarted, ring.host)
-        for kind, ids in (
-            (PeerLost, ring.event.left),
-            (PeerJoined, () if is_starting else ring.event.joined),
-        ):
-            if len(ids) == 1 and ids[0] not in names and len(named := _named_with(index, ring, kind)) == 1:
-                names[ids[0]] = named.pop()
+        if not is_starting:
+            learn(ring, ring.event.joined, PeerJoined)
     return names
 
 
 def _add_fence_targets(index: RecordIndex, names: dict[int, str]) -> None:
-    """An excerpt may lack the controller's report of a loss, but have a part of the fencing."""
+    """Name a lost id after the only unknown node that was to be fenced at that time.
+
+    An excerpt may lack the controller's report of a loss, but have a part of the fencing.
+    """
     for ring in index.all(RingFormed):
-        unnamed = set(ring.event.left) - names.keys()
-        targets = {
-            record.event.target
-            for record in index.between(ring.at - FENCING_SECONDS, ring.at + FENCING_SECONDS, FencingEvent)
-            if record.host == ring.host and not isinstance(record.event, UnfencingFailed)
-        }.difference(names.values(), [ring.host])
-        if len(unnamed) == len(targets) == 1:
-            names[unnamed.pop()] = targets.pop()
+        unnamed_ids = set(ring.event.left) - names.keys()
+        if len(unnamed_ids) != 1:
+            continue
+        targets = set()
+        for record in index.between(ring.at - FENCING_SECONDS, ring.at + FENCING_SECONDS, FencingEvent):
+            if record.host == ring.host and not isinstance(record.event, UnfencingFailed):
+                targets.add(record.event.target)
+        unknown_targets = targets - {ring.host, *names.values()}
+        if len(unknown_targets) == 1:
+            names[unnamed_ids.pop()] = unknown_targets.pop()
 
 
 def _add_writers(index: RecordIndex, names: dict[int, str]) -> None:
-    """A node's own id is in every list of members that it logs, and never among those that it loses."""
-    candidates: dict[str, set[int]] = {}
+    """Name an id after the host that has written a log, if no other id can be that host's."""
+    possible_ids = _possible_ids(index)
+    for _ in possible_ids:  # each result may settle another host in the next round
+        for host, ids in possible_ids.items():
+            unnamed_ids = ids - names.keys()
+            if host and host not in names.values() and len(unnamed_ids) == 1:
+                names[unnamed_ids.pop()] = host
+
+
+def _possible_ids(index: RecordIndex) -> dict[str, set[int]]:
+    """Narrow down each writer's id: it is in each of its lists of members, and never among its losses."""
+    possible_ids: dict[str, set[int]] = {}
     for members in index.all(MembersListed):
-        if ids := set(members.event.ids):
-            candidates[members.host] = candidates.get(members.host, ids) & ids
+        ids = set(members.event.ids)
+        if ids:
+            possible_ids[members.host] = possible_ids.get(members.host, ids) & ids
     for ring in index.all(RingFormed):
-        if remaining := candidates.get(ring.host, set()) - set(ring.event.left):
-            candidates[ring.host] = remaining
-    for host in list(candidates) * len(candidates):  # each result may settle another
-        if host and host not in names.values() and len(free := candidates[host] - names.keys()) == 1:
-            names[free.pop()] = host
+        remaining = possible_ids.get(ring.host, set()) - set(ring.event.left)
+        if remaining:
+            possible_ids[ring.host] = remaining
+    return possible_ids

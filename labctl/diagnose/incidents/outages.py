@@ -7,69 +7,83 @@ from collections.abc import Collection
 from labctl.diagnose.incidents.draft import IncidentStep, Outage
 from labctl.diagnose.incidents.index import RecordIndex
 
-Role = tuple[str, bool]  # a resource, and whether it is about the promoted role
+Role = tuple[str, bool]  # a resource, with STARTED or PROMOTED
+STARTED, PROMOTED = False, True
 
 
 class OutageTracker:
-    """devices: fence devices, which are no services.  clones: the primitives that have several instances."""
+    """Opens an outage when a role is active nowhere, and ends it when the role is active again.
+
+    devices: fence devices, which are no services.  clones: the primitives that have several instances.
+    """
 
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
         self._index, self._devices, self._clones = index, devices, clones
-        self._active: dict[Role, dict[str, bool]] = {}  # a node is missing while its state is unknown
-        self._dead: dict[str, tuple[float, IncidentStep]] = {}
+        self._active: dict[Role, dict[str, bool]] = {}  # by node, which is missing while its state is unknown
+        self._dead: dict[str, tuple[float, IncidentStep]] = {}  # by node: since when, and why
         self.open: dict[Role, Outage] = {}
-        self._intended: dict[Role, Outage] = {}  # those that go on as the open ones of a fault
+        self._intended: dict[Role, Outage] = {}  # those that go on beside the open ones of a fault
 
     def up(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
-        """Returns the outage that this ends."""
+        """Note that a role is active on a node. Returns the outage that this ends, if any."""
         self._active.setdefault(role, {})[node] = True
         self._dead.pop(node, None)
         outage = self.open.pop(role, None)
-        for ended in filter(None, (outage, self._intended.pop(role, None))):
-            ended.end = max(at, ended.start)
-            ended.is_exact &= is_exact
+        for ended in (outage, self._intended.pop(role, None)):
+            if ended:
+                ended.end = max(at, ended.start)
+                ended.is_exact = ended.is_exact and is_exact
         return outage
 
     def start_failed(self, resource: str) -> None:
-        """If it was stopped on purpose, the failure begins an outage of its own."""
-        role = resource, False
+        """Set an intended stop of the resource aside, so that its failed start begins a new outage."""
+        role = resource, STARTED
         if role in self.open and self.open[role].cause.incident.is_intended:
             self._intended[role] = self.open.pop(role)
 
     def down(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
-        resource, promoted = role
-        nodes = self._active.setdefault(role, {})
-        was_active, nodes[node] = nodes.get(node), False
-        if not promoted and self._active.get((resource, True), {}).get(node):
-            self.down((resource, True), node, at, cause)
-        if resource in self._devices or role in self.open or any(nodes.values()):
+        """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
+        resource, is_promoted_role = role
+        states = self._active.setdefault(role, {})
+        was_known_inactive = states.get(node) is False
+        states[node] = False
+        if not is_promoted_role and self._active.get((resource, PROMOTED), {}).get(node):
+            self.down((resource, PROMOTED), node, at, cause)
+
+        if resource in self._devices or role in self.open or any(states.values()):
             return
-        if promoted and was_active is False:
+        if is_promoted_role and was_known_inactive:
             return
-        others_unknown = not nodes.keys() | self._dead.keys() >= set(self._index.nodes)
-        if promoted or resource not in self._clones or not others_unknown:
-            missing = self._index.without_log(at)
-            outage = self.open[role] = Outage(resource, promoted, at, cause, is_exact=not missing)
-            cause.incident.outages.append(outage)
+        unknown_nodes = set(self._index.nodes).difference(states, self._dead)
+        if not is_promoted_role and resource in self._clones and unknown_nodes:
+            return  # another instance may run there
+        outage = Outage(resource, is_promoted_role, at, cause, is_exact=not self._index.without_log(at))
+        self.open[role] = outage
+        cause.incident.outages.append(outage)
 
     def assume(self, role: Role, node: str) -> None:
-        """The scheduler has found it active there, which the logs may not have shown."""
-        nodes = self._active.setdefault(role, {})
-        if role not in self.open and (node not in nodes or not self._index.logs.spans.get(node)):
-            nodes[node] = True
-            if node in self._dead:
-                self.down(role, node, *self._dead[node])
+        """Accept the scheduler's view that a role is active on a node, unless its log knows better."""
+        states = self._active.setdefault(role, {})
+        is_known_from_log = node in states and node in self._index.logs.spans
+        if role in self.open or is_known_from_log:
+            return
+        states[node] = True
+        if node in self._dead:
+            died_at, cause = self._dead[node]
+            self.down(role, node, died_at, cause)
 
     def node_died(self, node: str, at: float, cause: IncidentStep) -> None:
+        """End all roles that are active on a node."""
         self._dead.setdefault(node, (at, cause))
-        for role, nodes in list(self._active.items()):
-            if nodes.get(node):
+        for role, states in list(self._active.items()):
+            if states.get(node):
                 self.down(role, node, at, cause)
 
     def forget(self, node: str) -> None:
-        """The node has restarted, and nothing shows when its resources ended."""
-        for nodes in self._active.values():
-            nodes.pop(node, None)
+        """Mark a node's roles as unknown: it has restarted, and nothing shows when they ended."""
+        for states in self._active.values():
+            states.pop(node, None)
 
     def node_returned(self, node: str) -> None:
+        """Stop treating a node as dead."""
         self._dead.pop(node, None)

@@ -13,7 +13,10 @@ SAME_RUN_SECONDS = 3.0
 
 @dataclass(eq=False)
 class LoggedPlan:
-    """written: when its input was saved, by the DC's clock. An unchanged input is not saved again."""
+    """The actions of one run of the scheduler, on the DC `host`.
+
+    written: when its input was saved, by the DC's clock. An unchanged input is not saved again.
+    """
 
     at: float
     position: int
@@ -24,6 +27,7 @@ class LoggedPlan:
 
     @property
     def disruptions(self) -> list[ActionPlanned]:
+        """The actions that take a resource, or its promoted role, off its node."""
         return [record.event for record in self.actions if record.event.is_disruptive]
 
     @property
@@ -34,23 +38,31 @@ class LoggedPlan:
         )
 
     def follows(self, record: LogRecord) -> bool:
-        return (self.saved or self.actions[-1]).position >= record.position
+        """Whether the plan was completed after this record, so that it can be a reaction to it."""
+        last_line = self.saved or self.actions[-1]
+        return last_line.position >= record.position
 
 
 def find_plans(index: RecordIndex) -> list[LoggedPlan]:
+    """Group the scheduler's actions into plans. A plan ends with the message that names its transition."""
     plans: list[LoggedPlan] = []
-    latest: dict[str, LoggedPlan] = {}
-    inputs: dict[str, tuple[str, float]] = {}
+    latest_plan: dict[str, LoggedPlan] = {}  # by DC, as are the next two
+    input_path: dict[str, str] = {}
+    input_written: dict[str, float] = {}
     records: list[LogRecord] = [*index.all(ActionPlanned), *index.all(TransitionSaved)]
     for record in sorted(records, key=ORDER):
-        host, plan = record.host, latest.get(record.host)
+        host = record.host
+        plan = latest_plan.get(host)
         if plan is None or plan.saved or record.at - plan.at > SAME_RUN_SECONDS:
-            plan = latest[host] = LoggedPlan(record.at, record.position, host)
+            plan = latest_plan[host] = LoggedPlan(record.at, record.position, host)
             plans.append(plan)
         if reports(record, ActionPlanned):
             plan.actions.append(record)
         elif reports(record, TransitionSaved):
-            if host not in inputs or inputs[host][0] != record.event.path or record.event.number == 0:
-                inputs[host] = record.event.path, record.at + record.skew
-            plan.saved, plan.written = record, inputs[host][1]
+            is_new_input = input_path.get(host) != record.event.path or record.event.number == 0
+            if is_new_input:
+                input_path[host] = record.event.path
+                input_written[host] = record.at + record.skew
+            plan.saved = record
+            plan.written = input_written[host]
     return plans

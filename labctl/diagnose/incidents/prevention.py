@@ -28,50 +28,70 @@ BY_CAUSE = {
 
 def is_race(draft: IncidentDraft) -> bool:
     """Whether two nodes have decided to fence each other before either was fenced."""
-    end = min((record.at for record in draft.fencings), default=draft.last)
-    pairs = {
-        (record.host, record.event.target) for record in draft.of(events.FenceDecided) if record.at <= end
-    }
-    return any(host != node and (node, host) in pairs for host, node in pairs)
+    first_fencing = min((record.at for record in draft.fencings), default=draft.last)
+    decisions = set()
+    for record in draft.of(events.FenceDecided):
+        if record.at <= first_fencing:
+            decisions.add((record.host, record.event.target))
+    return any(dc != target and (target, dc) in decisions for dc, target in decisions)
 
 
 def is_loop(draft: IncidentDraft) -> bool:
     """Whether a node has come back from its fencing, and fenced the node that it could not see."""
-    fenced = {record.event.target: record.at for record in reversed(draft.fencings)}
-    decisions = draft.of(events.FenceDecided)
-    return any(
-        events.UNSEEN in record.event.reason and fenced.get(record.host, record.at) < record.at
-        for record in decisions
-    )
+    first_fenced: dict[str, float] = {}
+    for fencing in draft.fencings:
+        first_fenced.setdefault(fencing.event.target, fencing.at)
+    for decision in draft.of(events.FenceDecided):
+        was_dc_fenced = decision.host in first_fenced and first_fenced[decision.host] < decision.at
+        if was_dc_fenced and events.UNSEEN in decision.event.reason:
+            return True
+    return False
 
 
 def advice_for(record: LogRecord) -> str:
-    """Empty if there is none for this fault alone."""
-    if isinstance(record.event, events.CorosyncPaused):
+    """Give the advice for one symptom or pause; empty if there is none for it alone."""
+    event = record.event
+    if isinstance(event, events.CorosyncPaused):
         return BY_CAUSE["node-paused"]
-    advice = MEANINGS[record.event.code].advice if isinstance(record.event, events.Symptom) else None
-    return filled(advice, record) if advice else ""
+    if isinstance(event, events.Symptom) and (advice := MEANINGS[event.code].advice):
+        return filled(advice, record)
+    return ""
 
 
 def prevention(
     draft: IncidentDraft, code: str, reasons: Sequence[StepReason], corosync: CorosyncConf | None
 ) -> Iterator[str]:
-    """code: of its cause. General advice is given only if the logs have no better reason."""
+    """Give all advice for an incident whose cause has this code.
+
+    General advice is given only if the logs have no better reason.
+    """
     advised = [reason for reason in reasons if advice_for(reason.record)]
     is_explained = any(reason.record.event.code not in BANS for reason in advised)
-    for failure in () if is_explained else draft.of(events.OperationFailed):
-        yield from _of_failure(failure.event)
-    if code in BY_CAUSE and not is_explained:
-        yield BY_CAUSE[code]
-    yield from (advice_for(reason.record) for reason in advised)
+    if not is_explained:
+        for failure in draft.of(events.OperationFailed):
+            yield _advice_for_failure(failure.event)
+        if code in BY_CAUSE:
+            yield BY_CAUSE[code]
+    for reason in advised:
+        yield advice_for(reason.record)
     if code in ("split", "isolated"):
-        yield (
-            Text("Separate corosync's links, so that they share no switch or firewall: all failed together.")
-            if corosync and any(len(node.addresses) > 1 for node in corosync.nodelist)
-            else Text("Make sure that corosync has a second link, on an independent network.")
-        )
+        yield _advice_for_links(corosync)
     if draft.of(events.QuorumLost) and code in ("node-lost", "node-left", "shutdown") and not is_explained:
         yield Text("Add a node or a quorum device, so that the remaining nodes keep quorum.")
+    yield from _advice_for_fencing(draft)
+
+
+def _advice_for_links(corosync: CorosyncConf | None) -> str:
+    """Advise a second link for corosync, or more independent ones if it has several."""
+    if corosync and any(len(node.addresses) > 1 for node in corosync.nodelist):
+        return Text(
+            "Separate corosync's links, so that they share no switch or firewall: all failed together."
+        )
+    return Text("Make sure that corosync has a second link, on an independent network.")
+
+
+def _advice_for_fencing(draft: IncidentDraft) -> Iterator[str]:
+    """Advise against the incident's failed fencing, fence race or fence loop."""
     if draft.unfenced:
         yield Text("Test the fence device of every node, and add a second fencing level.")
     if is_race(draft) and not draft.of(events.FenceDelayed):
@@ -82,18 +102,19 @@ def prevention(
         )
 
 
-def _of_failure(failure: events.OperationFailed) -> Iterator[str]:
-    values, result = {"task": failure.operation, "resource": failure.resource}, failure.result.lower()
+def _advice_for_failure(failure: events.OperationFailed) -> str:
+    """Give general advice for a failed operation, by its result."""
+    values = {"task": failure.operation, "resource": failure.resource}
+    result = failure.result.lower()
     if failure.is_timeout:
-        yield Text(
+        return Text(
             "Find why the {task} of {resource} took so long. If that is normal, increase its timeout.",
             **values,
         )
-    elif failure.exit_reason:
-        yield Text("Correct the error that the agent reports.")
-    elif result.startswith("not installed"):
-        yield Text("Install what {resource} needs on every node that may run it.", **values)
-    elif result.startswith(("not configured", "invalid parameter")):
-        yield Text("Test the parameters of {resource} with `crm_resource --validate`.", **values)
-    else:
-        yield Text("Look for the error in the service's own log, and repair {resource}.", **values)
+    if failure.exit_reason:
+        return Text("Correct the error that the agent reports.")
+    if result.startswith("not installed"):
+        return Text("Install what {resource} needs on every node that may run it.", **values)
+    if result.startswith(("not configured", "invalid parameter")):
+        return Text("Test the parameters of {resource} with `crm_resource --validate`.", **values)
+    return Text("Look for the error in the service's own log, and repair {resource}.", **values)

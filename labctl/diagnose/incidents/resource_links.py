@@ -4,22 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, by, by_time
+from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, Outage, by, by_time
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, FailureRecord
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
-from labctl.diagnose.incidents.node_links import STALE_SECONDS, NodeConditions
-from labctl.diagnose.incidents.outages import OutageTracker, Role
+from labctl.diagnose.incidents.node_conditions import STALE_SECONDS, NodeConditions
+from labctl.diagnose.incidents.outages import PROMOTED, STARTED, OutageTracker, Role
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 REACTION_SECONDS = 60.0  # ends the reactions to a fault if the DC's log is missing
+MOST_RECENT = 8  # plans of an incident that an idle DC can have completed
 SuccessRecord = EventRecord[events.OperationSucceeded]
 
 
 class ResourceLinker:
-    """devices: fence devices, which are no services."""
+    """Adds what happens to resources to the incidents, in the order of time.
+
+    nodes: what NodeLinker knows about each node.  devices: fence devices, which are no services.
+    """
 
     def __init__(
         self,
@@ -32,162 +36,240 @@ class ResourceLinker:
         self._graph, self._tracker, self._index = graph, tracker, index
         self._nodes, self._devices = nodes, devices
         self._pending: dict[str, CauseLink] = {}  # why each resource stops or moves, until the DC is idle
-        self._completed: tuple[float, dict[str, CauseLink]] = (0.0, {})  # the last of these, and when
+        self._completed: dict[str, CauseLink] = {}  # the same for the last completed transition
+        self._completed_at = 0.0
         self._unobserved: dict[Role, str] = {}  # planned starts on nodes without a log
-        self._unfencing: IncidentStep | None = None
+        self._unfencing: IncidentStep | None = None  # the last failed one
 
     def _recovery(self, resource: str, at: float, *, was_running: bool = False) -> CauseLink | None:
-        """The step that the resource has not yet recovered from.
+        """Link to the step that the resource has not yet recovered from, if any.
 
-        That can take any time, if the logs would show its end. was_running: it has ended unseen.
+        was_running: it has just been found running, so its recovery may have ended unseen.
         """
-        outages = filter(None, (self._tracker.open.get((resource, promoted)) for promoted in (False, True)))
-        outage = next((outage for outage in outages if not outage.cause.incident.is_intended), None)
-        link = self._pending.get(resource) or by("resource", outage.cause if outage else None)
-        if outage and outage.is_exact and not was_running and self._index.all(events.ControllerIdle):
-            return link
+        outage = self._unintended_outage(resource)
+        link = self._pending.get(resource)
+        if link is None and outage:
+            link = CauseLink(outage.cause, "resource")
+        if link is None:
+            return None
+        would_show_end = outage and outage.is_exact and self._index.all(events.ControllerIdle)
+        if would_show_end and not was_running:
+            return link  # the recovery can take any time
         limit = RECOVERY_SECONDS if was_running else STALE_SECONDS
-        return link if link and at - link.cause.incident.last <= limit else None
+        return link if at - link.cause.incident.last <= limit else None
+
+    def _unintended_outage(self, resource: str) -> Outage | None:
+        """Find the resource's open outage, in either role, that a fault has caused."""
+        for role in (STARTED, PROMOTED):
+            outage = self._tracker.open.get((resource, role))
+            if outage and not outage.cause.incident.is_intended:
+                return outage
+        return None
 
     def _trigger(self, at: float) -> IncidentStep | None:
+        """Return the fault or request that the cluster is still reacting to, if any."""
         trigger = self._graph.trigger
         return trigger if trigger and at - trigger.incident.last <= REACTION_SECONDS else None
 
+    # -- results ------------------------------------------------------------------------------------
+
     def on_failure(self, record: FailureRecord) -> None:
-        resource, operation, at = record.event.resource, record.event.operation, record.at
-        node = self._nodes[record.event.node]
+        """Add a failed operation: to the recovery or node fault that it is part of, or as a new incident."""
+        failure, at = record.event, record.at
+        resource, operation = failure.resource, failure.operation
+        node = self._nodes[failure.node]
         link = self._recovery(resource, at, was_running=operation == "monitor")
-        if link is None and (operation in ("stop", "demote") or not (node.shutdown or node.fenced)):
+        # After a shutdown or a fencing, a node is only asked to stop; any other failure there is a new fault.
+        may_follow_node_fault = operation in ("stop", "demote") or not (node.shutdown or node.fenced)
+        if link is None and may_follow_node_fault:
             link = node.absence(at) or node.crashed(at)
-        step = node.failure = self._graph.add(record, link, is_trigger=True)
-        self._pending[resource] = CauseLink(step, "resource")
+        step = self._graph.add(record, link, is_trigger=True)
+
+        node.failure = step
         self._nodes[resource].crash = step  # a remote node has the name of its connection
-        self._unobserved.pop((resource, False), None)
-        self._unobserved.pop((resource, True), None)
+        self._pending[resource] = CauseLink(step, "resource")
+        self._unobserved.pop((resource, STARTED), None)
+        self._unobserved.pop((resource, PROMOTED), None)
         if operation == "start":
             self._tracker.start_failed(resource)
-        # A status lists past failures, but not their recoveries.
-        if operation in ("start", "monitor", "stop", "promote", "demote") and record.event.source != "status":
-            self._tracker.down((resource, operation in ("promote", "demote")), record.event.node, at, step)
+        if failure.source == "status":
+            return  # it lists past failures, but not their recoveries
+        if operation in ("start", "monitor", "stop"):
+            self._tracker.down((resource, STARTED), failure.node, at, step)
+        elif operation in ("promote", "demote"):
+            self._tracker.down((resource, PROMOTED), failure.node, at, step)
 
     def on_success(self, record: SuccessRecord) -> None:
+        """Handle a successful operation. The stop of a fence device is ignored."""
         if record.event.operation not in ("stop", "demote"):
             self._on_active(record)
         elif resource_of(record) not in self._devices:
             self._on_stop(record)
 
     def _on_active(self, record: SuccessRecord) -> None:
+        """End the outage of a resource that is active, and add the operation to the incident that it ends."""
         event, resource, at = record.event, resource_of(record), record.at
         is_change = event.operation in ("start", "promote")
-        if not is_change and self._changes_at_once(record):
+        if not is_change and self._may_be_outdated(record):
             return
-        roles = (False, True) if event.is_promoted else (False,)
-        ended = [self._tracker.up((resource, role), event.node, at) for role in roles]
-        link = by("resource", next((self._awaited(outage.cause) for outage in ended if outage), None))
-        if link := link or (self._recovery(resource, at) if is_change else None):
+        outage = self._tracker.up((resource, STARTED), event.node, at)
+        if event.is_promoted:
+            promotion_outage = self._tracker.up((resource, PROMOTED), event.node, at)
+            outage = outage or promotion_outage
+
+        link = None
+        if outage:
+            link = CauseLink(self._awaited(outage.cause), "resource")
+        elif is_change:
+            link = self._recovery(resource, at)
+        if link:
             self._graph.add(record, link)
+
         plan = self._graph.last_plan
-        if not plan or plan.at < at - RECOVERY_SECONDS or not is_change:
-            self._pending.pop(resource, None)  # no DC will report that it is idle
+        will_dc_report_idle = is_change and plan and at - plan.at <= RECOVERY_SECONDS
+        if not will_dc_report_idle:
+            self._pending.pop(resource, None)
 
     def _awaited(self, cause: IncidentStep) -> IncidentStep:
-        """A start waits for the fencing of the node on which the resource has been."""
+        """Find the step that a start has waited for: the fencing of the cause's node, or else the cause."""
         fenced = self._nodes[node_of(cause.record)].fenced
         return fenced if fenced and fenced.incident is cause.incident else cause
 
-    def _changes_at_once(self, monitor: SuccessRecord) -> bool:
-        """In a log with whole seconds, the monitor's result may be the older one."""
-        return any(
-            (other.event.resource, other.event.node) == (monitor.event.resource, monitor.event.node)
-            and (
-                other.event.source == "node"
-                if isinstance(other.event, events.OperationFailed)
-                else other.event.operation in ("start", "promote", "stop")
-            )
-            for other in self._index.between(monitor.at, monitor.at + 1, events.OperationEvent)
-        )
+    def _may_be_outdated(self, monitor: SuccessRecord) -> bool:
+        """Whether the resource also changes its state in that second, in which the order is not reliable."""
+        for other in self._index.between(monitor.at, monitor.at + 1, events.OperationEvent):
+            event = other.event
+            if event.resource != monitor.event.resource or event.node != monitor.event.node:
+                continue
+            if isinstance(event, events.OperationFailed):
+                if event.source == "node":
+                    return True
+            elif event.operation in ("start", "promote", "stop"):
+                return True
+        return False
 
     def _on_stop(self, record: SuccessRecord) -> None:
-        resource, node, at = resource_of(record), record.event.node, record.at
-        idle, completed = self._completed
+        """Add a successful stop or demotion, which may begin an outage."""
+        link = self._cause_of_stop(record)
+        step = self._graph.add(record, link, is_trigger=not link)
+        role = PROMOTED if record.event.operation == "demote" else STARTED
+        self._tracker.down((resource_of(record), role), record.event.node, record.at, step)
+
+    def _cause_of_stop(self, record: SuccessRecord) -> CauseLink | None:
+        """Find why a resource was stopped: for its recovery, with its node, or in any reaction to a fault."""
+        resource, at = resource_of(record), record.at
+        if link := self._recovery(resource, at):
+            return link
+        # By another node's clock, a stop can follow the end of its transition.
+        if resource in self._completed and at - self._completed_at <= SKEW_SECONDS:
+            return self._completed[resource]
+        if link := self._nodes[record.event.node].absence(at):
+            return link
         trigger = self._trigger(at)
         if trigger and isinstance(trigger.event, events.DaemonFailed):
-            trigger = None  # the daemon may have been respawned without any effect
-        link = (
-            self._recovery(resource, at)
-            # By another node's clock, a stop can follow the end of its transition.
-            or (completed.get(resource) if at - idle <= SKEW_SECONDS else None)
-            or self._nodes[node].absence(at)
-            or by("time", trigger)
-        )
-        step = self._graph.add(record, link, is_trigger=not link)
-        self._tracker.down((resource, record.event.operation == "demote"), node, at, step)
+            return None  # the daemon may have been respawned without any effect
+        return by("time", trigger)
+
+    def on_unfencing_failure(self, record: LogRecord) -> None:
+        """Add a failed unfencing: to the change that needs it, to the last failed one, or on its own."""
+        link = by("transition", self._change_awaiting_unfencing())
+        if link is None:
+            link = by_time(self._unfencing, record.at, RECOVERY_SECONDS)
+        self._unfencing = self._graph.add(record, link, is_trigger=True)
+        self._nodes[node_of(record)].unfencing = self._unfencing
+
+    def _change_awaiting_unfencing(self) -> IncidentStep | None:
+        """Find an unfinished, intended change whose last plan restarts resources around an unfencing."""
+        for link in self._pending.values():
+            incident = link.cause.incident
+            if incident.is_intended and incident.plans and incident.plans[-1].awaits_unfencing:
+                return link.cause
+        return None
+
+    # -- transitions --------------------------------------------------------------------------------
 
     def on_plan(self, plan: LoggedPlan) -> None:
+        """Add a plan to the incidents that it reacts to. A disruption without any cause begins a new one."""
         records = plan.actions
-        if self._nodes[plan.host].is_cut_off:
+        if self._nodes[plan.host].is_cut_off:  # this DC's view of the other side is not reliable
             records = [record for record in records if self._nodes[record.event.node].is_cut_off]
-        links = {
-            action: self._recovery(action.resource, plan.at)
-            or (self._nodes[action.node].absence(plan.at) if action.verb != "Start" else None)
-            for action in (record.event for record in records)
-            if not action.is_blocked
-        }
-        causes = {link.cause.incident: link.cause for link in links.values() if link}
-        # The other actions follow from whatever has led to the transition.
-        main = self._trigger(plan.at)
-        if causes and not (main and main.incident in causes):
-            main = next(iter(causes.values()))
+        links: dict[events.ActionPlanned, CauseLink] = {}
+        for record in records:
+            if link := self._cause_of_action(record.event, plan.at):
+                links[record.event] = link
+        causes = {link.cause.incident: link.cause for link in links.values()}
+
+        # The actions without a cause of their own follow from whatever has led to the transition.
+        main_cause = self._trigger(plan.at)
+        if causes and (main_cause is None or main_cause.incident not in causes):
+            main_cause = next(iter(causes.values()))
         for record in records:
             action = record.event
-            if main is None and action.is_disruptive and action.resource not in self._devices:
-                main = self._graph.add(record, None, is_trigger=True)
-            self._on_action(action, plan.at, links.get(action) or by("transition", main))
-        for incident in {*causes, *([main.incident] if main else [])}:
+            if main_cause is None and action.is_disruptive and action.resource not in self._devices:
+                main_cause = self._graph.add(record, None, is_trigger=True)
+            self._on_action(action, plan.at, links.get(action) or by("transition", main_cause))
+
+        incidents = set(causes)
+        if main_cause:
+            incidents.add(main_cause.incident)
+        for incident in incidents:
             incident.plans.append(plan)
             incident.last = plan.at
         self._graph.last_plan = plan
 
+    def _cause_of_action(self, action: events.ActionPlanned, at: float) -> CauseLink | None:
+        """Link a planned action to its resource's recovery, or to the absence of the node that it leaves."""
+        if action.is_blocked:
+            return None
+        if link := self._recovery(action.resource, at):
+            return link
+        if action.verb == "Start":
+            return None
+        return self._nodes[action.node].absence(at)
+
     def _on_action(self, action: events.ActionPlanned, at: float, link: CauseLink | None) -> None:
+        """Note what a planned action says about its resource. It stands in for missing results."""
+        started, promoted = (action.resource, STARTED), (action.resource, PROMOTED)
         if action.verb != "Start":
-            for role in (False, True) if action.was_promoted else (False,):
-                self._tracker.assume((action.resource, role), action.node)
+            self._tracker.assume(started, action.node)
+            if action.was_promoted:
+                self._tracker.assume(promoted, action.node)
+
         if action.is_disruptive and link:
             self._pending[action.resource] = link
             if not self._index.has_log(action.node, at):
-                self._tracker.down((action.resource, action.verb == "Demote"), action.node, at, link.cause)
+                self._tracker.down(
+                    promoted if action.verb == "Demote" else started, action.node, at, link.cause
+                )
+
         arrives = action.verb not in ("Stop", "Demote") and not action.is_blocked
         if arrives and not self._index.has_log(action.destination, at):
-            self._unobserved[action.resource, action.verb == "Promote"] = action.destination
-        elif action.verb == "Stop" and self._unobserved.get((action.resource, False)) == action.node:
-            del self._unobserved[action.resource, False]  # this plan replaces the one with the start
+            self._unobserved[promoted if action.verb == "Promote" else started] = action.destination
+        elif action.verb == "Stop" and self._unobserved.get(started) == action.node:
+            del self._unobserved[started]  # this plan replaces the one with the start
 
     def on_idle(self, record: LogRecord) -> None:
-        def is_handled(step: IncidentStep) -> bool:
-            """Whether this DC has planned after it. In a split, each side has a DC."""
-            return any(
-                plan.host == record.host and plan.follows(step.record) for plan in step.incident.plans[-8:]
-            )
+        """End the reactions that an idle DC has completed, including the starts that no log has."""
+        dc, trigger = record.host, self._graph.trigger
+        if trigger:
+            # The result of a fencing is a part of the transition, and needs no further one.
+            is_fence_result = trigger.link and trigger.link.basis == "fencing"
+            if is_fence_result or _has_planned_after(dc, trigger):
+                self._graph.trigger = None
 
-        trigger = self._graph.trigger
-        # The result of a fencing is a part of the transition, and needs no further one.
-        if trigger and (is_handled(trigger) or (trigger.link and trigger.link.basis == "fencing")):
-            self._graph.trigger = None
         if self._pending:
-            self._completed = record.at, self._pending
-        self._pending = {name: link for name, link in self._pending.items() if not is_handled(link.cause)}
+            self._completed, self._completed_at = self._pending, record.at
+            self._pending = {}
+            for resource, link in self._completed.items():
+                if not _has_planned_after(dc, link.cause):
+                    self._pending[resource] = link
+
         for role, node in self._unobserved.items():
             self._tracker.up(role, node, record.at, is_exact=False)
         self._unobserved.clear()
 
-    def on_unfencing_failure(self, record: LogRecord) -> None:
-        awaiting = (
-            link.cause
-            for link in self._pending.values()
-            if link.cause.incident.is_intended
-            and any(plan.awaits_unfencing for plan in link.cause.incident.plans[-1:])
-        )
-        link = by("transition", next(awaiting, None)) or by_time(self._unfencing, record.at, RECOVERY_SECONDS)
-        self._unfencing = self._nodes[node_of(record)].unfencing = self._graph.add(
-            record, link, is_trigger=True
-        )
+
+def _has_planned_after(dc: str, step: IncidentStep) -> bool:
+    """Whether this DC has planned for the step's incident since the step. A split has two DCs."""
+    recent_plans = step.incident.plans[-MOST_RECENT:]
+    return any(plan.host == dc and plan.follows(step.record) for plan in recent_plans)

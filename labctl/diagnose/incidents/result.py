@@ -112,20 +112,20 @@ class Incident(Result):
 
 
 def impact(incident: Incident) -> tuple[bool, float, int, bool]:
-    """A fault of a service or node counts more than a change, and downtime more than fencing."""
-    seconds = [math.inf if outage.seconds is None else outage.seconds for outage in incident.downtime]
+    """Rate an incident for sorting; a larger value is worse.
+
+    A fault of a service or node counts more than a change, and downtime more than fencing.
+    """
+    durations = [math.inf if outage.seconds is None else outage.seconds for outage in incident.downtime]
     fencings = sum(step.kind in ("fenced", "not-fenced") for step in incident.consequences)
-    return (
-        not incident.intended and bool(seconds or fencings or incident.cause.code.startswith("node-")),
-        max(seconds, default=0),
-        fencings,
-        not incident.intended,
-    )
+    is_fault = not incident.intended
+    hits_service_or_node = bool(durations or fencings) or incident.cause.code.startswith("node-")
+    return is_fault and hits_service_or_node, max(durations, default=0), fencings, is_fault
 
 
 def ranked(incidents: list[Incident]) -> list[Incident]:
-    """Oldest first, each with its rank."""
-    by_impact = enumerate(sorted(incidents, key=impact, reverse=True), 1)
-    ranks = {id(incident): rank for rank, incident in by_impact}
-    by_time = sorted(incidents, key=lambda incident: epoch(incident.time))
-    return [incident.model_copy(update={"rank": ranks[id(incident)]}) for incident in by_time]
+    """Give each incident its rank by impact, and sort them by time."""
+    worst_first = sorted(incidents, key=impact, reverse=True)
+    ranks = {id(incident): rank for rank, incident in enumerate(worst_first, 1)}
+    oldest_first = sorted(incidents, key=lambda incident: epoch(incident.time))
+    return [incident.model_copy(update={"rank": ranks[id(incident)]}) for incident in oldest_first]

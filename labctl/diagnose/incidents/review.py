@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
@@ -18,7 +18,7 @@ from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
-from labctl.diagnose.incidents.reasons import ReasonFinder
+from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked
 from labctl.diagnose.incidents.sentences import duration
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
@@ -27,6 +27,7 @@ from labctl.diagnose.incidents.warning_lines import warning_lines
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.merge import MergedLogs, merge_logs
 from labctl.pacemaker.logs.records import (
     EXCERPT_LINES,
@@ -43,8 +44,9 @@ MOST_WORST, MOST_FAULTS = 10, 200
 
 @dataclass(frozen=True)
 class IncidentReview:
-    """warnings: the other rare ones, of an excerpt or of logs without an incident.
+    """All that the files say.
 
+    warnings: the other rare ones, of an excerpt or of logs without an incident.
     notes: what limits the answer.  names: all resources and nodes that the files mention.
     is_understood: the logs have a fault, or show a cluster at work.
     """
@@ -59,141 +61,207 @@ class IncidentReview:
 
 
 def review(files: ClusterFiles, name: str = "") -> IncidentReview:
-    """name: only the incidents and faults that concern this resource or node."""
+    """Find and explain the incidents and other faults in a cluster's files.
+
+    name: only those that concern this resource or node.
+    """
     configuration = CibConfiguration(ET.Element("cib") if files.cib is None else files.cib)
-    ids, inputs = _node_ids(configuration, files.corosync), SchedulerInputs(files)
-    logs = merge_logs(
-        map(_read, files.logs),
-        [*ids.values(), *configuration.nodes()],
-        zones=files.zones,
-        input_time=inputs.time,
-        written=_written(files.cib),
-    )
-    inputs.has_zone = logs.has_zone
-    index = RecordIndex(logs, list(ids.values()))
-    devices, clones = _devices_and_clones(configuration, index)
+    ids = _node_ids(configuration, files.corosync)
+    inputs = SchedulerInputs(files)
+    logs = _merged_logs(files, [*ids.values(), *configuration.nodes()], inputs)
+    index = RecordIndex(logs, ids.values())
+    devices = _fence_devices(configuration, index)
+
     is_excerpt = not files.is_live and sum(log.lines for log in logs.files) <= EXCERPT_LINES
-    drafts = find_incidents(index, ids, devices, clones, is_excerpt=is_excerpt)
-    if is_excerpt and (errors := excerpt_errors(index, drafts)):
-        logs.records[:] = sorted([*logs.records, *errors], key=TIME)
-        index = RecordIndex(logs, list(ids.values()))
+    drafts = find_incidents(index, ids, devices, _clones(configuration), is_excerpt=is_excerpt)
+    if is_excerpt:
+        logs.records[:] = sorted([*logs.records, *excerpt_errors(index, drafts)], key=TIME)
+        index = RecordIndex(logs, ids.values())
     finder = ReasonFinder(drafts, index, devices)
     faults = other_faults(index, drafts, finder, is_excerpt=is_excerpt)
-    is_understood = bool(
-        drafts
-        or any(fault_code(first.event) != "other-error" for first, *_ in faults)
-        or index.all(events.OperationSucceeded)
-        or index.all(events.ControllerIdle)
-        or (index.all(events.QuorumGained) and not is_excerpt)
-        or any(log.status_lines for log in logs.files)
-    )
+    is_understood = bool(drafts) or _has_known_fault(faults) or _is_at_work(index, is_excerpt=is_excerpt)
+
     if name:
-        element = configuration.resources().get(name)
-        wanted = {name, *(() if element is None else configuration.members(element))}
+        wanted = _with_members(name, configuration)
         drafts = [draft for draft in drafts if wanted & _incident_subjects(draft)]
         faults = [repeats for repeats in faults if wanted & _subjects(repeats[:1])]
-    notes = list(_notes(logs, len(drafts), len(faults)))
+    notes = [*_clock_notes(logs), *_limit_notes(logs, len(drafts), len(faults))]
     drafts = drafts[-MOST_INCIDENTS:]
+
     with_rest = not (name or files.is_live) and (is_excerpt or not drafts)
-    context, rest = warning_lines(
-        index, {draft: finder.windows[draft] for draft in drafts}, with_rest=with_rest
-    )
+    windows = {draft: finder.windows[draft] for draft in drafts}
+    context, rest = warning_lines(index, windows, with_rest=with_rest)
     if not (drafts or faults or is_excerpt):
-        faults = [[error] for error in remaining_errors(index, rest, is_at_work=is_understood)]
-        is_understood |= any(fault_code(first.event) not in UNKNOWN_ERRORS for first, *_ in faults)
+        errors = remaining_errors(index, rest, is_at_work=is_understood)
+        faults = [[error] for error in errors]
+        is_understood |= any(error.event.code not in UNKNOWN_ERRORS for error in errors)
+    reasons = {draft: finder.reasons(draft) for draft in drafts}
+    if not is_excerpt:
+        for draft in drafts:
+            reasons[draft] += strongest_error(index, windows[draft], context[draft])
+
+    mask = PasswordMask(configuration)
     formatter = IncidentFormatter(
-        index,
-        devices,
-        files.corosync,
-        PasswordMask(configuration),
-        inputs.name,
-        offers_twin=not files.is_live,
+        index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live
     )
-
-    def formatted(draft: IncidentDraft, verdict: SchedulerVerdict) -> Incident:
-        unknown = [] if is_excerpt else strongest_error(index, finder.windows[draft], context[draft])
-        return formatter.incident(draft, [*finder.reasons(draft), *unknown], context[draft], verdict)
-
-    incidents = {draft: formatted(draft, SchedulerVerdict()) for draft in drafts}
-    worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
-    for draft in dict.fromkeys([*reversed(drafts[-MOST_CONFIRMED:]), *worst]):
-        incidents[draft] = formatted(draft, inputs.verdict(draft))
-    cited = {(line.file, line.line) for incident in incidents.values() for line in incident.evidence}
-    cited.update(
-        (record.file, record.line)
-        for repeats in faults
-        for record in repeats
-        if fault_code(record.event) not in UNKNOWN_ERRORS
-    )
+    incidents = _formatted_incidents(formatter, reasons, context, inputs)
+    newest_faults = faults[-MOST_FAULTS:]
     return IncidentReview(
-        ranked(list(incidents.values())),
-        list(map(formatter.fault, faults[-MOST_FAULTS:], fault_ranks(faults[-MOST_FAULTS:]))),
-        [formatter.warning(line) for line in rest if (line.file, line.line) not in cited],
-        logs,
-        [*notes, *inputs.notes],
-        sorted(
-            {*configuration.resources(), *index.nodes, *map(short, index.nodes), *_subjects(logs.records)}
-        ),
-        is_understood,
+        incidents=ranked(incidents),
+        faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
+        warnings=[formatter.warning(line) for line in _not_yet_cited(rest, incidents, faults)],
+        logs=logs,
+        notes=[*notes, *inputs.notes],
+        names=_all_names(configuration, index),
+        is_understood=is_understood,
     )
+
+
+def _merged_logs(files: ClusterFiles, nodes: Sequence[str], inputs: SchedulerInputs) -> MergedLogs:
+    """Read and merge all logs, and tell `inputs` whether their times can be compared with its own."""
+    logs = merge_logs(
+        map(_read, files.logs), nodes, zones=files.zones, input_time=inputs.time, written=_written(files.cib)
+    )
+    inputs.has_zone = logs.has_zone
+    return logs
+
+
+def _has_known_fault(faults: Sequence[Sequence[LogRecord]]) -> bool:
+    """Whether any fault is more than an error of an unknown program."""
+    return any(fault_code(repeats[0].event) != "other-error" for repeats in faults)
+
+
+def _is_at_work(index: RecordIndex, *, is_excerpt: bool) -> bool:
+    """Whether the files show a working cluster: its operations, its DC, its quorum or its status."""
+    if index.all(events.OperationSucceeded) or index.all(events.ControllerIdle):
+        return True
+    if index.all(events.QuorumGained) and not is_excerpt:
+        return True
+    return any(log.status_lines for log in index.logs.files)
+
+
+def _formatted_incidents(
+    formatter: IncidentFormatter,
+    reasons: Mapping[IncidentDraft, Sequence[StepReason]],
+    context: Mapping[IncidentDraft, Sequence[ContextLine]],
+    inputs: SchedulerInputs,
+) -> list[Incident]:
+    """Put the incidents in `reasons` into words. The scheduler is asked about the newest and the worst."""
+    drafts = list(reasons)
+    incidents = {}
+    for draft in drafts:
+        incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], SchedulerVerdict())
+    newest = reversed(drafts[-MOST_CONFIRMED:])
+    worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
+    for draft in dict.fromkeys([*newest, *worst]):
+        incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], inputs.verdict(draft))
+    return list(incidents.values())
+
+
+def _not_yet_cited(
+    lines: Sequence[ContextLine], incidents: Sequence[Incident], faults: Sequence[Sequence[LogRecord]]
+) -> list[ContextLine]:
+    """Leave out the warnings that are the evidence of an incident, or a fault with a known meaning."""
+    cited = set()
+    for incident in incidents:
+        cited.update((evidence.file, evidence.line) for evidence in incident.evidence)
+    for repeats in faults:
+        if fault_code(repeats[0].event) not in UNKNOWN_ERRORS:
+            cited.update((record.file, record.line) for record in repeats)
+    return [line for line in lines if (line.file, line.line) not in cited]
 
 
 def _read(source: LogSource) -> ParsedLog:
+    """Read one log, unless the operation has been cancelled."""
     cancellation().check()
     return read_log(source)
 
 
-def _devices_and_clones(configuration: CibConfiguration, index: RecordIndex) -> tuple[set[str], set[str]]:
-    devices, clones = {record.event.device for record in index.all(events.FenceDeviceAdded)}, set()
+def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
+    """Collect the names of the fence devices, from the CIB and from the fencer's messages."""
+    devices = {record.event.device for record in index.all(events.FenceDeviceAdded)}
     for primitive in configuration.primitives():
         if configuration.agent(primitive).standard == "stonith":
             devices.add(primitive.get("id", ""))
+    return devices
+
+
+def _clones(configuration: CibConfiguration) -> set[str]:
+    """Collect the names of the primitives that are inside a clone or a bundle."""
+    clones = set()
+    for primitive in configuration.primitives():
         if any(parent.tag in (*CLONES, "bundle") for parent in configuration.lineage(primitive)):
             clones.add(primitive.get("id", ""))
-    return devices, clones
+    return clones
+
+
+def _with_members(name: str, configuration: CibConfiguration) -> set[str]:
+    """Return a name together with those of its members, if it is a group or a clone."""
+    element = configuration.resources().get(name)
+    if element is None:
+        return {name}
+    return {name, *configuration.members(element)}
+
+
+def _all_names(configuration: CibConfiguration, index: RecordIndex) -> list[str]:
+    """List the resources and nodes that the CIB or the logs mention; nodes also by their short names."""
+    nodes = {*index.nodes, *map(short, index.nodes)}
+    return sorted({*configuration.resources(), *nodes, *_subjects(index.logs.records)})
 
 
 def _subjects(records: Sequence[LogRecord]) -> set[str]:
+    """Collect the resources and nodes that records are about; nodes also by their short names."""
     nodes = set(map(node_of, records))
     return {*nodes, *map(short, nodes), *map(resource_of, records)} - {""}
 
 
 def _incident_subjects(draft: IncidentDraft) -> set[str]:
-    lost = [node for step in draft.steps if step.loss for node in step.loss.affected]
-    stopped = (outage.resource for outage in draft.outages)
-    return {*_subjects([step.record for step in draft.steps]), *lost, *map(short, lost), *stopped}
+    """Collect the names that select an incident: those of its steps, lost nodes and stopped resources."""
+    names = _subjects([step.record for step in draft.steps])
+    for step in draft.steps:
+        if step.loss:
+            names.update(step.loss.affected, map(short, step.loss.affected))
+    names.update(outage.resource for outage in draft.outages)
+    return names
 
 
 def _node_ids(configuration: CibConfiguration, corosync: CorosyncConf | None) -> dict[int, str]:
+    """Map corosync's node ids to names: from the CIB, or from corosync.conf if the CIB has no nodes."""
+    names = {}
     members = configuration.cluster_nodes()
-    nodelist = corosync.nodelist if corosync and not members else ()
-    listed = {node.id: node.name or next(iter(node.addresses), "") for node in nodelist if node.id}
-    numbers = {name: node.get("id", "") for name, node in members.items()}
-    return listed | {
-        int(number): name for name, number in numbers.items() if re.fullmatch("[0-9]{1,10}", number)
-    }
+    for name, element in members.items():
+        node_id = element.get("id", "")
+        if re.fullmatch("[0-9]{1,10}", node_id):
+            names[int(node_id)] = name
+    if corosync and not members:
+        for node in corosync.nodelist:
+            if node.id:
+                names[node.id] = node.name or next(iter(node.addresses), "")
+    return names
 
 
 def _written(cib: ET.Element | None) -> float | None:
-    """The latest time in a CIB."""
-    values = () if cib is None else (element.get("last-rc-change", "") for element in cib.iter("lrm_rsc_op"))
-    return max((float(value) for value in values if re.fullmatch("[0-9]{9,10}", value)), default=None)
+    """Find the time of the latest operation in a CIB's status; None if it has none."""
+    if cib is None:
+        return None
+    times = []
+    for operation in cib.iter("lrm_rsc_op"):
+        changed = operation.get("last-rc-change", "")
+        if re.fullmatch("[0-9]{9,10}", changed):
+            times.append(float(changed))
+    return max(times, default=None)
 
 
-def _notes(logs: MergedLogs, count: int, faults: int) -> Iterator[str]:
+def _clock_notes(logs: MergedLogs) -> Iterator[str]:
+    """Say how the logs' times were converted, and what had to be assumed for that."""
     for node, seconds in logs.skews.items():
-        values = {"node": short(node), "other": short(logs.reference), "time": duration(abs(seconds))}
-        yield (
-            Text(
-                "The clock of {node} was up to {time} ahead of that of {other}, whose times are shown.",
-                **values,
+        if seconds > 0:
+            note = Text(
+                "The clock of {node} was up to {time} ahead of that of {other}, whose times are shown."
             )
-            if seconds > 0
-            else Text(
-                "The clock of {node} was up to {time} behind that of {other}, whose times are shown.",
-                **values,
-            )
-        )
+        else:
+            note = Text("The clock of {node} was up to {time} behind that of {other}, whose times are shown.")
+        yield note.with_values(node=short(node), other=short(logs.reference), time=duration(abs(seconds)))
     has_times = any(record.at for record in logs.records)
     if has_times and not logs.has_year:
         yield Text("The logs have no year, so it is taken from the files' dates.")
@@ -201,17 +269,21 @@ def _notes(logs: MergedLogs, count: int, faults: int) -> Iterator[str]:
         yield Text("The logs have no time zone, so times are shown as they were logged.")
     if logs.summer_time_end:
         yield Text("Summer time ends in these logs. Later times are shown as if it had continued.")
+
+
+def _limit_notes(logs: MergedLogs, incidents: int, faults: int) -> Iterator[str]:
+    """Say which limits the logs exceed, given their numbers of incidents and other faults."""
     if faults > MOST_FAULTS:
         yield Text(
             "Only the newest {count} of {total} other faults are listed.", count=MOST_FAULTS, total=faults
         )
     if logs.is_cut:
         yield Text("Only the newest {count} cluster messages were read.", count=MAX_RECORDS)
-    if count > MOST_INCIDENTS:
+    if incidents > MOST_INCIDENTS:
         yield Text(
-            "Only the newest {count} of {total} incidents are listed.", count=MOST_INCIDENTS, total=count
+            "Only the newest {count} of {total} incidents are listed.", count=MOST_INCIDENTS, total=incidents
         )
-    if count > MOST_CONFIRMED:
+    if incidents > MOST_CONFIRMED:
         yield Text(
             "The scheduler is asked only about the newest {count} incidents and the worst ones. Name a"
             " resource or node to select others.",

@@ -11,7 +11,7 @@ from labctl.diagnose.checks.timeline import sentence, why_fenced
 from labctl.diagnose.incidents.draft import Outage
 from labctl.diagnose.incidents.index import node_of
 from labctl.diagnose.incidents.symptoms import MEANINGS
-from labctl.pacemaker.log_events import DONE, LogEvent
+from labctl.pacemaker.log_events import DONE, LogEvent, LogEventKind
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
 
@@ -71,15 +71,18 @@ STATES: dict[events.StatusState, Text] = {
 
 
 def node_name(node: str) -> str:
-    """Pasted lines may name no host."""
+    """Return a node's short name for a sentence, or "the node": pasted lines may name no host."""
     return short(node) or Text("the node")
 
 
 def names(nodes: Iterable[str]) -> str:
-    return listed(list(dict.fromkeys(map(short, filter(None, nodes)))), 8) or node_name("")
+    """List the short names of nodes for a sentence, each once; "the node" if none has a name."""
+    short_names = dict.fromkeys(short(node) for node in nodes if node)
+    return listed(list(short_names), 8) or node_name("")
 
 
 def duration(seconds: float) -> str:
+    """Put a duration into words, in seconds, minutes or hours."""
     if seconds < 1:
         return Text("less than 1 s")
     if seconds < 180:
@@ -91,16 +94,17 @@ def duration(seconds: float) -> str:
 
 
 def consequence_kind(event: events.LoggedEvent) -> str:
-    """Empty for an event that only serves as evidence."""
+    """Return an event's `kind` as a consequence in JSON; empty if it only serves as evidence."""
     if isinstance(event, events.OperationSucceeded):
         return DONE.get(event.operation, "")
     if isinstance(event, events.FenceResult):
         return "not-fenced" if event.error else "fenced"
-    return CLAUSES[type(event)][0] if type(event) in CLAUSES else ""
+    kind, _ = CLAUSES.get(type(event), ("", ""))
+    return kind
 
 
 def filled(template: Text, record: LogRecord) -> Text:
-    """The template with the values of a record."""
+    """Fill a template with the fields of a record's event, its `node` and its `host`."""
     event = record.event
     values = vars(event) | {"node": node_name(node_of(record)), "host": node_name(record.host)}
     match event:
@@ -117,20 +121,19 @@ def filled(template: Text, record: LogRecord) -> Text:
             values["words"] = textwrap.shorten(
                 event.words, MAX_QUOTED, placeholder=" …", break_on_hyphens=False, break_long_words=False
             )
-    return template.with_values(
-        **{name: value for name, value in values.items() if f"{{{name}}}" in template}
-    )
+    used_values = {name: value for name, value in values.items() if "{" + name + "}" in template}
+    return template.with_values(**used_values)
 
 
 def clause(record: LogRecord) -> str:
+    """Put a record into words, as a part of a sentence."""
     detail = ""
     match event := record.event:
         case events.OperationSucceeded():
             return sentence(LogEvent(record.at, DONE[event.operation], event.resource, event.node))
         case events.FenceResult(target, executor, action, error=error):
-            return sentence(
-                LogEvent(record.at, "not-fenced" if error else "fenced", target, executor, action, error)
-            )
+            kind: LogEventKind = "not-fenced" if error else "fenced"
+            return sentence(LogEvent(record.at, kind, target, executor, action, error))
         case events.Symptom():
             return filled(MEANINGS[event.code].clause, record)
         case events.StatusProblem():
@@ -141,11 +144,18 @@ def clause(record: LogRecord) -> str:
             detail = event.reason
         case events.OperationFailed():
             detail = event.outcome
-    text = filled(CLAUSES[type(event)][1], record)
+    text = bare_clause(record)
     return Joined(": ", [text, detail]) if detail else text
 
 
+def bare_clause(record: LogRecord) -> str:
+    """Put a record into words by its template in CLAUSES, without a failure's result or other details."""
+    _, template = CLAUSES[type(record.event)]
+    return filled(template, record)
+
+
 def outage_clause(outage: Outage) -> str:
+    """Say how long a resource was down, or that the logs show no end of that."""
     if outage.end is None:
         if not outage.is_exact:
             return Text("the available logs show no later start of {resource}", resource=outage.resource)

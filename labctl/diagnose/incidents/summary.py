@@ -9,86 +9,131 @@ from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
-from labctl.diagnose.incidents.sentences import CLAUSES, clause, filled, names, outage_clause
+from labctl.diagnose.incidents.sentences import bare_clause, clause, names, outage_clause
 from labctl.diagnose.incidents.symptoms import BANS, MEANINGS, PEER_EFFECTS
 from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import names_cause
 
-MOST_OUTAGES = 3
+MOST_FAILURES, MOST_OUTAGES = 2, 3
 SIDE_EFFECTS = (*PEER_EFFECTS, "sbd-unhealthy")
 
 
 def with_reason(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
-    """The cause with the most basic of its proven reasons."""
+    """Extend the message of a cause by the most basic of its proven reasons."""
     origin = draft.origin
-    proven = [
-        reason.record
-        for reason in reasons
-        if reason.is_proven and reason.step is origin and reason.record.event.code not in BANS
-    ]
-    if proven and proven[0].event.code == "agent-error":  # the output of its command may say more
-        proven.sort(key=lambda record: not names_cause(record.event.words))
-    if not proven or clause(proven[0]) == cause:
+    of_origin = [reason for reason in reasons if reason.step is origin]
+    proven = [reason.record for reason in of_origin if reason.is_proven and reason.code not in BANS]
+    if not proven:
         return cause
-    is_detail = isinstance(origin.event, events.OperationFailed | events.FencingEvent)
-    return Joined("; ", [cause, clause(proven[0])] if is_detail else [clause(proven[0]), cause])
+    best = proven[0]
+    if best.event.code == "agent-error":  # the output of the agent's command may say more
+        best = next((record for record in proven if names_cause(record.event.words)), best)
+    explanation = clause(best)
+    if explanation == cause:
+        return cause
+    if isinstance(origin.event, events.OperationFailed | events.FencingEvent):
+        return Joined("; ", [cause, explanation])  # it is a detail of the failure
+    return Joined("; ", [explanation, cause])
 
 
-def summary(cause: str, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
+def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons: Sequence[StepReason]) -> str:
+    """Sum up an incident: the message of its cause, the main effects, a reason, and the downtime.
+
+    stated: the result of a fencing that the cause's message already tells, if any.
+    """
+    major = [reason for reason in reasons if not MEANINGS[reason.code].is_minor and reason.code not in BANS]
+    parts = [cause, *_main_effects(draft), *_fencing_effects(draft, stated)]
+    if further := _further_proven_reason(draft, major):
+        parts.append(clause(further.record))
+    parts += _main_outages(draft)
+    for reason in major or _minor_reasons(draft, reasons):
+        if not reason.is_proven:
+            parts.append(Text("possibly related: {reason}", reason=clause(reason.record)))
+            break
+    return Joined("; ", parts)
+
+
+def _further_proven_reason(draft: IncidentDraft, reasons: Sequence[StepReason]) -> StepReason | None:
+    """Find the first proven reason of a later step, if it is of another kind than those of the cause."""
     origin = draft.origin
-    major = [
-        reason
-        for reason in reasons
-        if not MEANINGS[reason.record.event.code].is_minor and reason.record.event.code not in BANS
-    ]
-    stated = {reason.record.event.code for reason in major if reason.is_proven and reason.step is origin}
-    later = [
-        clause(reason.record)
-        for reason in major
-        if reason.is_proven and reason.record.event.code not in stated
-    ]
-    # Both sides of a partition were running, so their load or the like does not explain it.
-    is_partition = origin.loss and origin.loss.is_partition
-    minor = [reason for reason in reasons if not (is_partition or reason.record.event.code in SIDE_EFFECTS)]
-    nearby = [
-        Text("possibly related: {reason}", reason=clause(reason.record))
-        for reason in major or minor
-        if not reason.is_proven
-    ]
-    return Joined("; ", [cause, *_main_effects(draft, cause), *later[:1], *_main_outages(draft), *nearby[:1]])
+    proven = [reason for reason in reasons if reason.is_proven]
+    codes_of_cause = {reason.code for reason in proven if reason.step is origin}
+    return next((reason for reason in proven if reason.code not in codes_of_cause), None)
 
 
-def _main_effects(draft: IncidentDraft, cause: str) -> Iterator[str]:
+def _minor_reasons(draft: IncidentDraft, reasons: Sequence[StepReason]) -> list[StepReason]:
+    """Select the reasons that are worth a mention if there is no major one."""
+    loss = draft.origin.loss
+    if loss and loss.is_partition:
+        return []  # both sides were running, so their load or the like does not explain it
+    return [reason for reason in reasons if reason.code not in SIDE_EFFECTS]
+
+
+def _main_effects(draft: IncidentDraft) -> Iterator[str]:
+    """Name the failures, the loss of quorum and the resets that have followed the cause."""
     origin = draft.origin.record
     failures = [record for record in draft.of(events.OperationFailed) if record.event.operation != "monitor"]
-    texts = (filled(CLAUSES[events.OperationFailed][1], record) for record in failures)
-    yield from [text for text in dict.fromkeys(texts) if text not in cause][:2]
-    if (inquorate := draft.of(events.QuorumLost)) and origin not in inquorate:
-        yield Text("{node} lost quorum", node=names(record.host for record in inquorate))
-    yield from dict.fromkeys(text for text in map(clause, draft.of(events.SelfReset)) if text not in cause)
+    failure_texts = dict.fromkeys(map(bare_clause, failures))
+    if origin in failures:
+        del failure_texts[bare_clause(origin)]
+    yield from list(failure_texts)[:MOST_FAILURES]
+
+    quorum_losses = draft.of(events.QuorumLost)
+    if quorum_losses and origin not in quorum_losses:
+        yield Text("{node} lost quorum", node=names(record.host for record in quorum_losses))
+
+    resets = draft.of(events.SelfReset)
+    reset_texts = dict.fromkeys(map(clause, resets))
+    if origin in resets:
+        del reset_texts[clause(origin)]
+    yield from reset_texts
+
+
+def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator[str]:
+    """Name a fence race or loop, failed fencing, and the fenced nodes. stated: the cause already tells it."""
     if is_race(draft):
         yield Text("both sides tried to fence each other")
     if is_loop(draft):
         yield Text("a fenced node came back and fenced its peer (a fence loop)")
-    stated = [record.event for record in draft.of(events.FenceResult)[:1] if clause(record) in cause]
-    if draft.unfenced and not any(result.error for result in stated):
-        errors = [
-            record.event.error for record in draft.of(events.FenceResult) if names_cause(record.event.error)
-        ]
-        yield Joined(": ", [Text("the fencing of {nodes} failed", nodes=names(draft.unfenced)), *errors[:1]])
-    yield from map(clause, draft.of(events.FenceDeviceActed)[:1])
-    if fenced := [record.event.target for record in draft.fencings if record.event not in stated]:
-        text = Text("{nodes} were fenced") if len(set(fenced)) > 1 else Text("{nodes} was fenced")
-        yield text.with_values(nodes=names(fenced))
+
+    stated_event = stated.event if stated else None
+    is_failure_stated = isinstance(stated_event, events.FenceResult) and stated_event.error
+    if draft.unfenced and not is_failure_stated:
+        parts: list[str] = [Text("the fencing of {nodes} failed", nodes=names(draft.unfenced))]
+        if failure := telling_fence_failure(draft):
+            parts.append(failure.event.error)
+        yield Joined(": ", parts)
+    if late_actions := draft.of(events.FenceDeviceActed):
+        yield clause(late_actions[0])
+
+    fenced = [record.event.target for record in draft.fencings if record.event != stated_event]
+    if len(set(fenced)) > 1:
+        yield Text("{nodes} were fenced", nodes=names(fenced))
+    elif fenced:
+        yield Text("{nodes} was fenced", nodes=names(fenced))
+
+
+def telling_fence_failure(draft: IncidentDraft) -> EventRecord[events.FenceResult] | None:
+    """Find the first failed fencing whose error says why, as "No route to host" does."""
+    for record in draft.of(events.FenceResult):
+        if names_cause(record.event.error):
+            return record
+    return None
 
 
 def _main_outages(draft: IncidentDraft) -> Iterator[str]:
-    def length(outage: Outage) -> float:
-        return math.inf if outage.end is None else outage.end - outage.start
-
+    """Give the longest outage of the resources that were down longest, and name the other resources."""
     longest: dict[str, Outage] = {}
-    for outage in sorted(draft.outages, key=length, reverse=True):
+    for outage in sorted(draft.outages, key=_length, reverse=True):
         longest.setdefault(outage.resource, outage)
-    yield from map(outage_clause, list(longest.values())[:MOST_OUTAGES])
-    if len(longest) > MOST_OUTAGES:
-        yield Text("also affected: {names}", names=listed(list(longest)[MOST_OUTAGES:], 3))
+    resources = list(longest)
+    for resource in resources[:MOST_OUTAGES]:
+        yield outage_clause(longest[resource])
+    if len(resources) > MOST_OUTAGES:
+        yield Text("also affected: {names}", names=listed(resources[MOST_OUTAGES:], 3))
+
+
+def _length(outage: Outage) -> float:
+    """Return the seconds of an outage; infinity if it has no end."""
+    return math.inf if outage.end is None else outage.end - outage.start

@@ -10,7 +10,10 @@ from labctl.pacemaker.logs.events import SymptomCode
 
 
 class StepKind(Flag):
-    """CHANGE: a stop or move without a failure.  RESET: also a restart without a shutdown."""
+    """The kinds of step that a symptom can explain.
+
+    CHANGE: a stop or move without a failure.  RESET: also a restart without a shutdown.
+    """
 
     OPERATION = auto()
     CRASH = auto()
@@ -22,7 +25,10 @@ class StepKind(Flag):
 
 
 class SymptomMeaning(NamedTuple):
-    """is_minor: healthy clusters log it, too, or it also follows from the loss of a node."""
+    """What a symptom can explain, its words in the answer, and the advice for it.
+
+    is_minor: healthy clusters log it, too, or it also follows from the loss of a node.
+    """
 
     explains: StepKind
     clause: Text

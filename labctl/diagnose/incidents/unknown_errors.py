@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from operator import attrgetter
 from typing import NamedTuple
 
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.index import RecordIndex, reports, with_event
-from labctl.diagnose.incidents.reasons import LOOKBACK_SECONDS, FaultWindow, StepReason, SymptomRecord
+from labctl.diagnose.incidents.reasons import StepReason, SymptomRecord
 from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS, StepKind
 from labctl.diagnose.incidents.warning_lines import ACCOMPANYING, EVERYTHING, STARTUP_SECONDS
+from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS, FaultWindow
 from labctl.pacemaker.logs.context import ContextLine, read_context
 from labctl.pacemaker.logs.events import (
     KernelBooted,
@@ -27,6 +29,7 @@ from labctl.pacemaker.logs.severity import CAUSE_BONUS, ERROR, FAILURE, WARNING,
 
 BOOT_SECONDS = 60.0  # from the first services of a node to corosync
 MOST_ALIKE = 3  # of one kind of program
+TIME_AND_LINE = attrgetter("at", "line")
 # The rest of the scheduler's message on missing fence devices.
 CONTINUATIONS = ("Either configure some", "NOTE: ")
 # Anyone on the network can make these log an error.
@@ -34,6 +37,8 @@ LOGINS = re.compile(r"(?:sshd\S*|sudo|su|login|unix_chkpwd|postfix/\w+)$")
 
 
 class WeighedError(NamedTuple):
+    """An error without a known form. weight: how well it would explain a fault."""
+
     record: SymptomRecord
     weight: int
     program: str
@@ -42,122 +47,148 @@ class WeighedError(NamedTuple):
 def strongest_error(
     index: RecordIndex, windows: Sequence[FaultWindow], context: Sequence[ContextLine]
 ) -> list[StepReason]:
-    """Of the affected node's rare errors just before the first cause, the one that says most."""
+    """Find the error that says most among the warnings just before an incident's cause, if any."""
     if not windows or windows[0].kind is StepKind.CHANGE:
         return []
-    step, kind, nodes, start, _ = windows[0]
-    start += LOOKBACK_SECONDS / 2
-    # The other nodes' errors follow from a loss, and so do those of a node that is cut off.
-    nodes, end = (step.loss.affected if step.loss else nodes), step.since
-    errors = [
-        error
-        for error in _weighed(index, context)
-        if error.weight >= ERROR
-        and error.record.host in (*nodes, "")
-        and start <= error.record.at <= end
-        and _precedes(error.record, step.record)
-        and kind in MEANINGS[error.record.event.code].explains
-        and not _is_startup_noise(index, error.record, step)
-    ]
+    window = windows[0]
+    errors = [error for error in _weighed(index, context) if _may_explain(index, error, window)]
     if not errors:
         return []
-    record, _, program = max(errors, key=lambda error: error.weight)
-    if record.event.code not in UNKNOWN_ERRORS:
-        record = with_event(record, replace(record.event, code="system-error", subject=program))
-    return [StepReason(record, step, is_proven=False)]
+    strongest = max(errors, key=lambda error: error.weight)
+    record = strongest.record
+    if record.event.code not in UNKNOWN_ERRORS:  # its component's code would count as an explanation
+        record = with_event(record, replace(record.event, code="system-error", subject=strongest.program))
+    return [StepReason(record, window.step, is_proven=False)]
+
+
+def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -> bool:
+    """Whether a real error was logged on the affected node in the minute before the window's step."""
+    record, step = error.record, window.step
+    if error.weight < ERROR or window.kind not in MEANINGS[record.event.code].explains:
+        return False
+    # The other nodes' errors follow from a loss, and so do those of a node after it was cut off.
+    nodes = step.loss.affected if step.loss else window.nodes
+    if record.host and record.host not in nodes:
+        return False
+    is_in_time = window.start + LOOKBACK_SECONDS / 2 <= record.at <= step.since
+    return is_in_time and _precedes(record, step.record) and not _is_startup_noise(index, record, step)
 
 
 def excerpt_errors(index: RecordIndex, drafts: Sequence[IncidentDraft]) -> list[SymptomRecord]:
-    """Without those that only follow from an incident or a start, as most of Pacemaker's errors do."""
-    known = {(record.file, record.line) for record in index.logs.records if record.event != Logged()}
+    """Select the strongest warnings and errors of an excerpt, to be used as reasons or faults."""
     [lines] = read_context(index.logs, [EVERYTHING._replace(most=EXCERPT_LINES)])
-    has_start = bool(index.all(NodeStarted))
-    errors = [
-        error
-        for error in _weighed(index, (line for line in lines if (line.file, line.line) not in known))
-        if not ((drafts or has_start) and ACCOMPANYING.search(error.record.event.words))
-        and not (drafts and _is_reaction(error, drafts[0]))
-        and not (drafts and all(_is_startup_noise(index, error.record, draft.origin) for draft in drafts))
-    ]
-    if not drafts and (has_start or index.all(OperationSucceeded)):
-        return _strongest(errors, ERROR if has_start else FAILURE)
-    if drafts and not has_start and all(record.event.code != "link-down" for record in index.all(Symptom)):
-        errors += [  # it follows the report of the last link, which the excerpt lacks
-            error._replace(record=with_event(error.record, replace(error.record.event, code="link-down")))
-            for error in _weighed(index, lines)
-            if error.record.event.words.endswith(" has no active links")
-        ]
-    # Pacemaker's other warnings accompany any incident.
-    return _strongest(
-        (
-            error
-            for error in errors
-            if not drafts or error.weight >= FAILURE or not is_pacemaker(error.program)
-        ),
-        WARNING,
-    )
+    with_event_lines = {
+        (record.file, record.line) for record in index.logs.records if record.event != Logged()
+    }
+    errors = _weighed(index, [line for line in lines if (line.file, line.line) not in with_event_lines])
+    if drafts:
+        independent = [error for error in errors if not _follows_from_incident(index, error, drafts)]
+        return _strongest([*independent, *_lost_links(index, lines)], WARNING)
+    if index.all(NodeStarted):  # every start logs warnings
+        return _strongest([error for error in errors if not _is_accompanying(error)], ERROR)
+    return _strongest(errors, FAILURE if index.all(OperationSucceeded) else WARNING)
+
+
+def _is_accompanying(error: WeighedError) -> bool:
+    """Whether the cluster logs this warning with every start or loss of a node."""
+    return bool(ACCOMPANYING.search(error.record.event.words))
+
+
+def _follows_from_incident(index: RecordIndex, error: WeighedError, drafts: Sequence[IncidentDraft]) -> bool:
+    """Whether an error only follows from an incident or from a node's start, as most of Pacemaker's do."""
+    if is_pacemaker(error.program) and error.weight < FAILURE:
+        return True
+    if _is_accompanying(error) or _is_reaction(error, drafts[0]):
+        return True
+    return all(_is_startup_noise(index, error.record, draft.origin) for draft in drafts)
+
+
+def _lost_links(index: RecordIndex, lines: Sequence[ContextLine]) -> list[WeighedError]:
+    """Read "has no active links" as a link that went down, if the lines lack the report of that link."""
+    if index.all(NodeStarted) or any(record.event.code == "link-down" for record in index.all(Symptom)):
+        return []
+    links = []
+    for error in _weighed(index, lines):
+        if error.record.event.words.endswith(" has no active links"):
+            link_down = replace(error.record.event, code="link-down")
+            links.append(error._replace(record=with_event(error.record, link_down)))
+    return links
 
 
 def remaining_errors(
     index: RecordIndex, lines: Sequence[ContextLine], *, is_at_work: bool
 ) -> list[SymptomRecord]:
-    """For whole logs without any known fault. Other programs log errors in a healthy cluster, too."""
+    """Select the strongest errors of whole logs without any known fault.
+
+    is_at_work: the cluster works, so only Pacemaker's count; other programs log errors there, too.
+    """
     errors = _weighed(index, lines)
-    return _strongest((error for error in errors if not is_at_work or is_pacemaker(error.program)), ERROR)
+    if is_at_work:
+        errors = [error for error in errors if is_pacemaker(error.program)]
+    return _strongest(errors, ERROR)
 
 
-def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> Iterator[WeighedError]:
-    zone = next((record.zone for record in index.logs.records), None)
+def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedError]:
+    """Make a symptom of each warning that has no known form, and rate it. Failed logins are left out."""
+    zone = index.logs.records[0].zone if index.logs.records else None
+    errors = []
     for line in lines:
-        if not (event_of(line.program, line.message) or LOGINS.match(line.program)):
-            error = unknown_error(line.program, line.message)
-            if weight(line.message) == WARNING and error.code != "other-error":
-                error = replace(error, code="system-warning", subject=line.program)
-            if error.words and not error.words.startswith(CONTINUATIONS):
-                record = EventRecord(
-                    error, line.at, zone, line.host, line.file, line.line, line.text.encode()
-                )
-                yield WeighedError(record, weight(line.message), line.program)
+        if event_of(line.program, line.message) or LOGINS.match(line.program):
+            continue
+        symptom = unknown_error(line.program, line.message)
+        if not symptom.words or symptom.words.startswith(CONTINUATIONS):
+            continue
+        strength = weight(line.message)
+        if strength == WARNING and symptom.code != "other-error":
+            symptom = replace(symptom, code="system-warning", subject=line.program)
+        record = EventRecord(symptom, line.at, zone, line.host, line.file, line.line, line.text.encode())
+        errors.append(WeighedError(record, strength, line.program))
+    return errors
 
 
 def _strongest(errors: Iterable[WeighedError], least: int) -> list[SymptomRecord]:
-    """Of equal ones the first, because errors cause further errors."""
-    kinds: dict[str, list[SymptomRecord]] = {}
+    """Keep the strongest errors of each kind of program, and its first one: errors cause further errors.
+
+    least: the weight that an error must have. The result is in the order of time.
+    """
+    by_code: dict[str, list[SymptomRecord]] = {}
     for error in sorted(errors, key=lambda error: -error.weight):
         if error.weight >= least:
-            kinds.setdefault(error.record.event.code, []).append(error.record)
-    kept = (
-        record
-        for records in kinds.values()
-        for record in (*records[:MOST_ALIKE], min(records, key=lambda record: (record.at, record.line)))
-    )
-    return sorted(dict.fromkeys(kept), key=lambda record: (record.at, record.line))
+            by_code.setdefault(error.record.event.code, []).append(error.record)
+    kept = []
+    for records in by_code.values():
+        kept += records[:MOST_ALIKE]
+        first = min(records, key=TIME_AND_LINE)
+        if first not in kept:
+            kept.append(first)
+    return sorted(kept, key=TIME_AND_LINE)
 
 
 def _precedes(record: LogRecord, other: LogRecord) -> bool:
+    """Whether a record may have been logged before another. At the same time, only one file has an order."""
     if record.at == other.at:
         return record.file != other.file or record.line < other.line
     return record.at < other.at
 
 
-def _is_reaction(error: WeighedError, first: IncidentDraft) -> bool:
-    """Pacemaker's daemons complain when another one, or a node, is gone. Brackets hold an agent's output."""
-    least = ERROR if isinstance(first.origin.event, OperationFailed) else FAILURE + CAUSE_BONUS
-    return (
-        is_pacemaker(error.program)
-        and error.weight < least
-        and not error.record.event.words.endswith(" ]")
-        and not _precedes(error.record, first.steps[0].record)
-    )
+def _is_reaction(error: WeighedError, incident: IncidentDraft) -> bool:
+    """Whether a daemon of Pacemaker only complains, after the incident has begun, that something is gone."""
+    is_agent_output = error.record.event.words.endswith(" ]")
+    if not is_pacemaker(error.program) or is_agent_output:
+        return False
+    if _precedes(error.record, incident.steps[0].record):
+        return False
+    # A strong error may still explain the incident.
+    is_failed_operation = isinstance(incident.origin.event, OperationFailed)
+    return error.weight < (ERROR if is_failed_operation else FAILURE + CAUSE_BONUS)
 
 
 def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) -> bool:
-    """Every start of a node logs errors. They count only if something fails at once."""
+    """Whether an error only belongs to a start of its node before the step. Every start logs errors."""
     starts = index.between(error.at - STARTUP_SECONDS, error.at + BOOT_SECONDS, NodeStarted, error.host)
+    starts = [start for start in starts if start.at <= step.at]
     if step.loss or isinstance(step.event, NodeStarted):
-        return any(
-            start.at <= step.at
-            for start in starts
-            if start.at <= error.at or not reports(start, KernelBooted)
-        )
-    return step.at - error.at > STARTUP_SECONDS and any(start.at <= step.at for start in starts)
+        # An error before the kernel's boot is from the node's previous life, and may explain its end.
+        return any(start.at <= error.at or not reports(start, KernelBooted) for start in starts)
+    fails_at_once = step.at - error.at <= STARTUP_SECONDS
+    return bool(starts) and not fails_at_once

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain
 
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.index import TIME, RecordIndex
-from labctl.diagnose.incidents.reasons import FaultWindow
 from labctl.diagnose.incidents.symptoms import StepKind
+from labctl.diagnose.incidents.windows import FaultWindow
 from labctl.pacemaker.logs.context import ContextLine, Window, read_context
 from labctl.pacemaker.logs.events import NodeStarted, OperationSucceeded, Symptom
 from labctl.pacemaker.logs.messages import event_of
@@ -31,39 +32,50 @@ def warning_lines(
     *,
     with_rest: bool,
 ) -> tuple[dict[IncidentDraft, list[ContextLine]], list[ContextLine]]:
-    """The lines of each incident, and `with_rest` those of all nodes and times."""
-    wanted = [(draft, window) for draft, faults in windows.items() for window in _node_windows(faults, index)]
-    everything = [EVERYTHING] if with_rest else []
-    results = read_context(index.logs, [*(window for _, window in wanted), *everything])
-    rest = [line for line in results.pop() if _is_new(line)] if with_rest else []
-    lines: dict[IncidentDraft, dict[tuple[str, str], ContextLine]] = {draft: {} for draft in windows}
-    for (draft, _), result in zip(wanted, results, strict=True):
-        for line in result:
-            if len(lines[draft]) < MOST_LINES and _is_new(line) and not ACCOMPANYING.search(line.message):
-                lines[draft].setdefault((line.host, line.message), line)
-    return {draft: sorted(distinct.values(), key=TIME) for draft, distinct in lines.items()}, rest
+    """Read the rare warnings near each incident, and `with_rest` also those of all nodes and times."""
+    node_windows = {draft: _node_windows(faults, index) for draft, faults in windows.items()}
+    wanted = list(chain.from_iterable(node_windows.values()))
+    if with_rest:
+        wanted.append(EVERYTHING)
+    lines_by_window = dict(zip(wanted, read_context(index.logs, wanted), strict=True))
+
+    nearby = {}
+    for draft, of_draft in node_windows.items():
+        nearby[draft] = _worth_showing(chain.from_iterable(lines_by_window[window] for window in of_draft))
+    rest = [line for line in lines_by_window.get(EVERYTHING, []) if _is_new(line)]
+    return nearby, rest
+
+
+def _worth_showing(lines: Iterable[ContextLine]) -> list[ContextLine]:
+    """Select the warnings that add something to an incident, each message of a node once, oldest first."""
+    distinct: dict[tuple[str, str], ContextLine] = {}
+    for line in lines:
+        if len(distinct) < MOST_LINES and _is_new(line) and not ACCOMPANYING.search(line.message):
+            distinct.setdefault((line.host, line.message), line)
+    return sorted(distinct.values(), key=TIME)
 
 
 def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Window]:
-    windows = (
-        Window(node, _after_startup(index, node, fault), fault.end)
-        for fault in faults
-        for node in (fault.nodes[:1] if fault.kind is StepKind.FENCING else fault.nodes)
-    )
-    return list(dict.fromkeys(windows))[:MOST_WINDOWS]
+    """Split the windows of an incident's faults by node. Of a fencing, only the writer's node counts."""
+    windows: list[Window] = []
+    for fault in faults:
+        nodes = fault.nodes[:1] if fault.kind is StepKind.FENCING else fault.nodes
+        for node in nodes:
+            window = Window(node, _after_startup(index, node, fault), fault.end)
+            if window not in windows:
+                windows.append(window)
+    return windows[:MOST_WINDOWS]
 
 
 def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
-    """Every start of a node logs warnings. They are left out if it has run resources since."""
-    end = fault.step.since
-    for started in index.between(fault.start - STARTUP_SECONDS, end - 2 * STARTUP_SECONDS, NodeStarted, node)[
-        -1:
-    ]:
-        if index.between(started.at, end, OperationSucceeded, node):
-            return started.at + STARTUP_SECONDS
+    """Return where a node's window starts: after its startup's warnings, if it has run resources since."""
+    fault_time = fault.step.since
+    starts = index.between(fault.start - STARTUP_SECONDS, fault_time - 2 * STARTUP_SECONDS, NodeStarted, node)
+    if starts and index.between(starts[-1].at, fault_time, OperationSucceeded, node):
+        return starts[-1].at + STARTUP_SECONDS
     return fault.start
 
 
 def _is_new(line: ContextLine) -> bool:
-    """The cluster's own events are steps or faults. A symptom may have been neither."""
+    """Whether a warning may be missing from the answer. The cluster's own events are steps or faults."""
     return isinstance(event_of(line.program, line.message), Symptom | None)

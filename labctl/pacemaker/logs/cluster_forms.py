@@ -13,7 +13,7 @@ from typing import get_args
 
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.events import LoggedEvent, OperationFailed
-from labctl.pacemaker.logs.forms import OPERATION, MessageForm, fixed
+from labctl.pacemaker.logs.forms import OPERATION, MessageForm, fixed, operation_name
 
 # Results of a probe that are no failure. An agent that a node lacks is common, and only bans the node.
 ABSENT = ("not running", "not installed", "invalid parameter", "cancelled")
@@ -23,32 +23,38 @@ VERBS: dict[str, events.PlanVerb] = {verb: verb for verb in get_args(events.Plan
 
 
 def _result(resource: str, node: str, operation: str, outcome: str) -> LoggedEvent | None:
+    """Make the event for an operation's outcome, such as "ok" or "error (no such file)"."""
     status = outcome.lower()  # Pacemaker 3 capitalises it
     if status in ("ok", "promoted", "master"):
-        event = events.OperationSucceeded(resource, node, operation, status != "ok" or operation == "promote")
-        return event if operation in STATE_OPERATIONS else None
+        if operation not in STATE_OPERATIONS:
+            return None
+        is_promoted = status != "ok" or operation == "promote"
+        return events.OperationSucceeded(resource, node, operation, is_promoted)
     if operation == "probe" and status.startswith(ABSENT):
         return events.ProbedInactive(resource, node, operation)
+    if status == "cancelled":
+        return None
     result, _, reason = outcome.partition(" (")
-    return (
-        None
-        if status == "cancelled"
-        else OperationFailed(resource, node, operation, result, reason.removesuffix(")"))
-    )
+    return OperationFailed(resource, node, operation, result, reason.removesuffix(")"))
 
 
 def _operation(match: re.Match[str]) -> str:
-    return "probe" if (match["operation"], match["interval"]) == ("monitor", "0") else match["operation"]
+    """Name the operation in a match of the pattern OPERATION."""
+    return operation_name(match["operation"], match["interval"])
 
 
 def _of_result(match: re.Match[str]) -> LoggedEvent | None:
+    """Read the controller's message "Result of start operation for db on node1: ok"."""
     operation, resource, node, result = match.groups()
     numbered = re.fullmatch(r"\d+ \((.*)\)", result)  # up to 2.0.3
     return _result(resource, node, operation, numbered[1] if numbered else result)
 
 
 def _of_mismatch(match: re.Match[str]) -> LoggedEvent | None:
-    """The DC expects every probe to find nothing, so another result need not be a failure."""
+    """Read the DC's message that an operation had another result than it expected.
+
+    The DC expects every probe to find nothing, so another result of a probe need not be a failure.
+    """
     if _operation(match) == "probe":
         return None
     result = match.groupdict().get("result", "")
@@ -56,6 +62,7 @@ def _of_mismatch(match: re.Match[str]) -> LoggedEvent | None:
 
 
 def _of_recorded_failure(match: re.Match[str]) -> LoggedEvent:
+    """Read the scheduler's message about a failure that it has found in the CIB."""
     result, _, reason = match["result"].partition(": ")
     time = match.groupdict("").get("time", "")
     operation = match["operation"].replace("last_failure", events.UNNAMED_OPERATION)
@@ -65,14 +72,16 @@ def _of_recorded_failure(match: re.Match[str]) -> LoggedEvent:
 
 
 def _client(name: str) -> str:
-    """Without the connection's id, which only some messages have."""
+    """Shorten a fencer's client to PROGRAM.PID; only some messages add the connection's id."""
     return ".".join(name.split(".")[:2])
 
 
 def _of_fence_result(match: re.Match[str]) -> LoggedEvent | None:
+    """Read the result of a fencing or unfencing. None for a successful unfencing and for a late reply."""
     error = "" if match["result"].startswith("OK") else match["result"]
-    if status := re.fullmatch(r"Error occurred \((.+)\)", error):  # "complete" only means that an agent ran
-        error = "Error" if status[1] in ("Done", "complete") else status[1]
+    if wrapped := re.fullmatch(r"Error occurred \((?P<status>.+)\)", error):
+        has_only_run = wrapped["status"] in ("Done", "complete")  # this says nothing about the error
+        error = "Error" if has_only_run else wrapped["status"]
     if match["action"] == "on":
         return events.UnfencingFailed(match["target"], error) if error else None
     if "too late" in error:
@@ -81,6 +90,7 @@ def _of_fence_result(match: re.Match[str]) -> LoggedEvent | None:
 
 
 def _of_device(match: re.Match[str]) -> LoggedEvent | None:
+    """Read the fencer's message about one device's attempt. None for a successful unfencing."""
     action, target, device, outcome = match.groups()
     if re.match("returned:? 0", outcome):
         return None if action == "on" else events.FenceDeviceActed(target, device)
@@ -88,11 +98,15 @@ def _of_device(match: re.Match[str]) -> LoggedEvent | None:
 
 
 def _of_decision(match: re.Match[str]) -> LoggedEvent:
-    kind = events.FenceDecided if match[2] == "will be fenced" else events.FenceImpossible
-    return kind(match[1], match[3])
+    """Read the scheduler's message that a node "will be fenced", or only "is unclean"."""
+    node, decision, reason = match.groups()
+    if decision == "will be fenced":
+        return events.FenceDecided(node, reason)
+    return events.FenceImpossible(node, reason)
 
 
 def _of_plan(match: re.Match[str]) -> LoggedEvent | None:
+    """Read an action of the scheduler, such as "Move db ( Promoted a -> b ) due to no quorum"."""
     verb, instance, inside, reason = match.groups()
     words = inside.removesuffix(" - blocked").split()
     nodes = [word for word in words if word not in ROLES and word != "->"]
@@ -110,12 +124,16 @@ def _of_plan(match: re.Match[str]) -> LoggedEvent | None:
 
 
 def _ids(text: str | None) -> tuple[int, ...]:
+    """Read corosync's node ids from a list such as " 1 2 3"."""
     return tuple(map(int, (text or "").split()))
 
 
 def _of_subdaemon(match: re.Match[str]) -> LoggedEvent | None:
-    is_normal = match[2].startswith(("exited with status 0", "exited: OK"))
-    return None if is_normal else events.DaemonFailed(match[1], match[2].removeprefix("is "))
+    """Read a parent process's message about the end of a daemon. None if it has exited normally."""
+    daemon, ending = match.groups()
+    if ending.startswith(("exited with status 0", "exited: OK")):
+        return None
+    return events.DaemonFailed(daemon, ending.removeprefix("is "))
 
 
 _PEER = r"Peer (?P<target>\S+) was(?: not)? terminated \((?P<action>\w+)\) by (?P<by>the cluster|\S+) "

@@ -13,10 +13,11 @@ from typing import NamedTuple
 
 from labctl.base.host_names import matching_name
 from labctl.pacemaker.logs.clocks import Samples, nearest
-from labctl.pacemaker.logs.lines import DAY, LogLine
+from labctl.pacemaker.logs.lines import DAY
 from labctl.pacemaker.logs.merge import MergedLogs
-from labctl.pacemaker.logs.records import ParsedLog, in_nearest_year, shortened
+from labctl.pacemaker.logs.records import ParsedLog, shortened
 from labctl.pacemaker.logs.severity import is_warning
+from labctl.pacemaker.logs.years import add_years, years_until
 
 MAX_LINES = 30  # of a window
 PERIOD = 600
@@ -29,8 +30,9 @@ Template = tuple[str, str, str]  # node, program, and the constant part of the m
 
 
 class Window(NamedTuple):
-    """node: empty for all.  start, end: on the clock of the merged logs; they may be infinite.
+    """A node and a period whose warnings are wanted.
 
+    node: empty for all.  start, end: on the clock of the merged logs; they may be infinite.
     most: the number of lines that are kept.
     """
 
@@ -41,7 +43,7 @@ class Window(NamedTuple):
 
 
 class ContextLine(NamedTuple):
-    """at, host: as in the merged records.  message, text: not masked."""
+    """A warning or an error. at, host: as in the merged records.  message, text: not masked."""
 
     at: float
     host: str
@@ -53,35 +55,45 @@ class ContextLine(NamedTuple):
 
 
 def read_context(merged: MergedLogs, windows: Sequence[Window]) -> list[list[ContextLine]]:
-    """For each window, its last different messages by time, each at its first occurrence."""
+    """List the rare warnings of each window: its last different messages, each at its first occurrence."""
     if not windows:
         return []
     selection, clock = _Selection(windows), _MergedClock(merged)
     for log in merged.files:
         for line in _warnings(log, clock):
             selection.add(line)
-    return [[line for _, line in selection.rare(index)] for index in range(len(windows))]
+    return [list(selection.rare(index).values()) for index in range(len(windows))]
 
 
 def _warnings(log: ParsedLog, clock: _MergedClock) -> Iterator[ContextLine]:
-    years = sorted((record.line, record.at) for record in log.undated)
+    """Yield a log's stored warnings, with the node names and times of the merged logs."""
+    dated_lines = sorted((record.line, record.at) for record in log.undated)
     for number, text, line in log.warnings:
-        if number not in log.status_lines and (line.has_year or years) and is_warning(line.message):
-            node = clock.node(line.host or log.host)
-            at = clock.time(node, line, 0 if line.has_year else nearest(years, number))
-            yield ContextLine(at, node, line.program, line.message, log.file, number, text)
+        if number in log.status_lines or not is_warning(line.message):
+            continue
+        if line.has_year:
+            wall_clock = line.clock
+        elif dated_lines:  # the nearest record tells the year
+            wall_clock = add_years(line.clock, years_until(line.clock, nearest(dated_lines, number)))
+        else:
+            continue
+        node = clock.node(line.host or log.host)
+        at = clock.time(node, wall_clock, line.zone)
+        yield ContextLine(at, node, line.program, line.message, log.file, number, text)
 
 
 class _MergedClock:
-    """Gives a line the year, the zone and the skew of the nearest records."""
+    """Converts a line's time as that of the nearest records was converted: by their zone and their skew."""
 
     def __init__(self, merged: MergedLogs) -> None:
         self._names = merged.names
         self._zones: dict[str, Samples] = defaultdict(list)
         self._skews: dict[str, Samples] = defaultdict(list)
-        for record in (record for log in merged.files for record in log.records):
-            if record.local is not None:
-                self._zones[record.host].append((record.local, round(record.local - record.at - record.skew)))
+        for log in merged.files:
+            for record in log.records:
+                if record.local is not None:
+                    zone = round(record.local - record.at - record.skew)
+                    self._zones[record.host].append((record.local, zone))
         for record in merged.records:
             if record.host in merged.skews:
                 self._skews[record.host].append((record.at + record.skew, record.skew))
@@ -89,64 +101,96 @@ class _MergedClock:
             samples.sort()
 
     def node(self, host: str) -> str:
+        """Return the cluster's name for a logged host name, or else that name."""
         return self._names.get(host) or matching_name(host, list(self._names.values())) or host
 
-    def time(self, node: str, line: LogLine, near: float) -> float:
-        at = line.clock if line.has_year else in_nearest_year(line.clock, near)
-        if line.zone is not None:
-            at -= line.zone
-        elif zones := self._zones.get(node) or next(iter(self._zones.values()), None):
-            at -= nearest(zones, at)
-        return at - nearest(self._skews[node], at) if node in self._skews else at
+    def time(self, node: str, wall_clock: float, zone: int | None) -> float:
+        """Convert a time that a node has logged to the merged logs' clock. zone: if the line states it."""
+        at = wall_clock
+        if zone is not None:
+            at -= zone
+        elif node in self._zones:
+            at -= nearest(self._zones[node], at)
+        elif self._zones:
+            any_node = next(iter(self._zones))
+            at -= nearest(self._zones[any_node], at)
+        if node in self._skews:
+            at -= nearest(self._skews[node], at)
+        return at
 
 
 class _Selection:
-    """A fault that recurs with each incident is not routine, so only lines outside the windows count."""
+    """Sorts warnings into windows, and learns from the other warnings which messages are routine.
+
+    A fault that recurs with each incident is not routine, so only lines outside the windows count.
+    """
 
     def __init__(self, windows: Sequence[Window]) -> None:
         self._windows = windows
-        self._order = sorted(range(len(windows)), key=lambda index: windows[index].start)
-        self._starts = [windows[index].start for index in self._order]
-        self._latest_ends = list(accumulate((windows[index].end for index in self._order), max))
+        # With these three, bisection finds the windows that a time can be in.
+        self._by_start = sorted(range(len(windows)), key=lambda index: windows[index].start)
+        self._starts = [windows[index].start for index in self._by_start]
+        self._latest_ends = list(accumulate((windows[index].end for index in self._by_start), max))
         self._lines: list[dict[Template, ContextLine]] = [{} for _ in windows]
-        self._periods: dict[Template, set[int]] = {}
+        self._periods: dict[Template, set[int]] = {}  # in which each message was logged outside the windows
         self._occurrences = 0
 
     def add(self, line: ContextLine) -> None:
+        """Add a warning to the windows that contain it, or else count it towards the routine."""
         template = (line.host, line.program, _constant_part(line.message))
-        first, following = bisect_left(self._latest_ends, line.at), bisect_right(self._starts, line.at)
+        first_open = bisect_left(self._latest_ends, line.at)
+        first_later = bisect_right(self._starts, line.at)
         is_outside = True
-        for index in self._order[first:following]:
-            window, lines = self._windows[index], self._lines[index]
+        for index in self._by_start[first_open:first_later]:
+            window = self._windows[index]
             if line.at <= window.end and window.node in ("", line.host):
-                is_outside &= math.isinf(window.start)
-                if template not in lines or line.at < lines[template].at - 1:
-                    lines[template] = line._replace(
-                        message=shortened(line.message), text=shortened(line.text)
-                    )
-                if len(lines) > 2 * window.most:
-                    self._lines[index] = dict(self.rare(index))
-        precedes_window = following < len(self._starts) and self._starts[following] - line.at <= DAY
-        if is_outside and (precedes_window or first < following) and self._occurrences < MAX_OCCURRENCES:
-            periods, period = self._periods.setdefault(template, set()), int(line.at // PERIOD)
-            self._occurrences += period not in periods
-            periods.add(period)
+                self._add_to_window(index, template, line)
+                if not math.isinf(window.start):
+                    is_outside = False
+        is_during_window = first_open < first_later
+        is_day_before = first_later < len(self._starts) and self._starts[first_later] - line.at <= DAY
+        if is_outside and (is_during_window or is_day_before):
+            self._count_period(template, line.at)
 
-    def rare(self, index: int) -> list[tuple[Template, ContextLine]]:
-        start = self._windows[index].start
-        rare = (item for item in self._lines[index].items() if not self._is_routine(item[0], start))
-        return sorted(rare, key=lambda item: item[1].at)[-self._windows[index].most :]
+    def _add_to_window(self, index: int, template: Template, line: ContextLine) -> None:
+        """Keep the line if it is the window's first with this message. A full window is thinned out."""
+        lines = self._lines[index]
+        if template not in lines or line.at < lines[template].at - 1:
+            lines[template] = line._replace(message=shortened(line.message), text=shortened(line.text))
+        if len(lines) > 2 * self._windows[index].most:
+            self._lines[index] = self.rare(index)
+
+    def _count_period(self, template: Template, at: float) -> None:
+        """Note that a message was logged in the ten minutes around this time."""
+        if self._occurrences >= MAX_OCCURRENCES:
+            return
+        periods = self._periods.setdefault(template, set())
+        period = int(at // PERIOD)
+        if period not in periods:
+            periods.add(period)
+            self._occurrences += 1
+
+    def rare(self, index: int) -> dict[Template, ContextLine]:
+        """Return the window's last messages that are not routine, in the order of time."""
+        window, lines = self._windows[index], self._lines[index]
+        templates = [template for template in lines if not self._is_routine(template, window.start)]
+        templates.sort(key=lambda template: lines[template].at)
+        return {template: lines[template] for template in templates[-window.most :]}
 
     def _is_routine(self, template: Template, start: float) -> bool:
+        """Whether a message was logged again and again in the day before a window's start."""
         periods = self._periods.get(template, set())
         if len(periods) < ROUTINE_PERIODS:
             return False
-        if math.isinf(start):
-            return len({period * PERIOD // 3600 for period in periods}) >= ROUTINE_HOURS
-        last = int(start // PERIOD)
-        return len(periods.intersection(range(last - DAY // PERIOD, last + 1))) >= ROUTINE_PERIODS
+        if math.isinf(start):  # the window is the whole log
+            hours = {period * PERIOD // 3600 for period in periods}
+            return len(hours) >= ROUTINE_HOURS
+        last_period = int(start // PERIOD)
+        day_before = range(last_period - DAY // PERIOD, last_period + 1)
+        return len(periods.intersection(day_before)) >= ROUTINE_PERIODS
 
 
 @lru_cache(maxsize=1024)
 def _constant_part(message: str) -> str:
+    """Reduce a message to what all its copies and repetitions have in common."""
     return VARIABLE.sub("", message)[:120]

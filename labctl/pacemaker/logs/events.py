@@ -33,7 +33,7 @@ FENCERS = ("pacemaker-fenced", "stonith-ng", "stonithd")
 
 @dataclass(frozen=True)
 class LoggedEvent:
-    """The copies of a message give equal events."""
+    """Something that a message reports. The copies of a message give equal events."""
 
 
 class Logged(LoggedEvent):
@@ -45,7 +45,7 @@ class Logged(LoggedEvent):
 
 @dataclass(frozen=True)
 class OperationEvent(LoggedEvent):
-    """operation: the agent's action, or "probe"."""
+    """The result of an operation. operation: the agent's action, or "probe"."""
 
     resource: str
     node: str
@@ -54,18 +54,18 @@ class OperationEvent(LoggedEvent):
 
 @dataclass(frozen=True)
 class OperationSucceeded(OperationEvent):
-    """is_promoted: the resource has that role afterwards."""
+    """A successful operation. is_promoted: the resource has that role afterwards."""
 
     is_promoted: bool = False
 
 
 class ProbedInactive(OperationEvent):
-    pass
+    """A probe has found that the resource does not run on the node."""
 
 
 @dataclass(frozen=True)
 class OperationFailed(OperationEvent):
-    """result: in Pacemaker's words.  exit_reason: in the agent's.
+    """A failed operation. result: in Pacemaker's words.  exit_reason: in the agent's.
 
     Some sources repeat old failures, and state their time: as `epoch`, or as the text `local_time`.
     """
@@ -78,6 +78,7 @@ class OperationFailed(OperationEvent):
 
     @property
     def outcome(self) -> str:
+        """The result with the exit reason, as far as they are known."""
         if self.result and self.exit_reason:
             return f"{self.result} ({self.exit_reason})"
         return self.result or self.exit_reason
@@ -89,7 +90,7 @@ class OperationFailed(OperationEvent):
 
 @dataclass(frozen=True)
 class ActionPlanned(LoggedEvent):
-    """instance: a resource, with its number if it is cloned.  reason: the scheduler's."""
+    """An action of the scheduler. instance: a resource, with its number if it is cloned."""
 
     verb: PlanVerb
     instance: str
@@ -105,6 +106,7 @@ class ActionPlanned(LoggedEvent):
 
     @property
     def is_disruptive(self) -> bool:
+        """Whether the action takes the resource, or its promoted role, off its node."""
         return self.verb in ("Stop", "Move", "Recover", "Restart", "Demote") and not self.is_blocked
 
     @property
@@ -115,7 +117,7 @@ class ActionPlanned(LoggedEvent):
 
 @dataclass(frozen=True)
 class TransitionSaved(LoggedEvent):
-    """path: of the scheduler's input; empty if it was not saved."""
+    """The scheduler has calculated a transition. path: of its input; empty if that was not saved."""
 
     number: int
     path: str
@@ -130,14 +132,14 @@ class ControllerIdle(LoggedEvent):
 
 @dataclass(frozen=True)
 class NodeEvent(LoggedEvent):
-    """node: empty for the writer."""
+    """A change of a node's state. node: empty for the writer."""
 
     node: str = ""
 
 
 @dataclass(frozen=True)
 class PeerLost(NodeEvent):
-    """ring: the id of the membership that lacks the node, if it is known."""
+    """A node has left. ring: the id of the membership that lacks it, if that is known."""
 
     ring: str = ""
 
@@ -202,20 +204,21 @@ class CorosyncStopped(LoggedEvent):
 
 @dataclass(frozen=True)
 class CorosyncPaused(LoggedEvent):
-    """It is logged at the end of the pause."""
+    """Corosync was not scheduled. This is logged at the end of the pause."""
 
     seconds: float
 
 
 @dataclass(frozen=True)
 class DaemonFailed(LoggedEvent):
-    """ending: the exit status or signal, in the words of the parent process."""
+    """A daemon has ended. ending: the exit status or signal, in the words of the parent process."""
 
     daemon: str
     ending: str = ""
 
     @property
     def is_respawned(self) -> bool:
+        """Whether pacemakerd starts the daemon again, so that the node can stay in the cluster."""
         return self.daemon not in ("corosync", "pacemaker") and "fatal" not in self.ending.lower()
 
 
@@ -241,7 +244,7 @@ class FencingEvent(LoggedEvent):
 
 @dataclass(frozen=True)
 class FenceDecided(FencingEvent):
-    """reason: the scheduler's."""
+    """The scheduler has decided to fence a node, for this reason."""
 
     reason: str
 
@@ -255,7 +258,7 @@ class FenceImpossible(FencingEvent):
 
 @dataclass(frozen=True)
 class FenceRequested(FencingEvent):
-    """client: the program and its process id, e.g. stonith_admin.4100."""
+    """A request to the fencer. client: the program and its process id, e.g. stonith_admin.4100."""
 
     action: str
     client: str
@@ -280,7 +283,7 @@ class FenceDeviceActed(FencingEvent):
 
 @dataclass(frozen=True)
 class FenceResult(FencingEvent):
-    """client: as in the request.  error: empty after a success."""
+    """The end of a fencing. client: as in the request.  error: empty after a success."""
 
     executor: str
     action: str
@@ -307,7 +310,10 @@ class FenceDeviceAdded(LoggedEvent):
 
 
 def outside_program(client: str) -> str:
-    """The program of a fencer's client; empty for Pacemaker. A fencer forwards requests against its node."""
+    """Name the program that has asked for a fencing; empty if it was Pacemaker itself.
+
+    A fencer is a client, too: it forwards the requests against its own node.
+    """
     program = client.partition(".")[0]
     return "" if program in (*CONTROLLERS, *FENCERS) else program
 

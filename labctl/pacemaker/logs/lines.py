@@ -80,8 +80,9 @@ PDSH = re.compile(r"([\w.-]+): ")
 
 
 class LogLine(NamedTuple):
-    """clock: seconds since 1970 on the writer's wall clock, in the year NO_YEAR unless `has_year`.
+    """The parts of a line.
 
+    clock: seconds since 1970 on the writer's wall clock, in the year NO_YEAR unless `has_year`.
     zone: that clock's seconds east of UTC, if the line says so.  host, program: may be empty.
     """
 
@@ -97,76 +98,104 @@ NO_TIME = LogLine(0, True, None, "", "", "")
 
 
 def find_stamp(text: str) -> re.Match[str] | None:
-    """The time at the start of a line. The group `prefix` precedes it."""
-    for pattern in STAMPS if HAS_TIME.search(text, 0, 300) else ():
+    """Find a valid time at the start of a line. The match's group `prefix` has what precedes it."""
+    if not HAS_TIME.search(text, 0, 300):
+        return None
+    for pattern in STAMPS:
         if stamp := pattern.match(text, 0, 400):
-            day = stamp["day"] if "day" in pattern.groupindex else ""
-            return stamp if not day or _midnight(day, NO_YEAR) is not None else None
+            is_invalid = "day" in pattern.groupindex and _midnight(stamp["day"], NO_YEAR) is None
+            return None if is_invalid else stamp
     return None
 
 
 def parse_line(text: str, *, is_quoted: bool = False) -> LogLine | None:
-    """None without a readable time."""
-    if not (stamp := find_stamp(text)):
+    """Split a line into its parts; None without a readable time.
+
+    is_quoted: the text is the message of another line, so no further line is looked for in it.
+    """
+    stamp = find_stamp(text)
+    if not stamp:
         return None
-    fields, end = stamp.groupdict(""), stamp.end()
-    host, program = "", "kernel" if "kernel" in fields else fields.get("program", "")
-    for pattern in () if program else ORIGINS:
-        if origin := pattern.match(text, end):
-            names, end = origin.groupdict(""), origin.end()
-            host, program = names.get("host", "").replace(" ", ""), names.get("program", "corosync")
-            program = "kernel" if "kernel" in names else program
-            break
-    if not (host or is_quoted) and (quoted := parse_line(text[end:], is_quoted=True)) and quoted.host:
-        return quoted  # a test's or a container's log has added its own time
+    fields = stamp.groupdict("")
+    if "kernel" in fields:  # dmesg
+        host, program, message = "", "kernel", text[stamp.end() :]
+    elif "program" in fields:  # an agent's name precedes its time
+        host, program, message = "", fields["program"], text[stamp.end() :]
+    else:
+        host, program, message = _split_origin(text, stamp.end())
+
+    if not host and not is_quoted:
+        quoted = parse_line(message, is_quoted=True)
+        if quoted and quoted.host:
+            return quoted  # a test's or a container's log has added its own time
     if not host and (pdsh := PDSH.match(fields["prefix"])):
         host = pdsh[1]
-    return _line(fields, host, program, text[end:])
+    return _line(fields, host, program, message)
+
+
+def _split_origin(text: str, start: int) -> tuple[str, str, str]:
+    """Split the text after a line's time into host, program and message. The first two may be empty."""
+    for pattern in ORIGINS:
+        if origin := pattern.match(text, start):
+            names = origin.groupdict("")
+            host = names.get("host", "").replace(" ", "")
+            # Only corosync's own log file has a form without a program.
+            program = "kernel" if "kernel" in names else names.get("program", "corosync")
+            return host, program, text[origin.end() :]
+    return "", "", text[start:]
 
 
 def parse_untimed(text: str, neighbour: LogLine) -> LogLine:
-    """A line that was copied without its time gets that of its neighbour."""
+    """Split a line without a time. Its neighbour supplies the time and a missing host."""
     origin = next(UNTIMED.finditer(text))  # it may be empty
-    program = "kernel" if origin["kernel"] is not None else origin["program"] or ""
-    return neighbour._replace(
-        host=origin["host"] or neighbour.host, program=program, message=text[origin.end() :]
-    )
+    program = origin["program"] or ""
+    if origin["kernel"] is not None:
+        program = "kernel"
+    host = origin["host"] or neighbour.host
+    return neighbour._replace(host=host, program=program, message=text[origin.end() :])
 
 
 def parse_without_stamp(text: str) -> LogLine | None:
-    """What follows a time that is incomplete or has an unknown format."""
+    """Split what follows a time that is incomplete or has an unknown format; None without such a time."""
     stamp = UNREADABLE_STAMP.match(text)
     return stamp and parse_untimed(text[stamp.end() :], NO_TIME)
 
 
 def stated_time(text: str) -> LogLine | None:
-    """The last time in a text, in the format of ctime(3) or in ISO 8601 with a zone."""
-    stamp = next(filter(None, (pattern.match(text) for pattern in STATED_TIMES)), None)
-    return stamp and _line(stamp.groupdict(""), "", "", text)
+    """Read the last time inside a text, in the format of ctime(3) or in ISO 8601 with a zone."""
+    for pattern in STATED_TIMES:
+        if stamp := pattern.match(text):
+            return _line(stamp.groupdict(""), "", "", text)
+    return None
 
 
 def _line(fields: dict[str, str], host: str, program: str, message: str) -> LogLine | None:
+    """Make a LogLine from the named groups of its time; None if the date does not exist."""
     if "epoch" in fields:
         return LogLine(float(fields["epoch"]), True, 0, host, program, message)
-    day, clock = fields["day"], fields["clock"]
+    day = fields["day"]
     midnight = _midnight(day, int(fields.get("year", NO_YEAR)))
     if midnight is None:
         return None
-    seconds = (
-        int(clock[:-6]) * 3600 + int(clock[-5:-3]) * 60 + float(f"{clock[-2:]}.{fields['fraction'][1:]}")
-    )
-    has_year = "year" in fields or " " not in day
-    return LogLine(midnight + seconds, has_year, _zone(fields.get("zone", "")), host, program, message)
+    hours, minutes, seconds = fields["clock"].split(":")
+    decimals = fields["fraction"][1:]  # after a point or a comma
+    time_of_day = int(hours) * 3600 + int(minutes) * 60 + float(f"{seconds}.{decimals}")
+    has_year = "year" in fields or " " not in day  # only the form "Mar 3" lacks it
+    return LogLine(midnight + time_of_day, has_year, _zone(fields.get("zone", "")), host, program, message)
 
 
 @lru_cache(maxsize=1024)
 def _midnight(day: str, year: int) -> int | None:
+    """Convert a date to seconds since 1970; None if it is invalid. year: for a date that has none."""
     try:
-        if " " in day:
-            month, number = day.split()
-            parsed = date(year, MONTHS.get(month.lower().strip(".").lstrip("0"), 0), int(number))
-        else:
-            parsed = date.fromisoformat(f"20{day}" if day.isdigit() else day.replace("/", "-"))
+        if " " in day:  # Mar 3
+            month_name, number = day.split()
+            month = MONTHS.get(month_name.lower().strip(".").lstrip("0"), 0)
+            parsed = date(year, month, int(number))
+        elif day.isdigit():  # 260303
+            parsed = date.fromisoformat(f"20{day}")
+        else:  # 2026-03-03 or 2026/03/03
+            parsed = date.fromisoformat(day.replace("/", "-"))
     except ValueError:
         return None
     return (parsed.toordinal() - EPOCH) * DAY if 1970 < parsed.year < 3000 else None
@@ -174,8 +203,12 @@ def _midnight(day: str, year: int) -> int | None:
 
 @lru_cache(maxsize=64)
 def _zone(text: str) -> int | None:
-    """None for an abbreviation such as CST, which several zones use."""
+    """Convert a zone such as +01:00 to seconds east of UTC; None for an ambiguous name such as CST."""
     if text in ("Z", "UTC", "GMT"):
         return 0
-    parts = re.fullmatch(r"([+-])([01]\d):?([0-5]\d)?", text)
-    return int(f"{parts[1]}1") * (int(parts[2]) * 3600 + int(parts[3] or 0) * 60) if parts else None
+    offset = re.fullmatch(r"([+-])([01]\d):?([0-5]\d)?", text)
+    if not offset:
+        return None
+    sign, hours, minutes = offset.groups("0")
+    seconds = int(hours) * 3600 + int(minutes) * 60
+    return -seconds if sign == "-" else seconds

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import tzinfo
+from itertools import chain
 from operator import attrgetter
 
 from labctl.base.host_names import matching_name
-from labctl.pacemaker.logs.clocks import SKEW_SECONDS, InputTime, correct_skews, repeated_hour, settle_zones
+from labctl.pacemaker.logs.clocks import SKEW_SECONDS, correct_skews
 from labctl.pacemaker.logs.events import (
     FenceDecided,
     LoggedEvent,
@@ -20,14 +21,17 @@ from labctl.pacemaker.logs.events import (
 )
 from labctl.pacemaker.logs.records import MAX_RECORDS, MAX_SYMPTOMS, LogRecord, ParsedLog
 from labctl.pacemaker.logs.warning_store import MAX_BYTES
+from labctl.pacemaker.logs.zones import HOUR, InputTime, find_summer_time_end, settle_zones
 
 _TIME = attrgetter("at")
+MOST_RECENT = 8  # occurrences of an event that a record can be a copy of
 
 
 @dataclass(frozen=True)
 class MergedLogs:
-    """reference: the node whose clock the times follow.  skews: seconds by which a clock was ahead of it.
+    """The records of all logs in the order of time, and what is known about their clocks.
 
+    reference: the node whose clock the times follow.  skews: seconds by which a clock was ahead of it.
     is_cut: older records were dropped.  spans: for each node, the times of its first and last record.
     names: the node of each logged host name.  files: with the counts of their lines.
     summer_time_end: without a zone, later times are still given in summer time; 0 if the logs show no end.
@@ -53,45 +57,67 @@ def merge_logs(
     input_time: InputTime = lambda _host, _path: None,
     written: float | None = None,
 ) -> MergedLogs:
-    """nodes: the cluster's names, as far as they are known.  written: a time in the CIB, for the year."""
-    files = _newest(logs)
-    timed = [log for log in files if log.records and log.records[-1].at]
-    times = [log.records[-1].at for log in timed if not log.undated]
-    times = times or ([written] if written else [])
-    times = times or [log.records[-1].at for log in timed if log.is_dated]
-    for log in files:
-        if times and log.undated and not log.is_dated:
-            log.move_near(max(times))
-    everything = [record for log in files for record in log.records]
-    names = _node_names(everything, nodes)
-    hosts: dict[str, list[LogRecord]] = {}
-    for record in everything:
-        record.host = names[record.host]
-        if isinstance(record.event, OperationEvent) and not record.event.node:  # up to Pacemaker 1.1.11
-            record.event = replace(record.event, node=record.host)
-        hosts.setdefault(record.host, []).append(record)
-    hour = repeated_hour(hosts)
-    has_zone = settle_zones(hosts, zones, input_time)
+    """Put the records of all logs on one clock, under their nodes' names, and without copies.
+
+    nodes: the cluster's names, as far as they are known.  written: a time in the CIB, for the year.
+    """
+    files = _within_limits(logs)
+    _settle_years(files, written)
+    names = _node_names(_all_records(files), nodes)
+    hosts = _records_by_node(files, names)
+    summer_end = find_summer_time_end(hosts)
+    has_zone = settle_zones(hosts, zones, input_time, summer_end)
     hosts = {host: _without_copies(records) for host, records in hosts.items()}
     reference, skews = correct_skews(hosts)
-    merged = sorted((record for records in hosts.values() for record in records), key=_TIME)
+    merged = sorted(chain.from_iterable(hosts.values()), key=_TIME)
     for position, record in enumerate(merged):
         record.position = position
     return MergedLogs(
         merged,
         reference,
         skews,
-        {host: (records[0].at, records[-1].at) for host, records in hosts.items() if host},
+        spans={host: (records[0].at, records[-1].at) for host, records in hosts.items() if host},
         has_year=all(log.is_dated or not log.undated for log in files),
         has_zone=has_zone,
         is_cut=any(log.is_cut or log.warnings.is_cut for log in files),
         names=names,
         files=files,
-        summer_time_end=hour + 3600 if hour and not has_zone else 0,
+        summer_time_end=summer_end.hour + HOUR if summer_end.hour and not has_zone else 0,
     )
 
 
-def _newest(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
+def _all_records(files: Iterable[ParsedLog]) -> list[LogRecord]:
+    return [record for log in files for record in log.records]
+
+
+def _settle_years(files: Sequence[ParsedLog], written: float | None) -> None:
+    """Give the logs whose year is uncertain that of other logs, or of the CIB's time `written`."""
+    timed = [log for log in files if log.records and log.records[-1].at]
+    known_times = [log.records[-1].at for log in timed if not log.undated]
+    if not known_times and written:
+        known_times = [written]
+    if not known_times:  # the last resort: logs whose last line fits their file's date
+        known_times = [log.records[-1].at for log in timed if log.is_dated]
+    if not known_times:
+        return
+    for log in files:
+        if log.undated and not log.is_dated:
+            log.move_near(max(known_times))
+
+
+def _records_by_node(files: Sequence[ParsedLog], names: Mapping[str, str]) -> dict[str, list[LogRecord]]:
+    """Replace each record's host name by its node's name, and group the records by that."""
+    hosts: dict[str, list[LogRecord]] = {}
+    for record in _all_records(files):
+        record.host = names[record.host]
+        if isinstance(record.event, OperationEvent) and not record.event.node:  # up to Pacemaker 1.1.11
+            record.event = replace(record.event, node=record.host)
+        hosts.setdefault(record.host, []).append(record)
+    return hosts
+
+
+def _within_limits(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
+    """Collect the logs one by one, and drop their oldest content whenever the total exceeds a limit."""
     files: list[ParsedLog] = []
     for new in logs:
         files.append(new)
@@ -99,20 +125,24 @@ def _newest(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
             largest = max((log.warnings for log in files), key=attrgetter("size"))
             largest.shrink(largest.size // 2)
         if sum(len(log.records) for log in files) > MAX_RECORDS + MAX_SYMPTOMS:
-            records = sorted((record for log in files for record in log.records), key=_TIME)
-            kept = {
-                *[record for record in records if isinstance(record.event, Symptom)][-MAX_SYMPTOMS:],
-                *[record for record in records if not isinstance(record.event, Symptom)][-MAX_RECORDS:],
-            }
-            for log in files:
-                log.records = [record for record in log.records if record in kept]
-                log.undated = [record for record in log.undated if record in kept]
+            _drop_oldest_records(files)
             new.is_cut = True
     return files
 
 
+def _drop_oldest_records(files: Sequence[ParsedLog]) -> None:
+    """Keep only the newest symptoms and the newest other records of all files together."""
+    records = sorted(_all_records(files), key=_TIME)
+    symptoms = [record for record in records if isinstance(record.event, Symptom)]
+    others = [record for record in records if not isinstance(record.event, Symptom)]
+    kept = {*symptoms[-MAX_SYMPTOMS:], *others[-MAX_RECORDS:]}
+    for log in files:
+        log.records = [record for record in log.records if record in kept]
+        log.undated = [record for record in log.undated if record in kept]
+
+
 def _node_names(records: Sequence[LogRecord], nodes: Sequence[str]) -> dict[str, str]:
-    """The cluster's name for each host, which can be altogether different."""
+    """Map each logged host name to the cluster's name for that node, which can be altogether different."""
     mentioned = set(nodes)
     operated: dict[str, set[str]] = {record.host: set() for record in records}
     for record in records:
@@ -133,19 +163,34 @@ def _node_names(records: Sequence[LogRecord], nodes: Sequence[str]) -> dict[str,
 
 
 def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
-    """Syslog, the journal and Pacemaker's own file repeat each other. The most exact copy is kept."""
-    kept: list[LogRecord] = []
-    recent: dict[LoggedEvent, list[tuple[int, set[str]]]] = {}  # the position, and the files that have it
+    """Keep one record for each event of a host that several of its files have, sorted by time.
+
+    Syslog, the journal and Pacemaker's own file repeat each other. The copy with the most exact time is kept.
+    """
+    occurrences: list[_Occurrence] = []
+    by_event: dict[LoggedEvent, list[_Occurrence]] = {}
     for record in sorted(records, key=_TIME):
-        earlier = recent.setdefault(record.event, [])
-        earlier[:] = [copy for copy in earlier[-8:] if record.at - kept[copy[0]].at <= SKEW_SECONDS]
-        for position, files in earlier:
-            if record.file not in files:
-                files.add(record.file)
-                if record.at % 1 and not kept[position].at % 1:
-                    kept[position] = record
+        earlier = by_event.setdefault(record.event, [])
+        for occurrence in earlier[-MOST_RECENT:]:
+            if record.at - occurrence.record.at <= SKEW_SECONDS and record.file not in occurrence.files:
+                occurrence.add_copy(record)
                 break
         else:
-            earlier.append((len(kept), {record.file}))
-            kept.append(record)
-    return sorted(kept, key=_TIME)
+            occurrence = _Occurrence(record, (record.file,))
+            earlier.append(occurrence)
+            occurrences.append(occurrence)
+    return sorted((occurrence.record for occurrence in occurrences), key=_TIME)
+
+
+@dataclass(slots=True)
+class _Occurrence:
+    """One occurrence of an event: its best record, and the files that have it."""
+
+    record: LogRecord
+    files: tuple[str, ...]
+
+    def add_copy(self, copy: LogRecord) -> None:
+        """Note the copy's file, and prefer the copy if only it has fractions of a second."""
+        self.files += (copy.file,)
+        if copy.at % 1 and not self.record.at % 1:
+            self.record = copy

@@ -42,93 +42,106 @@ COMPONENTS: dict[SymptomCode, str] = {
     "fence-agent-error": r"(?P<subject>fence_\w+)",
     "system-error": r"kernel|corosync-q|multipath|iscsi|tgtd|tcmu|c?lvm|cmirrord|drbd|crm-|mount|booth|pcsd"
     r"|heartbeat|stonith|fenced|qdiskd|rgmanager|clurgmgrd|openais|gfs_|ocfs2|o2cb|pmxcfs|pve-ha-",
-    "other-error": "",
 }
 NAMED_BY_PROGRAM = ("fence-agent-error", "process-crashed", "system-error", "other-error")
 
 
 def event_of(program: str, message: str) -> LoggedEvent | None:
-    """None for a message that says nothing of interest. program: empty if it is not known."""
-    words = _words(message)
+    """Turn a message into its event; None if it says nothing of interest. program: empty if unknown."""
+    words = _without_prefix(message)
+    # A resource agent logs as AGENT(INSTANCE).
     name, _, instance = program.rpartition("/")[2].removesuffix(")").partition("(")
-    if not instance:
-        words = words.partition(" | ")[0].rstrip()  # Pacemaker's details for its own log file
-    if not instance and not name.startswith("fence_"):
+    if instance:
+        event = _first_match(_forms(AGENT), words)
+        if isinstance(event, Symptom):
+            return replace(event, resource=instance.partition(":")[0])
+        return event
+
+    words = words.partition(" | ")[0].rstrip()  # Pacemaker's details for its own log file
+    if not name.startswith("fence_"):  # the forms of fence agents include their severity
         words = _compiled(OLD_SEVERITY).sub("", words)
-    event = _first_match(_forms(AGENT if instance else name), words)
-    if isinstance(event, Symptom) and instance:
-        return replace(event, resource=instance.partition(":")[0])
+    event = _first_match(_forms(name), words)
     if isinstance(event, Symptom) and not event.subject and event.code in NAMED_BY_PROGRAM:
         return replace(event, subject=name)
     return event
 
 
 def is_pacemaker(program: str) -> bool:
+    """Whether a program is one of Pacemaker's daemons, under its current or a former name."""
     return OTHER_NAMES.get(program, program).startswith("pacemaker")
 
 
 def notice_of(program: str, message: str, *, by_words: bool = False) -> Symptom | None:
-    """For a message of an excerpt that gives no event. by_words: any word of failure is enough."""
+    """Recognize a side remark on a fault, in a message that gives no event.
+
+    by_words: any word of failure is enough.
+    """
     words = _quotation(program, message)
-    is_notice = (
-        names_failure(words) and not event_of(program, message)
-        if by_words
-        else _compiled(NOTICE).match(words)
-    )
+    if by_words:
+        is_notice = names_failure(words) and not event_of(program, message)
+    else:
+        is_notice = bool(_compiled(NOTICE).match(words))
     return Symptom("cluster-notice", words, program) if is_notice else None
 
 
 def unknown_error(program: str, message: str) -> Symptom:
-    """A warning or an error that has no known form, by the kind of its program."""
-    name, words = program.rpartition("/")[2], _quotation(program, message)
+    """Make a symptom of a warning or an error that has no known form. Its program decides the code."""
+    name = program.rpartition("/")[2]
+    words = _quotation(program, message)
     text = f"{OTHER_NAMES.get(name, name)}: {words}"
-    code, match = next(
-        (code, match) for code, pattern in COMPONENTS.items() if (match := _compiled(pattern).match(text))
-    )
-    return Symptom(code, words, name if code in NAMED_BY_PROGRAM else match.groupdict().get("subject", ""))
+    for code, pattern in COMPONENTS.items():
+        if match := _compiled(pattern).match(text):
+            subject = name if code in NAMED_BY_PROGRAM else match.groupdict().get("subject", "")
+            return Symptom(code, words, subject)
+    return Symptom("other-error", words, name)
 
 
 def _quotation(program: str, message: str) -> str:
-    """Without its prefixes, unless one of them names a secret: the value would no longer be masked."""
-    whole, words = f"{program}: {message.strip()}", _compiled(OLD_SEVERITY).sub("", _words(message))
-    return whole if _compiled(MASKED_NAME).search(whole.removesuffix(words)) else words
+    """Return the part of a message that the answer quotes: its words without the prefixes.
+
+    If a prefix names a secret, as in "password: x", it stays, or the value would no longer be masked.
+    """
+    whole = f"{program}: {message.strip()}"
+    words = _compiled(OLD_SEVERITY).sub("", _without_prefix(message))
+    prefixes = whole.removesuffix(words)
+    return whole if _compiled(MASKED_NAME).search(prefixes) else words
 
 
-def _words(message: str) -> str:
+def _without_prefix(message: str) -> str:
+    """Remove what precedes a message's own words, and undo rsyslog's note of repeats and its escaped tabs."""
     if repeated := _compiled(REPEATED).match(message):
         message = repeated[1]
     return _compiled(PREFIX).sub("", message, 1).replace("#011", "\t").rstrip()
 
 
-def markers(*, inner: bool) -> list[str]:
-    forms = (form for table in (CLUSTER_FORMS, SYMPTOM_FORMS) for forms in table.values() for form in forms)
-    return sorted({marker for form in forms if form.is_inner == inner for marker in form.markers})
-
-
 def _first_match(forms: Iterable[MessageForm], words: str) -> LoggedEvent | None:
-    for texts, pattern, event, is_inner in forms:
-        is_marked = any(map(words.__contains__, texts)) if is_inner else words.startswith(texts)
+    """Return the event of the first form that the words match. Its markers are tested first, for speed."""
+    for markers, pattern, make_event, is_inner in forms:
+        is_marked = any(map(words.__contains__, markers)) if is_inner else words.startswith(markers)
         if is_marked and (match := _compiled(pattern).match(words)):
-            return event(match)
+            return make_event(match)
     return None
 
 
 @lru_cache(maxsize=256)
 def _forms(program: str) -> list[MessageForm]:
-    """The forms of agents are too general for a line without a program."""
-    if program:
-        names = [
-            FENCE_AGENT if program.startswith("fence_") else OTHER_NAMES.get(program, program),
-            ANY_PROGRAM,
-        ]
+    """List the forms that a program's messages can have."""
+    if program.startswith("fence_"):
+        writers = [FENCE_AGENT, ANY_PROGRAM]
+    elif program:
+        writers = [OTHER_NAMES.get(program, program), ANY_PROGRAM]
     else:
-        names = ["sbd", *(name for name in CLUSTER_FORMS | SYMPTOM_FORMS if name not in (AGENT, FENCE_AGENT))]
-    return [
-        form for table in (CLUSTER_FORMS, SYMPTOM_FORMS) for name in names for form in table.get(name, ())
-    ]
+        # It may be any program. The forms of agents are too general to be tried.
+        others = [name for name in CLUSTER_FORMS | SYMPTOM_FORMS if name not in (AGENT, FENCE_AGENT)]
+        writers = ["sbd", *others]
+    forms: list[MessageForm] = []
+    for table in (CLUSTER_FORMS, SYMPTOM_FORMS):
+        for writer in writers:
+            forms += table.get(writer, ())
+    return forms
 
 
 @cache
 def _compiled(pattern: str) -> re.Pattern[str]:
-    """On first use: `status` needs few of the patterns, and must start fast."""
+    """Compile a pattern on first use: `status` needs few of them, and must start fast."""
     return re.compile(pattern)

@@ -35,13 +35,14 @@ HOST_BYTES, STAMP_BYTES = 40, 36
 MAX_SHAPE_BYTES = 16 << 20
 TO_SHAPE = bytes.maketrans(b"123456789abcdef", b"0" * 15)
 MAX_BURSTS = 10_000
-# The verdicts on a shape. That on another warning is positive: the length of its time and host.
+NUL = 0  # the byte that a crash leaves in a log
+# The verdicts on a shape. A warning that is not wanted has a positive one: the length of its time and host.
 SKIPPED, WANTED, UNSTAMPED = 0, -1, -2
 REMARK = re.compile(r"-- |--$|░")  # of journalctl and grep
 
 
 class ScannedLine(NamedTuple):
-    """parsed: None if the line has a time that cannot be read.
+    """A selected line. parsed: None if it has a time that cannot be read.
 
     A line without a time or a host has those of its predecessor; the time is 0 if the log has none.
     """
@@ -53,11 +54,12 @@ class ScannedLine(NamedTuple):
 
 
 def shape_of(text: str) -> str:
+    """Replace every hexadecimal digit of a text by 0."""
     return text.encode().translate(TO_SHAPE).decode()
 
 
 class LogScan:
-    """The lines that are wanted, those without a time, and those at both ends.
+    """Iterates over the lines that are wanted, those without a time, and those at both ends of a log.
 
     is_wanted: must give the same answer for all lines of a shape.  lines: how many have been read.
     keywords: must admit all lines that are wanted or warn.  warnings: those of all lines, wanted or not.
@@ -66,111 +68,177 @@ class LogScan:
     def __init__(self, log: BinaryIO, is_wanted: Callable[[str], bool], keywords: KeywordFilter) -> None:
         self._log, self._is_wanted, self._keywords = log, is_wanted, keywords
         self._stamped: set[bytes] = set()  # beginnings of shapes that have a time
-        self._shapes: dict[bytes, int] = {}
+        self._verdict_of_shape: dict[bytes, int] = {}
         self._shape_bytes = 0
         self._bursts: set[tuple[bytes, bytes]] = set()
-        self._host = ""
+        self._host = ""  # of the latest line that names one
         self.lines = 0
         self.warnings = WarningStore()
 
     def __iter__(self) -> Iterator[ScannedLine]:
+        """Parse the selected lines, and store the warnings among them."""
         lines = ((number, text, parse_line(text)) for number, text in self._selected())
+        # The first lines have no predecessor, so they borrow the first time and host that follow.
         head = list(islice(lines, EDGE_LINES))
-        previous = next((line for _, _, line in head if line), NO_TIME)
-        self._host = next((line.host for _, _, line in head if line and line.host), "")
-        for number, text, timed in chain(head, lines):
-            if timed:
-                self._host = timed.host or self._host
-                previous = line = timed if timed.host else timed._replace(host=self._host)
-            elif not text.strip() or REMARK.match(text):
-                continue
-            else:
-                line = parse_untimed(text, previous._replace(host=self._host))
-                if not line.program and UNREADABLE_STAMP.match(text.partition(": ")[0]):
-                    if not previous.clock and is_warning(text):  # a neighbour's time might be days off
-                        self.warnings.add(number, text, line.host, line)
-                    yield ScannedLine(number, text, None, False)
-                    continue
-            if is_warning(line.message, by_words=bool(timed or line.program)):
-                self.warnings.add(number, text, line.host, line)
-            yield ScannedLine(number, text, line, bool(timed))
+        timed_head = [line for _, _, line in head if line]
+        previous = timed_head[0] if timed_head else NO_TIME
+        self._host = next((line.host for line in timed_head if line.host), "")
+
+        for number, text, line in chain(head, lines):
+            if line:
+                previous = self._with_host(line)
+                if is_warning(line.message):
+                    self.warnings.add(number, text, previous.host, previous)
+                yield ScannedLine(number, text, previous, True)
+            elif _has_content(text):
+                yield ScannedLine(number, text, self._read_untimed(number, text, previous), False)
         self.warnings.flush()
 
+    def _with_host(self, line: LogLine) -> LogLine:
+        """Remember the line's host, or give the line the latest one if it names none."""
+        if not line.host:
+            return line._replace(host=self._host)
+        self._host = line.host
+        return line
+
+    def _read_untimed(self, number: int, text: str, previous: LogLine) -> LogLine | None:
+        """Parse a line without a readable time, and store it if it warns. None if its time is garbled."""
+        line = parse_untimed(text, previous._replace(host=self._host))
+        has_unreadable_time = not line.program and UNREADABLE_STAMP.match(text.partition(": ")[0])
+        if has_unreadable_time:
+            if not previous.clock and is_warning(text):  # a neighbour's time might be days off
+                self.warnings.add(number, text, line.host, line)
+            return None
+        if is_warning(line.message, by_words=bool(line.program)):
+            self.warnings.add(number, text, line.host, line)
+        return line
+
     def _selected(self) -> Iterator[tuple[int, str]]:
+        """Yield the number and unwrapped text of each selected line, and store the other lines' warnings."""
         for block, is_last in self._blocks():
             cancellation().check()
-            # Twice as fast as split().
-            lines, shapes = io.BytesIO(block).readlines(), io.BytesIO(block.translate(TO_SHAPE)).readlines()
+            lines = _split_lines(block)
+            shapes = _split_lines(block.translate(TO_SHAPE))
             verdicts = self._verdicts(lines, shapes)
-            chosen = list(compress(count(), verdicts))
-            unstamped = [index for index in chosen if verdicts[index] == UNSTAMPED]
-            indexes = {index for index in chosen if verdicts[index] in (WANTED, UNSTAMPED)}
-            indexes.update(index - 1 for index in unstamped if index)
-            indexes.update(range(min(len(lines), EDGE_LINES - self.lines)))
-            if is_last:
-                indexes.update(range(len(lines))[-EDGE_LINES:])
-            texts = {index: _text(lines[index]) for index in sorted(indexes)}
+            not_skipped = list(compress(count(), verdicts))  # their indexes
+            unstamped = [index for index in not_skipped if verdicts[index] == UNSTAMPED]
+
+            selected = {index for index in not_skipped if verdicts[index] == WANTED}
+            selected.update(unstamped)
+            selected.update(index - 1 for index in unstamped if index)  # they may be wrapped
+            selected.update(self._edge_indexes(len(lines), is_last=is_last))
+            texts = {index: _text(lines[index]) for index in sorted(selected)}
             for index, text in unwrapped(texts, unstamped).items():
                 yield self.lines + index + 1, text
+
             if len(self._bursts) > MAX_BURSTS:
                 self._bursts.clear()
-            for index in chosen:
-                # Of the warnings with the same shape, time and host, the first is enough.
-                burst = shapes[index][:MAX_LINE_BYTES], lines[index][: verdicts[index]]
-                if index not in indexes and burst not in self._bursts:
-                    self._bursts.add(burst)
-                    self.warnings.add(self.lines + index + 1, _text(lines[index]), self._host)
+            for index in not_skipped:
+                if index not in selected:
+                    self._store_warning(index, lines[index], shapes[index], verdicts[index])
             self.lines += len(lines)
 
+    def _edge_indexes(self, block_lines: int, *, is_last: bool) -> list[int]:
+        """List the indexes of the block's lines that are among the first or last of the log."""
+        indexes = list(range(min(block_lines, EDGE_LINES - self.lines)))
+        if is_last:
+            indexes += range(block_lines)[-EDGE_LINES:]
+        return indexes
+
+    def _store_warning(self, index: int, line: bytes, shape: bytes, origin_length: int) -> None:
+        """Store a warning of the block, unless one with the same shape, time and host has been stored."""
+        burst = shape[:MAX_LINE_BYTES], line[:origin_length]
+        if burst not in self._bursts:
+            self._bursts.add(burst)
+            self.warnings.add(self.lines + index + 1, _text(line), self._host)
+
     def _verdicts(self, lines: list[bytes], shapes: list[bytes]) -> list[int]:
+        """Look up the verdict on each line by its shape. With map(), no Python code runs for known shapes."""
         try:
-            return list(map(self._shapes.__getitem__, shapes))
+            return list(map(self._verdict_of_shape.__getitem__, shapes))
         except KeyError:
-            pass
+            self._examine_new_shapes(lines, shapes)
+            return list(map(self._verdict_of_shape.__getitem__, shapes))
+
+    def _examine_new_shapes(self, lines: list[bytes], shapes: list[bytes]) -> None:
+        """Add a verdict for each shape that has none yet, from its first line."""
         if self._shape_bytes > MAX_SHAPE_BYTES:
-            self._shapes, self._stamped, self._shape_bytes = {}, set(), 0
-        known, admits = self._shapes, self._keywords.admits
-        # Lazily, so that the second line of a new shape is known.
-        for index in compress(count(), map(not_, map(known.__contains__, shapes))):
+            self._verdict_of_shape.clear()
+            self._stamped.clear()
+            self._shape_bytes = 0
+        known, has_keyword = self._verdict_of_shape, self._keywords.admits
+        is_new = map(not_, map(known.__contains__, shapes))  # lazily, so that a shape is new only once
+        for index in compress(count(), is_new):
             shape, line = shapes[index], lines[index]
-            is_plain = shape[:STAMP_BYTES] in self._stamped and not admits(line) and 0 not in line
-            known[shape] = SKIPPED if is_plain else self._verdict(_text(line), shape)
-            self._shape_bytes += len(shape) + 100
-        return list(map(known.__getitem__, shapes))
+            has_usual_time = shape[:STAMP_BYTES] in self._stamped and NUL not in line
+            if has_usual_time and not has_keyword(line):
+                known[shape] = SKIPPED
+            else:
+                known[shape] = self._verdict(_text(line), shape)
+            self._shape_bytes += len(shape) + 100  # with Python's overhead
 
     def _verdict(self, text: str, shape: bytes) -> int:
-        if stamp := find_stamp(text):
-            if stamp.end() < STAMP_BYTES and 0 not in shape:
-                self._stamped.add(shape[:STAMP_BYTES])
-            if self._is_wanted(text):
-                return WANTED
-            return stamp.end() + HOST_BYTES if may_warn(text) else SKIPPED
-        return UNSTAMPED if text.strip() and not REMARK.match(text) else SKIPPED
+        """Decide from one line what to do with all lines of its shape."""
+        stamp = find_stamp(text)
+        if not stamp:
+            return UNSTAMPED if _has_content(text) else SKIPPED
+        if stamp.end() < STAMP_BYTES and NUL not in shape:
+            self._stamped.add(shape[:STAMP_BYTES])
+        if self._is_wanted(text):
+            return WANTED
+        if may_warn(text):
+            return stamp.end() + HOST_BYTES
+        return SKIPPED
 
     def _blocks(self) -> Iterator[tuple[bytes, bool]]:
-        """Whole lines, and whether they are the last."""
+        """Yield the log as blocks of plain text, each with whether it is the last.
+
+        A block's last entry is held back, because it may be wrapped and continue in the next block.
+        """
         block = self._log.read(BLOCK_BYTES)
         while more := self._log.read(BLOCK_BYTES):
-            # A line end, an escape sequence or a character may continue in the next block.
-            end = block.rfind(b"\n") + 1 or block.rstrip(b"\r").rfind(b"\r") + 1
+            # An escape sequence or a character may be cut, so only whole lines are converted.
+            end = _end_of_whole_lines(block)
             text = plain_text(block[:end])
-            if start := _start_of_last_entry(text):
-                yield text[:start], False
-            rest = text[start:] if b"\n" in block else text[start:].replace(b"\n", b"\r")
-            block = rest + block[end : end + MAX_LINE_BYTES] + more
+            last_entry = _start_of_last_entry(text)
+            if last_entry:
+                yield text[:last_entry], False
+            held_back = text[last_entry:]
+            if b"\n" not in block:  # the log's lines end with CR, and one block must not mix both ends
+                held_back = held_back.replace(b"\n", b"\r")
+            block = held_back + block[end : end + MAX_LINE_BYTES] + more
         if block:
             yield plain_text(block), True
 
 
+def _has_content(text: str) -> bool:
+    """Whether a line is neither blank nor a remark of journalctl or grep."""
+    return bool(text.strip()) and not REMARK.match(text)
+
+
+def _split_lines(block: bytes) -> list[bytes]:
+    """Split a block into lines with their ends. This is twice as fast as split()."""
+    return io.BytesIO(block).readlines()
+
+
+def _end_of_whole_lines(block: bytes) -> int:
+    """Find the position after the block's last line end. A final CR may be half of a CRLF."""
+    if b"\n" in block:
+        return block.rfind(b"\n") + 1
+    return block.rstrip(b"\r").rfind(b"\r") + 1
+
+
 def _start_of_last_entry(text: bytes) -> int:
-    start = len(text)
+    """Find where the last line with a time begins. Returns the text's length if none is near its end."""
+    end = len(text)
     for _ in range(MAX_PIECES):
-        start, end = text.rfind(b"\n", 0, max(start - 1, 0)) + 1, start
+        start = text.rfind(b"\n", 0, max(end - 1, 0)) + 1
         if find_stamp(_text(text[start:end])):
             return start
+        end = start
     return len(text)
 
 
 def _text(line: bytes) -> str:
-    """A crash leaves zeros in a log."""
+    """Decode a line. If a crash has left zeros in it, only the text after them is kept."""
     return line.rstrip(b"\0\n").rpartition(b"\0")[2][:MAX_LINE_BYTES].decode(errors="replace")

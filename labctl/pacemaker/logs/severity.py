@@ -67,37 +67,47 @@ ERROR_OUTPUT = re.compile(r"(?:stderr:?|error output|_\d+:\d+) \[ *[^\s\]]|:stde
 
 @lru_cache(maxsize=1024)
 def is_warning(message: str, *, by_words: bool = True) -> bool:
-    """by_words: if the message states no severity, its words decide. Otherwise it may be a person's text."""
+    """Whether a message is a warning or an error.
+
+    by_words: if it states no severity, a word such as "failed" is enough. Turn it off for a person's text.
+    """
     lower = message.lower()
-    if stated := STATED.search(message, 0, STATED_WITHIN):
-        if stated["high"] or ERROR_OUTPUT.search(message):
-            return True
-        # PostgreSQL logs many errors as LOG, and agents pass on their commands' errors as INFO.
-        return stated["low"] in ("LOG", "INFO", "notice") and _is_plain_failure(lower[stated.end() :])
-    return bool(WORD.search(lower)) if by_words else _is_plain_failure(lower)
+    stated = STATED.search(message, 0, STATED_WITHIN)
+    if not stated:
+        return bool(WORD.search(lower)) if by_words else _is_plain_failure(lower)
+    if stated["high"] or ERROR_OUTPUT.search(message):
+        return True
+    # PostgreSQL logs many errors as LOG, and agents pass on their commands' errors as INFO.
+    return stated["low"] in ("LOG", "INFO", "notice") and _is_plain_failure(lower[stated.end() :])
 
 
 def _is_plain_failure(lower: str) -> bool:
+    """Whether a message in lower case begins with a failure, or has a colon and names a cause."""
     return bool(PLAIN_FAILURE.match(lower) or (": " in lower[1:] and CAUSE.search(lower)))
 
 
 @lru_cache(maxsize=1024)
 def weight(warning: str) -> int:
-    """How well a warning or an error would explain a fault; 0 if not at all."""
-    lower = warning.lower()
-    if EMPTY.search(lower):
+    """Rate how well a warning or an error would explain a fault; 0 if not at all."""
+    if EMPTY.search(warning.lower()):
         return 0
-    has_failed = names_failure(lower)
     stated = STATED.search(warning, 0, STATED_WITHIN)
-    is_error = stated["high"] and not stated["high"].lower().startswith("warn") if stated else has_failed
-    return (ERROR if is_error else FAILURE if has_failed else WARNING) + CAUSE_BONUS * names_cause(lower)
+    if not stated:
+        severity = ERROR if names_failure(warning) else WARNING
+    elif stated["high"] and not stated["high"].lower().startswith("warn"):
+        severity = ERROR
+    else:
+        severity = FAILURE if names_failure(warning) else WARNING
+    return severity + CAUSE_BONUS if names_cause(warning) else severity
 
 
 def names_failure(words: str) -> bool:
+    """Whether a text has a word that says that something has failed, such as "cannot"."""
     return any(word[0].startswith(FAILURE_WORDS) for word in WORD.finditer(words.lower()))
 
 
 def names_cause(words: str) -> bool:
+    """Whether a text says why something has failed, as "Permission denied" does."""
     return bool(CAUSE.search(words.lower()))
 
 
@@ -107,7 +117,7 @@ def _keywords() -> KeywordFilter:
 
 
 def may_warn(text: str) -> bool:
-    """For a whole line, whatever its numbers are."""
+    """Whether a whole line would be a warning with any numbers: "0 errors" has the shape of "1 errors"."""
     if not _keywords().admits(text.encode()):
         return False
     line = parse_line(text)

@@ -21,14 +21,16 @@ from labctl.pacemaker.logs.events import (
     Symptom,
     UnfencingFailed,
 )
-from labctl.pacemaker.logs.forms import OPERATION
+from labctl.pacemaker.logs.forms import OPERATION, operation_name
 from labctl.pacemaker.logs.lines import MAX_LINE_BYTES, LogLine, stated_time
+from labctl.pacemaker.logs.pasted import USUAL_WIDTHS
 
 # The prefixes of mail, `cat -n`, `grep -n` and pdsh, and the bullet.
 LEAD = re.compile(
     r"[\s>]*(?:(?=[\d:]*:\d\d\b)|\d+\t|(?:[\w./-]+:)?\d+:|(?![A-Z][A-Za-z]*:)[\w.-]+:(?: |$))?"
     r"\s*(?P<bullet>[*•] )?"
 )
+LAST_CHANGE = re.compile(r"(?<=\d{4})\s+Last change:.*")  # up to Pacemaker 1.1.15, it follows "Last updated"
 HEADER = re.compile(r"Last (?:updated|change): |Current DC: |Status of pacemakerd: |\S+ migration-threshold=")
 FAILURE = re.compile(
     r"\S+_\d+ (?:on(?: |$)|\(node=)|\S+ (?:\S+-interval )?\w+ on \S+(?: returned| could|$)"
@@ -68,7 +70,7 @@ CLONE = re.compile(r"(?:Clone|Master/Slave) Set: \S+ \[(?P<resource>\S+)\]")
 
 
 class StatusEntry(NamedTuple):
-    """numbers: of its lines.  time: None if the text has none."""
+    """An event of a status, with its text. numbers: of its lines.  time: None if the text has none."""
 
     event: LoggedEvent
     numbers: list[int]
@@ -78,105 +80,146 @@ class StatusEntry(NamedTuple):
 
 @dataclass
 class _Item:
+    """One entry of a status, which can have several lines."""
+
     numbers: list[int]
     text: str
 
 
 def status_entries(lines: Iterable[tuple[int, str]]) -> Iterator[StatusEntry]:
-    """lines: numbered; others than those of a status are ignored. Healthy items give the event Logged."""
-    # Up to Pacemaker 1.1.15, both times are in one line.
-    items = _items((number, re.sub(r"(?<=\d{4})\s+Last change:.*", "", line)) for number, line in lines)
-    updates = (stated_time(item.text) for item in items if item.text.startswith("Last updated"))
-    failures = filter(None, (stated_time(item.text) for item in items if FAILURE.match(item.text)))
-    now = next(updates, None) or max(failures, key=lambda time: time.clock, default=None)
-    before = node = ""
+    """Read the events of a status from numbered lines, and ignore other text.
+
+    Healthy items give the event Logged.
+    """
+    items = _items({number: LAST_CHANGE.sub("", line) for number, line in lines})
+    now = _time_of_status(items)
+    previous_text = ""
+    node = ""  # whose fail counts are being listed
     for item in items:
         if heading := SUMMARY_NODE.match(item.text):
             node = heading[1]
         if item.text.startswith("Last updated"):
             now = stated_time(item.text)
-        if failure := _failed_action(item.text) or _fencing(item.text):
+        failure = _failed_action(item.text) or _fencing(item.text) or _reached_threshold(item.text, node)
+        if failure:
             yield StatusEntry(failure, item.numbers, item.text, stated_time(item.text) or now)
-        elif (count := FAIL_COUNT.match(item.text)) and 0 < int(count[2]) <= int(count[3]):
-            ban = Symptom("migration-threshold", item.text, resource=count[1], node=node)
-            yield StatusEntry(ban, item.numbers, item.text, stated_time(item.text) or now)
         else:
-            yield from (
-                StatusEntry(event, item.numbers, item.text, now) for event in _states(item.text, before)
-            )
-        before = item.text
+            for state in _states(item.text, previous_text):
+                yield StatusEntry(state, item.numbers, item.text, now)
+        previous_text = item.text
 
 
-def _items(lines: Iterable[tuple[int, str]]) -> list[_Item]:
-    """A failure continues up to its time, whether crm_mon or a terminal has wrapped it."""
-    items: list[_Item] = []
-    numbered = dict(lines)
-    widths = [len(line) for line in numbered.values()]
+def _time_of_status(items: list[_Item]) -> LogLine | None:
+    """Find when the status was taken. If it does not say so, the time of its latest failure is used."""
+    for item in items:
+        if item.text.startswith("Last updated"):
+            if updated := stated_time(item.text):
+                return updated
+            break
+    failure_times = [stated_time(item.text) for item in items if FAILURE.match(item.text)]
+    return max(filter(None, failure_times), key=lambda time: time.clock, default=None)
+
+
+def _items(lines: dict[int, str]) -> list[_Item]:
+    """Remove the lines' prefixes, and join the lines of a failure that crm_mon or a terminal has wrapped."""
+    widths = [len(line) for line in lines.values()]
     widest = max(widths, default=0)
-    is_cut = widest in (80, 120, 132) or widths.count(widest) > 3
-    for number, line in numbered.items():
+    is_from_terminal = widest in USUAL_WIDTHS or widths.count(widest) > 3
+    items: list[_Item] = []
+    for number, line in lines.items():
         lead = next(LEAD.finditer(line))  # it may be empty
-        text, last = line[lead.end() :].replace("**", "").strip(), items[-1] if items else None
-        is_open = last and last.numbers[-1] == number - 1 and FAILURE.match(last.text)
-        if (
-            last
-            and is_open
-            and text
-            and not (lead["bullet"] or FAILURE.match(text) or stated_time(last.text))
-        ):
-            before = numbered[number - 1]
-            is_in_word = is_cut and len(before) == widest and " " not in (before[-1], line[0])
-            last.text = (last.text + line.rstrip() if is_in_word else f"{last.text} {text}")[:MAX_LINE_BYTES]
-            last.numbers.append(number)
-        else:
+        text = line[lead.end() :].replace("**", "").strip()
+        begins_item = not text or lead["bullet"] or FAILURE.match(text)
+        if begins_item or not items or not _continues_in(items[-1], number):
             items.append(_Item([number], text))
+            continue
+        item, before = items[-1], lines[number - 1]
+        is_inside_word = is_from_terminal and len(before) == widest and " " not in (before[-1], line[0])
+        continuation = line.rstrip() if is_inside_word else f" {text}"
+        item.text = (item.text + continuation)[:MAX_LINE_BYTES]
+        item.numbers.append(number)
     return items
 
 
+def _continues_in(item: _Item, number: int) -> bool:
+    """Whether an item may go on in the line with this number: it is a failure that still lacks its time."""
+    return item.numbers[-1] == number - 1 and bool(FAILURE.match(item.text)) and not stated_time(item.text)
+
+
 def _failed_action(text: str) -> OperationFailed | None:
+    """Read an entry of "Failed Resource Actions", in the form of any version."""
     match = TECHNICAL.match(text) or RETURNED.match(text) or NOT_EXECUTED.match(text) or OLDEST.match(text)
     if not match:
         return None
     fields = match.groupdict("")
-    status, reason = fields.get("status", ""), fields.get("reason", "")
-    return OperationFailed(
-        fields["resource"].partition(":")[0],
-        fields["node"],
-        "probe" if (fields["operation"], fields.get("interval")) == ("monitor", "0") else fields["operation"],
-        fields["result"] if status.lower() in ("", "complete", "done") else status,
-        "" if reason == "none" else reason,
-        source="status",
-    )
+    resource = fields["resource"].partition(":")[0]
+    operation = operation_name(fields["operation"], fields.get("interval", ""))
+    # The agent's result counts only if it has finished; otherwise the status is e.g. "Timed Out".
+    status = fields.get("status", "")
+    result = fields["result"] if status.lower() in ("", "complete", "done") else status
+    reason = fields.get("reason", "")
+    if reason == "none":
+        reason = ""
+    return OperationFailed(resource, fields["node"], operation, result, reason, source="status")
 
 
 def _fencing(text: str) -> LoggedEvent | None:
-    if not (match := FENCING.match(text)):
+    """Read an entry of the fencing history."""
+    match = FENCING.match(text)
+    if not match:
         return None
     fields = match.groupdict("")
-    error = fields["reason"] or "failed" if fields["state"] == "failed" else ""
+    error = ""
+    if fields["state"] == "failed":
+        error = fields["reason"] or "failed"
     if fields["action"] in ("on", "unfencing"):
         return UnfencingFailed(fields["target"], error) if error else Logged()
-    executor, client = fields["by"] or fields["delegate"], fields["for"] or fields["client"]
+    executor = fields["by"] or fields["delegate"]
+    client = fields["for"] or fields["client"]
     return FenceResult(fields["target"], executor, fields["action"], client, error)
 
 
-def _states(text: str, before: str) -> Iterator[LoggedEvent]:
+def _reached_threshold(text: str, node: str) -> Symptom | None:
+    """Read an entry of a node's "Migration Summary", if its fail count bans the resource."""
+    match = FAIL_COUNT.match(text)
+    if not match:
+        return None
+    resource, threshold, fail_count = match.groups()
+    if 0 < int(threshold) <= int(fail_count):
+        return Symptom("migration-threshold", text, resource=resource, node=node)
+    return None
+
+
+def _states(text: str, previous_text: str) -> Iterator[LoggedEvent]:
+    """Read the states of the cluster, its nodes or a resource from one item of a status."""
     if NO_QUORUM.search(text):
         yield StatusProblem("no-quorum")
-    elif match := NODE.match(text):
-        yield StatusProblem(NODE_STATES[match["state"]], match["node"])
-    elif (match := NODES.match(text)) and match["state"] == "OFFLINE":
-        yield from (StatusProblem("offline", node) for node in match["nodes"].split() if node[0] != "(")
-    elif match or HEADER.match(text):
+    elif node := NODE.match(text):
+        yield StatusProblem(NODE_STATES[node["state"]], node["node"])
+    elif node_list := NODES.match(text):
+        if node_list["state"] == "Online":
+            yield Logged()
+            return
+        for name in node_list["nodes"].split():
+            if not name.startswith("("):  # a node's id
+                yield StatusProblem("offline", name)
+    elif HEADER.match(text):
         yield Logged()
-    elif match := PRIMITIVE.match(text):
-        node, resource = match["node"] or "", match["resource"]
-        is_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", before)
-        if "blocked" in match["flags"]:
-            yield StatusProblem("blocked", node, resource)
-        elif "FAILED" in match["state"] + match["flags"]:
-            yield StatusProblem("failed", node, resource)
-        elif match["state"] == "Stopped" and "disabled" not in match["flags"] and not is_instance:
-            yield StatusProblem("stopped", "", resource)
-    elif text.startswith("Stopped: [") and (match := CLONE.match(before)):  # active instances come first
-        yield StatusProblem("stopped", "", match["resource"])
+    elif primitive := PRIMITIVE.match(text):
+        if problem := _problem_of_primitive(primitive, previous_text):
+            yield problem
+    elif text.startswith("Stopped: [") and (clone := CLONE.match(previous_text)):
+        yield StatusProblem("stopped", "", clone["resource"])  # active instances would be listed first
+
+
+def _problem_of_primitive(match: re.Match[str], previous_text: str) -> StatusProblem | None:
+    """Read whether a primitive is blocked, has failed, or is stopped without being disabled."""
+    resource, node, state, flags = match["resource"], match["node"] or "", match["state"], match["flags"]
+    if "blocked" in flags:
+        return StatusProblem("blocked", node, resource)
+    if "FAILED" in state + flags:
+        return StatusProblem("failed", node, resource)
+    is_further_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", previous_text)
+    if state == "Stopped" and "disabled" not in flags and not is_further_instance:
+        return StatusProblem("stopped", "", resource)
+    return None

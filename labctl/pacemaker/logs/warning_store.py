@@ -14,7 +14,7 @@ MAX_BYTES = 32 << 20  # of all logs together
 
 
 class WarningStore:
-    """size: in bytes.  is_cut: the first lines were dropped."""
+    """The warnings of one log, in compressed batches. size: in bytes.  is_cut: the first were dropped."""
 
     def __init__(self) -> None:
         self._batch: list[tuple[int, str, str, LogLine | None]] = []
@@ -23,12 +23,16 @@ class WarningStore:
         self.is_cut = False
 
     def add(self, number: int, text: str, host: str, parsed: LogLine | None = None) -> None:
-        """host: for a line that names none.  parsed: without it, the text is parsed when it is needed."""
+        """Store a line.
+
+        host: for a line that names none.  parsed: without it, the text is parsed when it is needed.
+        """
         self._batch.append((number, text, host, parsed))
         if len(self._batch) == BATCH_LINES:
             self.flush()
 
     def flush(self) -> None:
+        """Compress the lines that were added since the last call, in the order of their numbers."""
         self._batch.sort(key=lambda entry: entry[0])
         self._batches.append(zlib.compress(json.dumps(self._batch).encode(), 1))
         self._batch = []
@@ -36,13 +40,18 @@ class WarningStore:
         self.shrink(MAX_BYTES)
 
     def shrink(self, size: int) -> None:
+        """Drop the oldest batches until at most `size` bytes remain."""
         while self.size > size:
             self.size -= len(self._batches.popleft())
             self.is_cut = True
 
     def __iter__(self) -> Iterator[tuple[int, str, LogLine]]:
-        """The number, text and parts of each line that has been flushed."""
+        """Yield the number, text and parts of each line that has been flushed."""
         for batch in self._batches:
-            for number, text, host, parsed in json.loads(zlib.decompress(batch)):
-                if line := LogLine(*parsed) if parsed else parse_line(text):
-                    yield number, text, line if line.host else line._replace(host=host)
+            for number, text, host, parts in json.loads(zlib.decompress(batch)):
+                line = LogLine(*parts) if parts else parse_line(text)
+                if line is None:
+                    continue
+                if not line.host:
+                    line = line._replace(host=host)
+                yield number, text, line

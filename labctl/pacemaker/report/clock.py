@@ -12,8 +12,8 @@ from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from zoneinfo import ZoneInfo
 
 from labctl.base.errors import BadFile
-from labctl.pacemaker.logs.clocks import ZONE_STEP
 from labctl.pacemaker.logs.months import MONTHS
+from labctl.pacemaker.logs.zones import ZONE_STEP
 from labctl.pacemaker.report.collect import KeptFile
 from labctl.pacemaker.report.model import ReportFile
 

@@ -1,0 +1,123 @@
+"""What is known about a node at one point of the logs, and which later events that can explain."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from labctl.diagnose.incidents.draft import CauseLink, IncidentStep, by, by_time
+from labctl.diagnose.incidents.losses import NodeLoss
+from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.records import LogRecord
+
+NOTICE_SECONDS = 90.0  # within which the other nodes notice a crash or a fencing
+CRASH_SECONDS = 10.0  # within which the crash of a respawned daemon has its effects
+COPY_SECONDS = 5.0  # within which several nodes report one occurrence
+# A log may lack the line that ends a state. These bound the states of an incident that shows no progress.
+SHUTDOWN_SECONDS = 1200.0  # Pacemaker's shutdown-escalation
+REQUEST_SECONDS = 300.0  # stonith_admin waits 120 s for each device
+STALE_SECONDS = 7200.0
+CLUSTER = ""  # as the client of a fencing: the scheduler has decided it
+
+
+def if_recent(step: IncidentStep | None, at: float, seconds: float = STALE_SECONDS) -> IncidentStep | None:
+    """Return the step if its incident has made progress in the `seconds` before `at`; otherwise None."""
+    return step if step and at - step.incident.last <= seconds else None
+
+
+@dataclass
+class NodeConditions:
+    """The steps that still apply to a node. Each remains until a message ends it.
+
+    loss, shutdown: until it rejoins; the loss is then `former_loss` until the DC is idle.
+    crash: until it restarts or rejoins.  failure: its latest failed operation, until the DC is idle.
+    requests: its unfinished fencings by client, or CLUSTER.  result: that of its last fencing.
+    fenced: until it rejoins.  unfencing: its last failed one.  start: its last one.
+    is_running: its cluster software has not stopped in order.
+    """
+
+    loss: IncidentStep | None = None
+    former_loss: IncidentStep | None = None
+    shutdown: IncidentStep | None = None
+    crash: IncidentStep | None = None
+    failure: IncidentStep | None = None
+    requests: dict[str, IncidentStep] = field(default_factory=dict)
+    result: IncidentStep | None = None
+    fenced: IncidentStep | None = None
+    unfencing: IncidentStep | None = None
+    start: LogRecord | None = None
+    is_running: bool = False
+
+    def absence(self, at: float) -> CauseLink | None:
+        """Link to why the node is out of the cluster, or about to be: a fencing, a loss or a shutdown."""
+        if link := self.fencing(at):
+            return link
+        if self.loss:
+            still_blocks_recovery = self.loss.incident.is_unrecovered and not self.fenced
+            if still_blocks_recovery or if_recent(self.loss, at):
+                return CauseLink(self.loss, "membership")
+        return self.leaving(at)
+
+    def fencing(self, at: float) -> CauseLink | None:
+        """Link to the node's unfinished fencing, or else to the one from which it has not returned."""
+        return self.requested(at) or by("fencing", if_recent(self.fenced, at))
+
+    def requested(self, at: float) -> CauseLink | None:
+        """Link to the first request to fence the node that may still be in progress."""
+        for client, step in self.requests.items():
+            limit = STALE_SECONDS if client == CLUSTER else REQUEST_SECONDS
+            if if_recent(step, at, limit):
+                return CauseLink(step, "fencing")
+        return None
+
+    def leaving(self, at: float) -> CauseLink | None:
+        """Link to the node's shutdown, if that may still be in progress."""
+        return by("membership", if_recent(self.shutdown, at, SHUTDOWN_SECONDS))
+
+    def crashed(self, at: float) -> CauseLink | None:
+        """Link to a recent crash on the node. That of a daemon that is respawned counts only briefly."""
+        if self.crash and is_respawned(self.crash.event):
+            return by_time(self.crash, at, CRASH_SECONDS)
+        return by("membership", if_recent(self.crash, at, NOTICE_SECONDS))
+
+    def failed_stop(self, at: float) -> CauseLink | None:
+        """Link to a recent failed stop on the node, for which Pacemaker fences it by default.
+
+        This stands in for a fence decision that no log has.
+        """
+        if self.failure is None:
+            return None
+        event = self.failure.event
+        if isinstance(event, events.OperationFailed) and event.operation == "stop":
+            return by_time(self.failure, at, NOTICE_SECONDS)
+        return None
+
+    def own_fault(self, at: float) -> CauseLink | None:
+        """Link to a recent fault on the node that can take it down: a crash or a failed stop."""
+        return self.crashed(at) or self.failed_stop(at)
+
+    def just_returned(self, at: float) -> CauseLink | None:
+        """Link to a loss from which the node has only just returned; the DC may still react to it."""
+        return by("membership", if_recent(self.former_loss, at, NOTICE_SECONDS))
+
+    @property
+    def loss_reports(self) -> NodeLoss | None:
+        """All reports of the loss from which the node has not returned."""
+        return self.loss.loss if self.loss else None
+
+    @property
+    def is_cut_off(self) -> bool:
+        """Whether it is on the losing side, whose view of the other nodes is not reliable."""
+        loss = self.loss_reports
+        # That side has "lost" nodes that are still in the cluster.
+        return loss is not None and not set(loss.nodes).issubset(loss.affected)
+
+    def drop_decision_of(self, dc: str) -> None:
+        """Forget the cluster's unfinished fencing of this node, if that DC has decided it."""
+        decision = self.requests.get(CLUSTER)
+        if decision and decision.record.host == dc:
+            del self.requests[CLUSTER]
+
+
+def is_respawned(event: events.LoggedEvent) -> bool:
+    """Whether the event is the crash of a daemon that pacemakerd starts again."""
+    return isinstance(event, events.DaemonFailed) and event.is_respawned

@@ -1,0 +1,126 @@
+"""Where and when the reason for a step of an incident would be logged."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from labctl.diagnose.incidents.draft import CHANGES, IncidentDraft, IncidentStep
+from labctl.diagnose.incidents.index import RecordIndex, node_of
+from labctl.diagnose.incidents.losses import NodeLoss
+from labctl.diagnose.incidents.symptoms import StepKind
+from labctl.pacemaker.logs import events
+
+LOOKBACK_SECONDS = 120.0  # the default timeouts of iSCSI and of the kernel's check for hung tasks
+LATE_SECONDS = 2.0  # a symptom can be logged after its effect
+BOOT_SECONDS = 600.0  # a server takes minutes to boot
+MOST_STEPS = 12
+# As in "Timed Out after 1m30s".
+TIMEOUT = re.compile(r"(?:after|within) (?:(\d{1,3})h)?(?:(\d{1,3})m(?!s))?(?:(\d{1,6})[.\d]*s)?")
+
+
+class FaultWindow(NamedTuple):
+    """The nodes and the period in which the reason for a step would be logged."""
+
+    step: IncidentStep
+    kind: StepKind
+    nodes: Sequence[str]
+    start: float
+    end: float
+
+
+def fault_windows(draft: IncidentDraft, index: RecordIndex) -> list[FaultWindow]:
+    """List the windows of an incident's faults, beginning with its cause. A repeated fault has one window."""
+    windows: dict[tuple[events.LoggedEvent, str], FaultWindow] = {}
+    origin = draft.origin
+    for step in (origin, *draft.steps):
+        kind = _step_kind(step, is_first=step is origin or step.link is None)
+        if kind is None:
+            continue
+        fault = step.event, node_of(step.record)
+        if fault not in windows:
+            windows[fault] = _window(step, kind, index)
+        if len(windows) == MOST_STEPS:
+            break
+    return list(windows.values())
+
+
+def _step_kind(step: IncidentStep, *, is_first: bool) -> StepKind | None:
+    """Tell which kind of symptom could explain a step; None if it needs no reason of its own.
+
+    is_first: it begins the incident. A later loss, crash or change is explained by the steps before it.
+    """
+    match step.event:
+        case events.OperationFailed():
+            return StepKind.OPERATION
+        case events.SelfReset():
+            return StepKind.RESET
+        case events.QuorumLost():
+            return StepKind.QUORUM
+        case (
+            events.FenceResult(error="")
+            | events.FenceDecided()
+            | events.PeerLost()
+            | events.FencingOutlived()
+        ):
+            return StepKind.LOSS if is_first else None
+        case events.FenceDelayed() | events.FenceDeviceActed():
+            return None
+        case events.FencingEvent():
+            return StepKind.FENCING
+        case events.DaemonFailed() if is_first:
+            return StepKind.CRASH
+        case events.NodeStarted() if is_first:
+            return StepKind.RESET
+    return StepKind.CHANGE if is_first and isinstance(step.event, CHANGES) else None
+
+
+def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWindow:
+    """Make a step's window: by default, the two minutes before it on its own node."""
+    if kind is StepKind.FENCING:
+        return _fencing_window(step, index)
+    nodes = [node_of(step.record)]
+    start, end = step.since - LOOKBACK_SECONDS, step.at + LATE_SECONDS
+    if step.loss:
+        nodes = _suspected_nodes(step.loss)
+        if step.loss.pause:  # it is logged at its end
+            end = max(end, step.loss.pause.at + LATE_SECONDS)
+    elif isinstance(step.event, events.OperationFailed):
+        start -= stated_timeout(step.event)
+    elif isinstance(step.event, events.FenceDecided):
+        end = step.at  # sbd reacts to the decision at once
+    elif isinstance(step.event, events.NodeStarted):
+        start -= BOOT_SECONDS
+        end = step.at - 0.001  # without the messages of the start itself
+    return FaultWindow(step, kind, nodes, start, end)
+
+
+def _suspected_nodes(loss: NodeLoss) -> list[str]:
+    """List the nodes that can be at fault for a loss. Without a majority, the observers can be, too."""
+    has_majority = len(loss.observers) > 1 and len(loss.affected) == 1
+    if has_majority or loss.pause:
+        return loss.affected
+    return list(dict.fromkeys(loss.affected + loss.observers))
+
+
+def _fencing_window(step: IncidentStep, index: RecordIndex) -> FaultWindow:
+    """Make the window of a request to fence, or of a failed attempt. Any node may have run the agent."""
+    nodes = list(dict.fromkeys([step.record.host, *index.nodes]))
+    start, end = step.since - LOOKBACK_SECONDS, step.at + LATE_SECONDS
+    if isinstance(step.event, events.FenceRequested):  # from the request to its result
+        later_results = [record.at for record in step.incident.of(events.FenceResult) if record.at >= step.at]
+        start = step.at - LATE_SECONDS
+        end = min(later_results, default=step.at + LOOKBACK_SECONDS)
+    elif step.link:  # no attempt precedes its incident
+        start = max(start, step.incident.steps[0].since - LATE_SECONDS)
+    return FaultWindow(step, StepKind.FENCING, nodes, start, end)
+
+
+def stated_timeout(failure: events.OperationFailed) -> float:
+    """Read the seconds after which an operation has timed out; 0 if its result does not say."""
+    stated = TIMEOUT.search(failure.outcome)
+    if not stated:
+        return 0
+    hours, minutes, seconds = map(int, stated.groups("0"))
+    return hours * 3600 + minutes * 60 + seconds

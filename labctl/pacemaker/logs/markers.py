@@ -1,0 +1,67 @@
+"""Tells from fixed phrases, without parsing, whether a line of a log may be a known message."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from itertools import groupby
+
+from labctl.pacemaker.logs.cluster_forms import CLUSTER_FORMS
+from labctl.pacemaker.logs.keywords import KeywordFilter
+from labctl.pacemaker.logs.scan import shape_of
+from labctl.pacemaker.logs.severity import WORDS
+from labctl.pacemaker.logs.symptom_forms import SYMPTOM_FORMS
+
+# Frequent messages that begin with a marker, and give no event.
+ROUTINE = re.compile(
+    r": (?:Result of probe operation for \S+ on \S+ (?:7 \()?[Nn]ot running"
+    r"|Transition (?:\d+ )?(?:\(|aborted))"
+)
+# A message follows a colon, a time, a bracket, or the empty fields of RFC 5424.
+BEFORE_MESSAGE = r"(?::00 |:|\]|- |\.0:0+ )\s*+"
+
+
+def has_marker(text: str) -> bool:
+    """Whether a line has the marker of a known message. The answer is the same for all lines of a shape."""
+    # Every daemon logs a node's state, and the controller's word is enough.
+    if " state is now " in text and "controld" not in text and "crmd" not in text:
+        return False
+    shape = shape_of(text)
+    if _start_pattern().search(shape) and not ROUTINE.search(text):
+        return True
+    return any(map(shape.__contains__, _inner_shapes()))  # faster than a generator
+
+
+@cache
+def keywords() -> KeywordFilter:
+    """Build the filter that admits every line with a marker, or with a word of a warning."""
+    return KeywordFilter([*markers(inner=False), *markers(inner=True), *WORDS])
+
+
+def markers(*, inner: bool) -> list[str]:
+    """List the markers of all known messages: those inside a message, or those at its start."""
+    found: set[str] = set()
+    for forms in (*CLUSTER_FORMS.values(), *SYMPTOM_FORMS.values()):
+        for form in forms:
+            if form.is_inner == inner:
+                found.update(form.markers)
+    return sorted(found)
+
+
+@cache
+def _start_pattern() -> re.Pattern[str]:
+    """Compile the pattern for a shape whose message starts with a marker.
+
+    The module re tries alternatives in turn, so they are grouped by their first character.
+    """
+    shapes = sorted(map(shape_of, markers(inner=False)))
+    groups = []
+    for first_character, group in groupby(shapes, lambda shape: shape[0]):
+        rests = "|".join(re.escape(shape[1:]) for shape in group)
+        groups.append(f"{re.escape(first_character)}(?:{rests})")
+    return re.compile(f"{BEFORE_MESSAGE}(?:{'|'.join(groups)})")
+
+
+@cache
+def _inner_shapes() -> list[str]:
+    return [shape_of(marker) for marker in markers(inner=True)]

@@ -119,7 +119,7 @@ class CauseReader:
         """Describe a failed operation, and ask for its node's log if that is missing."""
         code = "operation-timeout" if failure.is_timeout else "operation-failed"
         cause = LoggedCause(code, clause(record), failure.node, failure.resource)
-        if not self.index.has_log(failure.node, record.at):
+        if not self.index.has_any_log(failure.node, record.at):
             cause.unknown = self._unless_explained(
                 Text("The log of {node} would have the agent's messages.", node=node_name(failure.node))
             )
@@ -236,7 +236,7 @@ class CauseReader:
     def _about_silence(self, loss: NodeLoss, node: str) -> str:
         """Say what would tell why a node went silent, given what its own log has."""
         name = node_name(node)
-        if not self.index.has_log(node, loss.at):
+        if not self.index.has_any_log(node, loss.at):
             return Text(
                 "A power loss, a crash and a cut network look the same from outside. The log of {node} would"
                 " tell them apart.",

@@ -69,14 +69,14 @@ class RecordIndex:
         """Index the records. nodes: the configured members; without any, those that have joined count."""
         self.logs = logs
         self._by_type: dict[type, list[EventRecord[Any]]] = {}
-        cluster_writers = set()
+        self._cluster_writers: set[str] = set()
         for record in logs.records:
             for kind in type(record.event).__mro__[:-2]:  # its classes, without LoggedEvent and object
                 self._by_type.setdefault(kind, []).append(record)
             if not isinstance(record.event, OF_ANY_HOST):
-                cluster_writers.add(record.host)
+                self._cluster_writers.add(record.host)
         members = set(nodes) or {node_of(record) for record in self.all(events.PeerJoined)}
-        self.nodes = sorted((cluster_writers | members) - {""})
+        self.nodes = sorted((self._cluster_writers | members) - {""})
 
     def all(self, kind: type[E]) -> list[EventRecord[E]]:
         """List the records with an event of this type, oldest first."""
@@ -90,9 +90,17 @@ class RecordIndex:
             return [record for record in records[first:after_last] if record.host == host]
         return records[first:after_last]
 
-    def has_log(self, node: str, at: float) -> bool:
-        """Whether a log of the node reaches back to this time."""
+    def has_any_log(self, node: str, at: float) -> bool:
+        """Whether a log of the node reaches back to this time, even if it is only e.g. the kernel's."""
         return node in self.logs.spans and self.logs.spans[node][0] <= at
+
+    def has_log(self, node: str, at: float) -> bool:
+        """Whether a log of the node has messages of the cluster, and reaches back to this time."""
+        return node in self._cluster_writers and self.has_any_log(node, at)
+
+    def covers(self, node: str, at: float) -> bool:
+        """Whether the node's log of the cluster reaches back to this time, and has not ended before it."""
+        return self.has_log(node, at) and at <= self.logs.spans[node][1]
 
     def without_log(self, at: float) -> list[str]:
         """List the members that have no log of this time."""

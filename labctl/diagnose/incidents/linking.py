@@ -48,7 +48,7 @@ def find_incidents(
     linker = _Linker(index, devices, all_clones)
     for occurrence in _occurrences(index, ids):
         linker.add(occurrence)
-    incidents = linker.graph.incidents
+    incidents = linker.finish()
     return [draft for draft in incidents if _matters(draft) or (is_excerpt and _may_matter(draft, index))]
 
 
@@ -56,12 +56,12 @@ class _Linker:
     """Passes each occurrence to the rules for its kind, which share one graph and the nodes' conditions."""
 
     def __init__(self, index: RecordIndex, devices: Collection[str], clones: Collection[str]) -> None:
-        self.graph = IncidentGraph()
+        self._graph = IncidentGraph()
         tracker = OutageTracker(index, devices, clones)
         conditions: dict[str, NodeConditions] = defaultdict(NodeConditions)
-        self._nodes = NodeLinker(self.graph, tracker, conditions)
-        self._fencing = FenceLinker(self.graph, tracker, conditions)
-        self._resources = ResourceLinker(self.graph, tracker, index, conditions, devices)
+        self._nodes = NodeLinker(self._graph, tracker, conditions)
+        self._fencing = FenceLinker(self._graph, tracker, conditions)
+        self._resources = ResourceLinker(self._graph, tracker, index, conditions, devices)
 
     def add(self, occurrence: Occurrence) -> None:
         """Link the next occurrence."""
@@ -78,12 +78,19 @@ class _Linker:
         else:
             self._add_other_record(occurrence)
 
+    def finish(self) -> list[IncidentDraft]:
+        """Return all incidents, after the last occurrence."""
+        self._resources.on_end_of_logs()
+        return self._graph.incidents
+
     def _add_other_record(self, record: LogRecord) -> None:
         """Link a record about nodes, fencing or the DC. Other events are no steps."""
         match record.event:
             case events.ControllerIdle():
                 self._resources.on_idle(record)
                 self._nodes.on_idle(record)
+            case events.MonitorRequested():
+                self._resources.on_monitor_request(record)
             case events.UnfencingFailed():
                 self._resources.on_unfencing_failure(record)
             case events.FencingEvent():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection
 
 from labctl.diagnose.incidents.draft import IncidentStep, Outage
@@ -64,7 +65,7 @@ class OutageTracker:
     def assume(self, role: Role, node: str) -> None:
         """Accept the scheduler's view that a role is active on a node, unless its log knows better."""
         states = self._active.setdefault(role, {})
-        is_known_from_log = node in states and node in self._index.logs.spans
+        is_known_from_log = node in states and self._index.has_log(node, math.inf)
         if role in self.open or is_known_from_log:
             return
         states[node] = True

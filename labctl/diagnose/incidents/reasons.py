@@ -224,9 +224,12 @@ class ReasonFinder:
         start, end, node = record.at + 1, step.since - 1, node_of(record)
         if self._index.between(start, end, events.NodeStarted, node):
             return True
-        resource_start = events.OperationSucceeded(resource_of(step.record), node, "start")
-        successes = self._index.between(start, end, events.OperationSucceeded)
-        return any(success.event == resource_start for success in successes)
+        resource = resource_of(step.record)
+        for success in self._index.between(start, end, events.OperationSucceeded):
+            event = success.event
+            if event.operation == "start" and event.resource == resource and event.node == node:
+                return True
+        return False
 
 
 def _is_on_its_nodes(record: SymptomRecord, window: FaultWindow) -> bool:

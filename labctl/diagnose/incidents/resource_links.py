@@ -113,6 +113,8 @@ class ResourceLinker:
         if not is_change and self._may_be_outdated(record):
             return
         outage = self._tracker.up((resource, STARTED), event.node, at)
+        if is_change:
+            self._unobserved.pop((resource, event.is_promoted), None)
         if event.is_promoted:
             promotion_outage = self._tracker.up((resource, PROMOTED), event.node, at)
             outage = outage or promotion_outage
@@ -237,16 +239,39 @@ class ResourceLinker:
 
         if action.is_disruptive and link:
             self._pending[action.resource] = link
-            if not self._index.has_log(action.node, at):
+            if not self._is_stop_logged(action, at):
                 self._tracker.down(
                     promoted if action.verb == "Demote" else started, action.node, at, link.cause
                 )
 
         arrives = action.verb not in ("Stop", "Demote") and not action.is_blocked
-        if arrives and not self._index.has_log(action.destination, at):
+        if arrives and not self._index.covers(action.destination, at):
             self._unobserved[promoted if action.verb == "Promote" else started] = action.destination
         elif action.verb == "Stop" and self._unobserved.get(started) == action.node:
             del self._unobserved[started]  # this plan replaces the one with the start
+
+    def _is_stop_logged(self, action: events.ActionPlanned, at: float) -> bool:
+        """Whether the logs would show a planned stop: in its node's log, or confirmed by the DC."""
+        if self._index.has_log(action.node, at):
+            return True
+        for record in self._index.between(at, at + RECOVERY_SECONDS, events.OperationConfirmed):
+            event = record.event
+            if event.resource == action.resource and event.node == action.node:
+                return event.operation in ("stop", "demote")
+        return False
+
+    def on_monitor_request(self, record: LogRecord) -> None:
+        """End an outage whose planned start no log has: the DC asks for a monitor only after that start."""
+        role, node = (resource_of(record), STARTED), node_of(record)
+        if self._unobserved.get(role) == node:
+            del self._unobserved[role]
+            self._tracker.up(role, node, record.at, is_exact=False)
+
+    def on_end_of_logs(self) -> None:
+        """Mark the outages as uncertain whose planned start would be in a log that is missing."""
+        for role in self._unobserved:
+            if outage := self._tracker.open.get(role):
+                outage.is_exact = False
 
     def on_idle(self, record: LogRecord) -> None:
         """End the reactions that an idle DC has completed, including the starts that no log has."""

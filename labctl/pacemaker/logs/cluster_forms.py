@@ -18,6 +18,7 @@ from labctl.pacemaker.logs.forms import OPERATION, MessageForm, fixed, operation
 # Results of a probe that are no failure. An agent that a node lacks is common, and only bans the node.
 ABSENT = ("not running", "not installed", "invalid parameter", "cancelled")
 STATE_OPERATIONS = ("start", "stop", "promote", "demote", "monitor", "probe", "migrate_from")
+CHANGES_OF_STATE = ("start", "stop", "promote", "demote", "migrate_from")
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave", "Promoted", "Unpromoted"})
 VERBS: dict[str, events.PlanVerb] = {verb: verb for verb in get_args(events.PlanVerb)}
 
@@ -59,6 +60,17 @@ def _of_mismatch(match: re.Match[str]) -> LoggedEvent | None:
         return None
     result = match.groupdict().get("result", "")
     return OperationFailed(match["resource"], match["node"], match["operation"], result, source="transition")
+
+
+def _of_confirmation(match: re.Match[str]) -> LoggedEvent | None:
+    """Read the DC's message that an operation has succeeded (process_graph_event() in the controller).
+
+    Probes and monitors are left out: Pacemaker 1.1.12 logs rc=0 for any result that it has expected.
+    """
+    operation = match["operation"]
+    if operation not in CHANGES_OF_STATE:
+        return None
+    return events.OperationConfirmed(match["resource"], match["node"], operation, operation == "promote")
 
 
 def _of_recorded_failure(match: re.Match[str]) -> LoggedEvent:
@@ -178,6 +190,19 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
             _of_mismatch,
         ),
         MessageForm(("Action ",), rf"Action \d+ \({OPERATION}\) on (?P<node>\S+) failed", _of_mismatch),
+        MessageForm(
+            ("Transition ",),
+            rf"Transition \d+ action \d+ \({OPERATION} on (?P<node>\S+)\) confirmed: (?i:ok)\b",
+            _of_confirmation,
+        ),
+        MessageForm(
+            ("Action ",), rf"Action {OPERATION} \(\d+\) confirmed on (?P<node>\S+) \(rc=0\)", _of_confirmation
+        ),
+        MessageForm(
+            ("Initiating monitor ",),
+            r"Initiating monitor operation (\S+)_monitor_[1-9]\d* on (\S+)",
+            lambda match: events.MonitorRequested(match[1], match[2], "monitor"),
+        ),
         MessageForm(
             ("Node ", "status: "),
             r"(?:Node|status:) ([^\s\[]+)(?:\[\d+\] -)? (?:state )?is now (lost|member)",

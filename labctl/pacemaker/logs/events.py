@@ -59,6 +59,14 @@ class OperationSucceeded(OperationEvent):
     is_promoted: bool = False
 
 
+class OperationConfirmed(OperationSucceeded):
+    """The DC's report of a successful operation on any node."""
+
+
+class MonitorRequested(OperationEvent):
+    """The DC has asked another node for a recurring monitor, which it does after the resource's start."""
+
+
 class ProbedInactive(OperationEvent):
     """A probe has found that the resource does not run on the node."""
 

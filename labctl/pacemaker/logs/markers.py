@@ -15,6 +15,7 @@ from labctl.pacemaker.logs.symptom_forms import SYMPTOM_FORMS
 # Frequent messages that begin with a marker, and give no event.
 ROUTINE = re.compile(
     r": (?:Result of probe operation for \S+ on \S+ (?:7 \()?[Nn]ot running"
+    r"|Initiating monitor operation \S+(?:_0| locally) on "
     r"|Transition (?:\d+ )?(?:\(|aborted))"
 )
 # A message follows a colon, a time, a bracket, or the empty fields of RFC 5424.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import tzinfo
@@ -14,6 +15,7 @@ from labctl.pacemaker.logs.events import (
     FenceDecided,
     LoggedEvent,
     NodeEvent,
+    OperationConfirmed,
     OperationEvent,
     OperationFailed,
     OperationSucceeded,
@@ -24,6 +26,7 @@ from labctl.pacemaker.logs.warning_store import MAX_BYTES
 from labctl.pacemaker.logs.zones import HOUR, InputTime, find_summer_time_end, settle_zones
 
 _TIME = attrgetter("at")
+SAME_OPERATION_SECONDS = 300.0  # between a node's result and the DC's confirmation, with an undetected skew
 MOST_RECENT = 8  # occurrences of an event that a record can be a copy of
 
 
@@ -69,7 +72,7 @@ def merge_logs(
     has_zone = settle_zones(hosts, zones, input_time, summer_end)
     hosts = {host: _without_copies(records) for host, records in hosts.items()}
     reference, skews = correct_skews(hosts)
-    merged = sorted(chain.from_iterable(hosts.values()), key=_TIME)
+    merged = _without_confirmed_twice(sorted(chain.from_iterable(hosts.values()), key=_TIME))
     for position, record in enumerate(merged):
         record.position = position
     return MergedLogs(
@@ -147,6 +150,8 @@ def _node_names(records: Sequence[LogRecord], nodes: Sequence[str]) -> dict[str,
     operated: dict[str, set[str]] = {record.host: set() for record in records}
     for record in records:
         match record.event:
+            case OperationConfirmed(node=node):
+                mentioned.add(node)
             case OperationSucceeded(node=node) | OperationFailed(node=node, source="node") if node:
                 operated[record.host].add(node)
                 mentioned.add(node)
@@ -180,6 +185,28 @@ def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
             earlier.append(occurrence)
             occurrences.append(occurrence)
     return sorted((occurrence.record for occurrence in occurrences), key=_TIME)
+
+
+def _without_confirmed_twice(records: list[LogRecord]) -> list[LogRecord]:
+    """Drop the DC's confirmations of operations whose result is also in their own node's log."""
+    result_times: dict[tuple[str, str, str], list[float]] = {}  # sorted, as the records are
+    confirmations = []
+    for record in records:
+        event = record.event
+        if isinstance(event, OperationSucceeded):
+            operation = event.resource, event.node, event.operation
+            if isinstance(event, OperationConfirmed):
+                confirmations.append((record, operation))
+            else:
+                result_times.setdefault(operation, []).append(record.at)
+    copies = set()
+    for record, operation in confirmations:
+        times = result_times.get(operation, [])
+        if bisect(times, record.at - SAME_OPERATION_SECONDS) < bisect(
+            times, record.at + SAME_OPERATION_SECONDS
+        ):
+            copies.add(record)
+    return [record for record in records if record not in copies]
 
 
 @dataclass(slots=True)

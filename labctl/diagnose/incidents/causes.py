@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from labctl.base.text import Joined, Text
@@ -10,7 +11,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.membership import UNNAMED
-from labctl.diagnose.incidents.reasons import StepReason
+from labctl.diagnose.incidents.reasons import StepReason, scheduler_remarks
 from labctl.diagnose.incidents.sentences import clause, names, node_name
 from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS
 from labctl.pacemaker.logs import events
@@ -22,6 +23,10 @@ PLAIN_CODES: dict[type[events.LoggedEvent], str] = {
     events.FenceRequested: "fence-requested",
     events.ShutdownRequested: "shutdown",
 }
+# The scheduler's reasons to fence (lib/pengine/unpack.c), for a node that has left without a shutdown and for
+# a failed operation.
+VANISHED = "peer is no longer part of the cluster"
+FAILED_THERE = re.compile(r"(?P<resource>[^\s:]+)(?::\d+)? failed there")
 CHANGE_CODES: dict[events.SymptomCode, str] = {
     "multiple-active": "multiple-active",
     "migration-threshold": "failed",
@@ -54,6 +59,7 @@ class CauseReader:
 
     draft: IncidentDraft
     index: RecordIndex
+    devices: Collection[str]
     reasons: Sequence[StepReason]
     warned: frozenset[str]
 
@@ -160,24 +166,60 @@ class CauseReader:
         return self._of_stated_reason()
 
     def _of_stated_reason(self) -> LoggedCause:
-        """Describe a stop or move by the reason that the scheduler has logged with it, if any."""
-        origin = self.draft.origin
-        resource, node = resource_of(origin.record), node_of(origin.record)
-        stated = origin.event.reason if isinstance(origin.event, events.ActionPlanned) else ""
-        if "definition change" in stated:
+        """Describe a stop or move by the reason that the scheduler has logged for it, if any."""
+        record = self._most_telling_action()
+        resource, node = resource_of(record), node_of(record)
+        action = record.event if isinstance(record.event, events.ActionPlanned) else None
+        if action and action.verb == "Recover":
+            text = Text(
+                "{resource} had failed on {node}, so the scheduler decided to recover it",
+                resource=resource,
+                node=node_name(node),
+            )
+            question = Text("The log of {node} would have the agent's messages.", node=node_name(node))
+            return LoggedCause("failed", text, node, resource, unknown=[question], proof=[record])
+
+        remarks = scheduler_remarks(self.index, resource, record.at - 2, record.at + 2)[:1]
+        remark = remarks[0].event.words if remarks else ""
+        stated = action.reason if action else ""
+        proof = [record, *remarks]
+        if "definition change" in stated or remark.startswith("Forcing restart"):
             text = Text("the parameters of {resource} were changed", resource=resource)
-            return LoggedCause("reconfigured", text, resource=resource)
+            return LoggedCause("reconfigured", text, resource=resource, proof=proof)
+        if remark.startswith("Stopping orphan"):
+            text = Text("{resource} was removed from the configuration", resource=resource)
+            return LoggedCause("removed", text, resource=resource, proof=proof)
+
         text = Text("the cluster took {resource} off {node}", resource=resource, node=node_name(node))
-        if stated:
-            text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=stated)
+        if stated or remark:
+            reason = Joined("; ", filter(None, [stated, remark]))
+            text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=reason)
         elif not self.reasons:
             text = Text("{event}; the cause is unknown", event=text)
         if self.draft.plans:
             question = Text("The scheduler's input of this transition would tell the cause.")
         else:
             question = Text("The DC's log and the scheduler's input would tell the cause.")
-        code = "quorum" if stated == "no quorum" else "unknown"
-        return LoggedCause(code, text, node, resource, unknown=[question])
+        code = "quorum" if stated in ("no quorum", "quorum freeze") else "unknown"
+        return LoggedCause(code, text, node, resource, unknown=[question], proof=proof)
+
+    def _most_telling_action(self) -> LogRecord:
+        """Choose the action of the first plan that explains the others; they are logged in the CIB's order.
+
+        That is a recovery, or else the first one with a reason other than another resource.
+        """
+        origin = self.draft.origin.record
+        if not self.draft.plans or not isinstance(origin.event, events.ActionPlanned):
+            return origin
+        actions = [record for record in self.draft.plans[0].actions if record.event.is_disruptive]
+        actions = [record for record in actions if record.event.resource not in self.devices]
+        for record in actions:
+            if record.event.verb == "Recover":
+                return record
+        for record in actions:
+            if record.event.reason and not record.event.is_dependent:
+                return record
+        return origin
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes, by its kind."""
@@ -204,11 +246,22 @@ class CauseReader:
         if cause := self._of_undecided_fencing(loss):
             return cause
         if loss.kind == "node-left":
-            text = Text("{node} left the cluster", node=lost_nodes)
-            question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
-            return LoggedCause("node-left", text, node, unknown=[question])
+            return self._of_leave(loss)
         questions = [self._about_silence(loss, name) for name in loss.nodes]
         return LoggedCause("node-lost", lost_contact, node, unknown=self._unless_explained(*questions))
+
+    def _of_leave(self, loss: NodeLoss) -> LoggedCause:
+        """Describe a loss without any report of a timeout. The scheduler may still tell that it was one."""
+        lost_nodes, node = names(loss.nodes), _single(loss.affected)
+        text = Text("{node} left the cluster", node=lost_nodes)
+        question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
+        for step in self.draft.steps:
+            event = step.event
+            if isinstance(event, events.FenceDecided | events.FenceImpossible) and event.target in loss.nodes:
+                code = "node-lost" if event.reason == VANISHED else "node-left"
+                with_decision = Joined("; ", [text, clause(step.record)])
+                return LoggedCause(code, with_decision, node, unknown=[question], proof=[step.record])
+        return LoggedCause("node-left", text, node, unknown=[question])
 
     def _of_undecided_fencing(self, loss: NodeLoss) -> LoggedCause | None:
         """Describe a fencing that may itself have caused the loss, if no log has its decision."""
@@ -294,6 +347,8 @@ def _of_fencing(record: LogRecord) -> LoggedCause:
                 "the fencing of {node} was requested through its attribute terminate", node=node_name(node)
             )
             return LoggedCause("fence-requested", text, node)
+        if failure := FAILED_THERE.match(event.reason):
+            return LoggedCause("operation-failed", clause(record), node, failure["resource"])
         code = "node-unseen" if events.UNSEEN in event.reason else "fencing"
         return LoggedCause(code, clause(record), node)
     if isinstance(event, events.FenceResult) and (program := events.outside_program(event.client)):

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
-from labctl.diagnose.incidents.index import E, reports
+from labctl.diagnose.incidents.index import E
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.result import LinkBasis
@@ -99,7 +99,8 @@ class IncidentDraft:
 
     def of(self, kind: type[E]) -> list[EventRecord[E]]:
         """List the records of the steps whose event is of this type."""
-        return [step.record for step in self.steps if reports(step.record, kind)]
+        records: list[EventRecord[Any]] = [step.record for step in self.steps]
+        return [record for record in records if isinstance(record.event, kind)]
 
     @property
     def fencings(self) -> list[EventRecord[events.FenceResult]]:

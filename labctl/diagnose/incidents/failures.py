@@ -54,7 +54,7 @@ def find_failures(index: RecordIndex) -> list[FailureRecord]:
         insort(times, record.at)
         if is_copy and record.event.source != "node":
             continue
-        failure = with_event(record, _completed(index, record))
+        failure = _completed(index, record)
         if not is_copy:
             failure.position = _position_before_reaction(index, record)
         failures.append(failure)
@@ -67,7 +67,7 @@ def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int
     if not _is_acted_on(failure, decisions):
         return failure.position
     first_decision = min(decision.position for decision in decisions)
-    return min(failure.position, first_decision - 1)
+    return min(failure.position, first_decision)  # of equal positions, the linker takes a failure first
 
 
 def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
@@ -121,13 +121,28 @@ def _is_acted_on(failure: FailureRecord, decisions: list[LogRecord]) -> bool:
     return False
 
 
-def _completed(index: RecordIndex, failure: FailureRecord) -> OperationFailed:
-    """Return the failure's event, with the result and exit reason that only the scheduler's copy has."""
-    event = replace(failure.event, resource=resource_of(failure))
+def _completed(index: RecordIndex, report: FailureRecord) -> FailureRecord:
+    """Copy a failure's record, and add the details that only the scheduler's report or a status has."""
+    event = replace(report.event, resource=resource_of(report))
     if event.exit_reason:
-        return event
-    for copy in index.between(failure.at, failure.at + 5, OperationFailed):
-        if copy.event.source == "scheduler" and operation_key(copy) == operation_key(failure):
-            result = event.result if event.source == "node" else copy.event.result
-            return replace(event, result=result, exit_reason=copy.event.exit_reason)
-    return event
+        return with_event(report, event)
+    # A status gives the time in whole seconds.
+    for other in index.between(math.floor(report.at), report.at + 5, OperationFailed):
+        if other.event.source not in ("scheduler", "status") or operation_key(other) != operation_key(report):
+            continue
+        if other.event.source == "scheduler" and other.at < report.at:
+            continue
+        result = event.result if event.source == "node" else other.event.result
+        completed = with_event(report, replace(event, result=result, exit_reason=other.event.exit_reason))
+        if completed.event != event:
+            completed.supplement = other
+            return completed
+    return with_event(report, event)
+
+
+def has_failed_probe(index: RecordIndex, record: LogRecord) -> bool:
+    """Whether a probe of the record's resource has failed shortly before; it then counts as active there."""
+    for failure in index.between(record.at - RECOVERY_SECONDS, record.at + 2, OperationFailed):
+        if failure.event.operation == "probe" and resource_of(failure) == resource_of(record):
+            return True
+    return False

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from labctl.base.host_names import short
 from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, by, by_time
 from labctl.diagnose.incidents.index import node_of, with_event
+from labctl.diagnose.incidents.losses import SAME_LOSS_SECONDS
 from labctl.diagnose.incidents.node_conditions import (
     CLUSTER,
     COPY_SECONDS,
@@ -60,6 +61,8 @@ class FenceLinker:
             return by("membership", dc.loss)
         if link := target.absence(at):
             return link
+        if link := by_time(dc.fenced or dc.loss, at, SAME_LOSS_SECONDS):
+            return link  # the other nodes have lost this DC, whose own report of that is missing
         if former_loss := if_recent(target.former_loss or dc.former_loss, at, NOTICE_SECONDS):
             return CauseLink(former_loss, "membership")
         if link := by_time(target.crash, at, NOTICE_SECONDS):

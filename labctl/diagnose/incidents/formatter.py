@@ -16,7 +16,7 @@ from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, reports
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.incidents.prevention import advice_for, prevention
-from labctl.diagnose.incidents.reasons import StepReason
+from labctl.diagnose.incidents.reasons import StepReason, SymptomRecord, last_agent_lines, lasting_obstacles
 from labctl.diagnose.incidents.result import (
     Consequence,
     Downtime,
@@ -28,7 +28,7 @@ from labctl.diagnose.incidents.result import (
     SavedTransition,
 )
 from labctl.diagnose.incidents.sentences import clause, consequence_kind, names, outage_clause
-from labctl.diagnose.incidents.summary import summary, with_reason
+from labctl.diagnose.incidents.summary import summary, telling_fence_failure, with_reason
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine
@@ -68,28 +68,30 @@ class IncidentFormatter:
         message = with_reason(cause.message, draft, reasons)
         steps = listed_steps(draft, self.devices)
         consequences = [self._consequence(entry, zone) for entry in steps]
-        advice = prevention(draft, cause.code, reasons, self.corosync)
+        # If the scheduler has run, it says more than its log does.
+        obstacles = [] if verdict.findings or draft.is_intended else lasting_obstacles(draft, self.index)
+        findings = [*verdict.findings, *map(_stayed_down, obstacles)]
+        proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
+        advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=stamp(draft.origin.since, zone),
             nodes=_affected_nodes(draft, cause.node, consequences),
             resources=_affected_resources(draft, cause.resource, consequences),
             summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
-            intended=draft.is_intended and not reasons,
+            intended=draft.is_intended and not reasons and cause.code != "failed",
             cause=IncidentCause(
                 code=cause.code, message=self.mask(message), resource=cause.resource, node=cause.node
             ),
             reasons=self._reasons(reasons, zone),
             confirmed=verdict.is_confirmed,
-            findings=[self.mask(finding) for finding in verdict.findings],
+            findings=[self.mask(finding) for finding in findings],
             consequences=consequences,
             downtime=[_downtime(outage, zone) for outage in draft.outages],
             unknown=[*open_questions, *self._doubts_about_downtime(draft)],
             prevention=_distinct(map(self.mask, advice)),
             hints=_distinct(map(shlex.join, verdict.remedies)),
-            evidence=self._all_evidence(
-                _cited_records(draft, logged_cause, steps, reasons), reasons, warnings
-            ),
+            evidence=self._all_evidence(_cited_records(draft, proof, steps, reasons), reasons, warnings),
             transitions=self._transitions(draft),
             twin=self._twin_command(draft),
         )
@@ -101,7 +103,9 @@ class IncidentFormatter:
         origin = draft.origin
         reasons_of_origin = [reason for reason in reasons if reason.step is origin]
         warned_nodes = {line.host for line in warnings} | {reason.record.host for reason in reasons}
-        return CauseReader(draft, self.index, reasons_of_origin, frozenset(warned_nodes)).cause()
+        return CauseReader(
+            draft, self.index, self.devices, reasons_of_origin, frozenset(warned_nodes)
+        ).cause()
 
     def _doubts_about_downtime(self, draft: IncidentDraft) -> list[str]:
         """Say so if the resources may have run on nodes without a log."""
@@ -169,7 +173,7 @@ class IncidentFormatter:
 
     def fault(self, repeats: Sequence[LogRecord], rank: int) -> LoggedFault:
         """Put a fault outside the incidents into words. repeats: all its records, oldest first."""
-        first = repeats[0]
+        first, most_telling = repeats[0], _most_telling(repeats)
         return LoggedFault(
             time=stamp(first.at, first.zone),
             last=stamp(repeats[-1].at, first.zone),
@@ -178,9 +182,9 @@ class IncidentFormatter:
             code=fault_code(first.event),
             node=node_of(first),
             resource=resource_of(first),
-            message=self.mask(_fault_message(_most_telling(repeats))),
-            advice=self.mask(advice_for(first)),
-            evidence=self._evidence(first),
+            message=self.mask(_fault_message(most_telling)),
+            advice=self.mask(advice_for(first, self.devices)),
+            evidence=self._evidence(most_telling),
         )
 
     def warning(self, line: ContextLine) -> Evidence:
@@ -220,19 +224,33 @@ def _affected_resources(
     return _distinct(resources)
 
 
+def _stayed_down(obstacle: SymptomRecord) -> str:
+    """Say that a resource has stayed down, with the scheduler's logged reason."""
+    event = obstacle.event
+    return Text("{resource} stayed down: {reasons}.", resource=event.resource, reasons=event.words)
+
+
 def _cited_records(
-    draft: IncidentDraft, cause: LoggedCause, steps: Sequence[ListedStep], reasons: Sequence[StepReason]
+    draft: IncidentDraft,
+    proof: Sequence[LogRecord],
+    steps: Sequence[ListedStep],
+    reasons: Sequence[StepReason],
 ) -> list[LogRecord]:
     """List the records that an incident's statements rest on: that of its cause, and then all by time."""
-    records = list(cause.proof)
+    records = [*proof, draft.origin.record]
     losses = [step.loss for step in draft.steps if step.loss]
     for loss in losses[:MOST_PROVEN_LOSSES]:
         records += loss.proof
     if draft.plans and draft.plans[0].saved:
         records.append(draft.plans[0].saved)
     records += [entry.step.record for entry in steps]
-    records += draft.of(events.FenceDeviceActed)[:1]
     records += [reason.record for reason in reasons]
+    # The summary quotes these, although they may be repeats of a listed step.
+    records += draft.of(events.FenceDeviceActed)[:1]
+    records += draft.of(events.SelfReset)
+    if fence_failure := telling_fence_failure(draft):
+        records.append(fence_failure)
+    records += [record.supplement for record in records if record.supplement]
     return [draft.origin.record, *sorted(records, key=ORDER)]
 
 

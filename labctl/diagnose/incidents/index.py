@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterable
 from operator import attrgetter
 from typing import Any, TypeGuard, TypeVar
@@ -14,7 +14,13 @@ from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
 TIME, ORDER = attrgetter("at"), attrgetter("position")
 # These do not make their writer a member: a central syslog also has hosts outside the cluster.
-OF_ANY_HOST = (events.Logged, events.Symptom, events.KernelBooted, events.ShutdownRequested)
+OF_ANY_HOST = (
+    events.Logged,
+    events.Symptom,
+    events.AgentRemark,
+    events.KernelBooted,
+    events.ShutdownRequested,
+)
 E = TypeVar("E", bound=LoggedEvent)
 
 
@@ -77,6 +83,12 @@ class RecordIndex:
                 self._cluster_writers.add(record.host)
         members = set(nodes) or {node_of(record) for record in self.all(events.PeerJoined)}
         self.nodes = sorted((self._cluster_writers | members) - {""})
+
+    def add_symptoms(self, records: Iterable[EventRecord[events.Symptom]]) -> None:
+        """Insert symptoms that were not among the merged records, each at its time."""
+        for record in records:
+            insort(self.logs.records, record, key=TIME)
+            insort(self._by_type.setdefault(events.Symptom, []), record, key=TIME)
 
     def all(self, kind: type[E]) -> list[EventRecord[E]]:
         """List the records with an event of this type, oldest first."""

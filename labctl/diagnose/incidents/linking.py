@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
 from collections.abc import Collection, Mapping
 
@@ -37,8 +36,6 @@ def find_incidents(
     ids: Mapping[int, str],
     devices: Collection[str],
     clones: Collection[str],
-    *,
-    is_excerpt: bool,
 ) -> list[IncidentDraft]:
     """Link the logs' occurrences into incidents, oldest first. ids: the nodes' names by corosync's id."""
     all_clones = set(clones)
@@ -49,7 +46,7 @@ def find_incidents(
     for occurrence in _occurrences(index, ids):
         linker.add(occurrence)
     incidents = linker.finish()
-    return [draft for draft in incidents if _matters(draft) or (is_excerpt and _may_matter(draft, index))]
+    return [draft for draft in incidents if _matters(draft) or _is_unfinished_change(draft, index)]
 
 
 class _Linker:
@@ -119,17 +116,16 @@ def _occurrences(index: RecordIndex, ids: Mapping[int, str]) -> list[Occurrence]
     return sorted(occurrences, key=ORDER)
 
 
-def _may_matter(draft: IncidentDraft, index: RecordIndex) -> bool:
-    """Whether an excerpt may just lack the lines that would show a leave or a change to be an incident."""
-    is_complete = index.between(draft.origin.at, math.inf, events.ControllerIdle)
-    return bool(draft.origin.loss) or (not is_complete and any(plan.disruptions for plan in draft.plans))
+def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:
+    """Whether a stop or move was planned, and the logs end before they could show its effects."""
+    idle = index.all(events.ControllerIdle)
+    is_complete = idle and idle[-1].at >= draft.origin.at
+    return not is_complete and any(plan.disruptions for plan in draft.plans)
 
 
 def _matters(draft: IncidentDraft) -> bool:
-    """Whether a draft is an incident. An orderly leave, or a change that touches no service, is none."""
-    loss = draft.origin.loss
-    is_orderly = draft.is_intended or (loss and loss.kind == "node-left")
-    if not is_orderly or draft.outages:
+    """Whether a draft is an incident. A shutdown or another change that touches no service is none."""
+    if not draft.is_intended or draft.outages:
         return True
     for step in draft.steps:
         if isinstance(step.event, FAULTS):

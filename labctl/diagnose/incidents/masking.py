@@ -41,7 +41,8 @@ class PasswordMask:
             return Joined(text.between, [self(part) for part in text.parts], text.end)
         if type(text) is Text:
             values = {name: self(value) for name, value in text.values.items() if isinstance(value, str)}
-            return text.with_values(**values)
+            is_unchanged = all(value is text.values[name] for name, value in values.items())
+            return text if is_unchanged else text.with_values(**values)
         masked = self._masked(text)
         return text if masked == text else masked  # an unchanged text keeps its type
 

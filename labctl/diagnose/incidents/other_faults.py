@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+import math
+from collections.abc import Hashable, Sequence
 
+from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
-from labctl.diagnose.incidents.failures import operation_key
+from labctl.diagnose.incidents.failures import has_failed_probe, operation_key
 from labctl.diagnose.incidents.index import RecordIndex, node_of, reports
 from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_SECONDS
 from labctl.diagnose.incidents.plans import find_plans
 from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, depth, symptom_key
 from labctl.diagnose.incidents.symptoms import BANS, MEANINGS, PEER_EFFECTS
+from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
 
@@ -46,27 +49,91 @@ def fault_code(event: events.LoggedEvent) -> str:
 
 
 def other_faults(
-    index: RecordIndex, drafts: Sequence[IncidentDraft], finder: ReasonFinder, *, is_excerpt: bool
+    index: RecordIndex, drafts: Sequence[IncidentDraft], finder: ReasonFinder, aftermath: Aftermath
 ) -> list[list[LogRecord]]:
     """List the faults that no incident tells, oldest first; each as its records, with all repeats."""
     steps = [step for draft in drafts for step in draft.steps]
     left_out = _told_by_incidents(steps, finder)
-    left_out.update(_uninformative(index, steps, is_excerpt=is_excerpt))
+    left_out.update(_finished_requests(index, steps, aftermath))
+    left_out.update(_harmless_standbys(index))
     left_out.update(_superseded_actions(index))
     lasting = _lasting_faults(steps, finder)
     lost_nodes = _lost_or_fenced(steps)
+    notability = _Notability(index, drafts, aftermath)
 
     faults: dict[Hashable, list[LogRecord]] = {}
     for record in index.logs.records:
         if record in left_out or not fault_code(record.event):
             continue
         if reports(record, events.Symptom):
-            is_listed = _is_notable(index, record, is_excerpt=is_excerpt)
+            is_listed = notability.is_notable(record)
         else:
             is_listed = not _is_part_of_loss(index, record, lost_nodes)
         if is_listed and _key(record) not in lasting:
             faults.setdefault(_key(record), []).append(record)
-    return sorted(faults.values(), key=lambda repeats: (repeats[0].at, repeats[0].file, repeats[0].line))
+    return sorted(faults.values(), key=lambda repeats: (repeats[0].at, repeats[0].line))
+
+
+class _Notability:
+    """Decides which symptoms outside the incidents are worth listing, by what has followed them."""
+
+    def __init__(self, index: RecordIndex, drafts: Sequence[IncidentDraft], aftermath: Aftermath) -> None:
+        self._index, self._aftermath = index, aftermath
+        self._left_down: set[str] = set()  # the resources that an incident already reports as still down
+        for draft in drafts:
+            self._left_down.update(outage.resource for outage in draft.outages if outage.end is None)
+
+    def is_notable(self, record: SymptomRecord) -> bool:
+        """Whether a symptom is listed. One that healthy clusters log, too, is not if the cluster went on."""
+        code, at = record.event.code, record.at
+        if code == "cluster-notice" and record.event.resource:
+            return self._is_resource_held_back(record)
+        if code == "multiple-active":
+            return not has_failed_probe(self._index, record)
+        if self._is_side_effect(record):
+            return False
+        if code in PEER_EFFECTS or not MEANINGS[code].is_minor:
+            return True
+        if self._aftermath.has_gone_on(at):
+            return False
+        is_during_startup = self._aftermath.is_during_startup(record.host, record.at)
+        is_near_incident = bool(self._aftermath.incidents_near(at))
+        if code == "cluster-notice":  # an incident says more, and a node starts without quorum
+            return not (is_near_incident or is_during_startup)
+        return not (self._aftermath.has_worked_after(at) and (is_near_incident or is_during_startup))
+
+    def _is_resource_held_back(self, record: SymptomRecord) -> bool:
+        """Whether the scheduler's reason against a resource has lasted, and no incident tells it."""
+        resource = record.event.resource
+        if resource in self._left_down or self._aftermath.has_run_after(resource, record.at):
+            return False
+        is_clone_instance = f"{resource}:" in record.event.words
+        if is_clone_instance and self._aftermath.has_run_after(resource, 0):
+            return False  # a clone has a spare instance for each absent node
+        return not any(_accounts_for(draft, record) for draft in self._aftermath.incidents_near(record.at))
+
+    def _is_side_effect(self, record: SymptomRecord) -> bool:
+        """Whether a symptom only accompanies the loss or the fencing of a node.
+
+        If it precedes the loss, or the logs end with it, it may be all that they say about the reason.
+        """
+        code, at = record.event.code, record.at
+        has_recovered = self._aftermath.has_worked_after(at)
+        if code in PEER_EFFECTS:
+            end = at + QUORUM_SECONDS if has_recovered else at
+            return _has_lost_peer(self._index, at - QUORUM_SECONDS, end)
+        if code == "sbd-message" and has_recovered:
+            fencings = self._index.between(at - DETECTION_SECONDS, at, events.FencingEvent)
+            return any(fencing.event.target == record.host for fencing in fencings)
+        return False
+
+
+def _accounts_for(draft: IncidentDraft, remark: SymptomRecord) -> bool:
+    """Whether an incident stops the resource of a scheduler's remark, or has cut off its writer."""
+    for plan in draft.plans:
+        if any(action.resource == remark.event.resource for action in plan.disruptions):
+            return True
+    return any(step.loss and remark.host in step.loss.affected for step in draft.steps)
 
 
 def _told_by_incidents(steps: Sequence[IncidentStep], finder: ReasonFinder) -> set[LogRecord]:
@@ -124,20 +191,43 @@ def _fault_depth(event: events.LoggedEvent) -> tuple[int, int, bool]:
     return depth(events.Symptom(AS_DEEP_AS.get(fault_code(event), "kernel-trace")))
 
 
-def _uninformative(
-    index: RecordIndex, steps: Sequence[IncidentStep], *, is_excerpt: bool
-) -> Iterator[LogRecord]:
-    """Find the requests and side remarks that are left out: in a whole log, or if an incident says more."""
-    nodes = {node_of(step.record) for step in steps if not isinstance(step.event, events.OperationFailed)}
-    for record in (record for kind in REQUESTS for record in index.all(kind)):
-        if not is_excerpt or node_of(record) in nodes:
-            yield record
-        nodes.add(node_of(record))
-    if steps or not is_excerpt or index.all(events.NodeStarted):  # a node starts without quorum
-        yield from (record for record in index.all(events.Symptom) if record.event.code == "cluster-notice")
+def _finished_requests(
+    index: RecordIndex, steps: Sequence[IncidentStep], aftermath: Aftermath
+) -> set[LogRecord]:
+    """Collect the shutdowns and standbys that are not listed.
+
+    Only a node's first request that has lasted is listed, and only if no incident of the node says more.
+    """
+    last_step: dict[str, float] = {}  # by node
+    for step in steps:
+        if not isinstance(step.event, events.OperationFailed):
+            node = node_of(step.record)
+            last_step[node] = max(step.at, last_step.get(node, step.at))
+    standby_ended = {node_of(record): record.at for record in index.all(events.StandbyEnded)}
+
+    finished: set[LogRecord] = set()
+    handled_nodes = set()
+    for kind in REQUESTS:
+        for record in index.all(kind):
+            node = node_of(record)
+            if kind is events.StandbyRequested:
+                has_ended = standby_ended.get(node, -math.inf) > record.at
+            else:
+                has_ended = aftermath.has_joined_after(node, record.at)
+            is_in_incident = last_step.get(node, -math.inf) >= record.at - LOOKBACK_SECONDS
+            if has_ended or is_in_incident or node in handled_nodes:
+                finished.add(record)
+            if not has_ended:
+                handled_nodes.add(node)
+    return finished
+
+
+def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
+    """List a status's nodes in standby, unless it also has a stopped resource that they could explain."""
     states = index.all(events.StatusProblem)
-    if all(record.event.state != "stopped" for record in states):
-        yield from (record for record in states if record.event.state == "standby")
+    if any(record.event.state == "stopped" for record in states):
+        return []
+    return [record for record in states if record.event.state == "standby"]
 
 
 def _key(record: LogRecord) -> Hashable:
@@ -159,19 +249,6 @@ def _has_lost_peer(index: RecordIndex, start: float, end: float) -> bool:
     if index.between(start, end, events.PeerLost):
         return True
     return any(ring.event.left for ring in index.between(start, end, events.RingFormed))
-
-
-def _is_notable(index: RecordIndex, record: SymptomRecord, *, is_excerpt: bool) -> bool:
-    """Whether a symptom outside the incidents is worth listing."""
-    code, at = record.event.code, record.at
-    if code in PEER_EFFECTS:  # in an excerpt, one that precedes the loss is worth listing
-        return not _has_lost_peer(index, at - QUORUM_SECONDS, at + (0 if is_excerpt else QUORUM_SECONDS))
-    if code == "sbd-message" and not is_excerpt:
-        return all(
-            fencing.event.target != record.host
-            for fencing in index.between(at - DETECTION_SECONDS, at, events.FencingEvent)
-        )
-    return is_excerpt or not MEANINGS[code].is_minor
 
 
 def _is_part_of_loss(index: RecordIndex, record: LogRecord, lost_nodes: set[str]) -> bool:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.sentences import filled
 from labctl.diagnose.incidents.symptoms import BANS, MEANINGS
+from labctl.diagnose.why.failed import is_misconfigured, parameter_advice
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
@@ -48,37 +49,61 @@ def is_loop(draft: IncidentDraft) -> bool:
     return False
 
 
-def advice_for(record: LogRecord) -> str:
-    """Give the advice for one symptom or pause; empty if there is none for it alone."""
+def advice_for(record: LogRecord, devices: Collection[str]) -> str:
+    """Give the advice for one symptom or pause; empty if there is none. devices: the known fence devices."""
     event = record.event
     if isinstance(event, events.CorosyncPaused):
         return BY_CAUSE["node-paused"]
-    if isinstance(event, events.Symptom) and (advice := MEANINGS[event.code].advice):
-        return filled(advice, record)
-    return ""
+    if not isinstance(event, events.Symptom):
+        return ""
+    if event.code == "no-fence-device" and devices:
+        return filled(
+            Text("Make sure that a fence device covers {node}, and that another node can use it."), record
+        )
+    advice = MEANINGS[event.code].advice
+    return filled(advice, record) if advice else ""
 
 
 def prevention(
-    draft: IncidentDraft, code: str, reasons: Sequence[StepReason], corosync: CorosyncConf | None
+    draft: IncidentDraft,
+    code: str,
+    reasons: Sequence[StepReason],
+    corosync: CorosyncConf | None,
+    devices: Collection[str],
 ) -> Iterator[str]:
     """Give all advice for an incident whose cause has this code.
 
     General advice is given only if the logs have no better reason.
     """
-    advised = [reason for reason in reasons if advice_for(reason.record)]
-    is_explained = any(reason.record.event.code not in BANS for reason in advised)
-    if not is_explained:
-        for failure in draft.of(events.OperationFailed):
-            yield _advice_for_failure(failure.event)
-        if code in BY_CAUSE:
-            yield BY_CAUSE[code]
+    advised = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
+    is_explained = any(reason.code not in BANS for reason in advised)
+    yield from _advice_for_failures(draft, is_explained=is_explained)
+    if code in BY_CAUSE and not is_explained:
+        yield BY_CAUSE[code]
     for reason in advised:
-        yield advice_for(reason.record)
+        yield advice_for(reason.record, devices)
     if code in ("split", "isolated"):
         yield _advice_for_links(corosync)
     if draft.of(events.QuorumLost) and code in ("node-lost", "node-left", "shutdown") and not is_explained:
         yield Text("Add a node or a quorum device, so that the remaining nodes keep quorum.")
     yield from _advice_for_fencing(draft)
+
+
+def _needs_advice(reason: StepReason, draft: IncidentDraft, devices: Collection[str]) -> bool:
+    """Whether a reason has advice that applies. A node that was fenced after all does not lack a device."""
+    if reason.code == "no-fence-device":
+        return all(fencing.event.target != reason.record.event.node for fencing in draft.fencings)
+    return bool(advice_for(reason.record, devices))
+
+
+def _advice_for_failures(draft: IncidentDraft, *, is_explained: bool) -> Iterator[str]:
+    """Advise on the failed operations. Wrong parameters explain all failures of their resource."""
+    failures = [record.event for record in draft.of(events.OperationFailed)]
+    misconfigured = [failure.resource for failure in failures if is_misconfigured(failure.result)]
+    yield from map(parameter_advice, dict.fromkeys(misconfigured))
+    for failure in failures:
+        if not is_explained and failure.resource not in misconfigured:
+            yield _advice_for_failure(failure)
 
 
 def _advice_for_links(corosync: CorosyncConf | None) -> str:
@@ -115,6 +140,5 @@ def _advice_for_failure(failure: events.OperationFailed) -> str:
         return Text("Correct the error that the agent reports.")
     if result.startswith("not installed"):
         return Text("Install what {resource} needs on every node that may run it.", **values)
-    if result.startswith(("not configured", "invalid parameter")):
-        return Text("Test the parameters of {resource} with `crm_resource --validate`.", **values)
+
     return Text("Look for the error in the service's own log, and repair {resource}.", **values)

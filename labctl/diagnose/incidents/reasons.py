@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
+from labctl.diagnose.incidents.failures import has_failed_probe
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.symptoms import (
     BANS,
@@ -22,10 +23,10 @@ from labctl.diagnose.incidents.symptoms import (
     UNKNOWN_ERRORS,
     StepKind,
 )
-from labctl.diagnose.incidents.windows import LATE_SECONDS, FaultWindow, fault_windows, stated_timeout
+from labctl.diagnose.incidents.windows import LATE_SECONDS, FaultWindow, stated_timeout
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.events import Symptom, SymptomCode
-from labctl.pacemaker.logs.records import EventRecord
+from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import names_cause, weight
 
 DIRECT_SECONDS = 20.0  # the default timeout of an operation
@@ -37,6 +38,7 @@ RESET_REASONS = {"sbd": ("sbd", "watchdog"), "watchdog": ("watchdog",), "kernel"
 NETWORK_SYMPTOMS = (*PEER_EFFECTS, "interface-down", "address-lost", "corosync-error")
 # With these, Pacemaker's daemons may only repeat an agent's words.
 QUOTING = ("agent-output", "pacemaker-error", *UNKNOWN_ERRORS)
+AGENT_WORDS = ("agent-error", "agent-output")
 NUMBERS_AND_SIGNS = re.compile(r"\b[\da-f]+\b|\d+|\W")
 SymptomRecord = EventRecord[Symptom]
 
@@ -77,23 +79,27 @@ class ReasonFinder:
     explained: the symptoms that belong to an incident, including their repeats.
     """
 
-    def __init__(self, drafts: Sequence[IncidentDraft], index: RecordIndex, devices: Collection[str]) -> None:
+    def __init__(
+        self,
+        windows: Mapping[IncidentDraft, Sequence[FaultWindow]],
+        index: RecordIndex,
+        devices: Collection[str],
+    ) -> None:
         """Collect the candidates of all incidents: a symptom's other occurrences decide whether it counts."""
         self._index, self._devices = index, devices
-        self.windows = {draft: fault_windows(draft, index) for draft in drafts}
         self._candidates: dict[IncidentDraft, list[StepReason]] = {}
         self._proven: set[SymptomRecord] = set()
         self.explained: set[SymptomRecord] = set()
-        for draft in drafts:
-            self._add_candidates(draft)
+        for draft in windows:
+            self._add_candidates(draft, windows[draft])
         self._routine = self._routine_symptoms()
-        for draft in drafts:
+        for draft in windows:
             self.explained.update(self._repeats_during(draft))
 
-    def _add_candidates(self, draft: IncidentDraft) -> None:
+    def _add_candidates(self, draft: IncidentDraft, windows: Sequence[FaultWindow]) -> None:
         """Collect the symptoms in an incident's windows."""
         candidates = self._candidates[draft] = []
-        for window in self.windows[draft]:
+        for window in windows:
             candidates += self._symptoms_in(window)
         for reason in candidates:
             self.explained.add(reason.record)
@@ -104,7 +110,7 @@ class ReasonFinder:
         """Find the keys of the symptoms that were logged in many hours without any incident."""
         hours: dict[tuple[str, ...], set[float]] = defaultdict(set)
         for record in self._index.all(Symptom):
-            if record not in self.explained and record.event.code not in BANS:
+            if record not in self.explained and record.event.code not in (*BANS, "cluster-notice"):
                 hours[symptom_key(record)].add(record.at // 3600)
         return {key for key in hours if len(hours[key]) >= ROUTINE_HOURS}
 
@@ -114,7 +120,8 @@ class ReasonFinder:
         if not keys:
             return []
         during = self._index.between(draft.steps[0].at, draft.last + LATE_SECONDS, Symptom)
-        return [record for record in during if symptom_key(record) in keys]
+        codes = {reason.code for reason in self._candidates[draft]}  # quicker to compare than the keys
+        return [record for record in during if record.event.code in codes and symptom_key(record) in keys]
 
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
         """Select an incident's reasons, the more basic ones first, without those that say nothing new."""
@@ -152,6 +159,8 @@ class ReasonFinder:
             if code not in BANS and record.at > window.end:
                 continue
             if window.kind not in MEANINGS[code].explains:
+                continue
+            if code == "multiple-active" and has_failed_probe(self._index, record):
                 continue
             if self._is_proven(record, window):
                 yield StepReason(record, step, is_proven=True)
@@ -230,6 +239,41 @@ class ReasonFinder:
             if event.operation == "start" and event.resource == resource and event.node == node:
                 return True
         return False
+
+
+def scheduler_remarks(index: RecordIndex, resource: str, start: float, end: float) -> list[SymptomRecord]:
+    """List the scheduler's reasons against a resource in a period, such as "cannot run anywhere"."""
+    symptoms = index.between(start, end, Symptom)
+    notices = [record for record in symptoms if record.event.code == "cluster-notice"]
+    return [record for record in notices if record.event.resource == resource]
+
+
+def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomRecord]:
+    """List the scheduler's last logged reason against each of the first resources that have stayed down."""
+    obstacles = []
+    still_down = dict.fromkeys(outage.resource for outage in draft.outages if outage.end is None)
+    for resource in list(still_down)[:MOST_ALIKE]:
+        remarks = scheduler_remarks(
+            index, resource, draft.origin.at - LATE_SECONDS, draft.last + LATE_SECONDS
+        )
+        obstacles += remarks[-1:]
+    return obstacles
+
+
+def last_agent_lines(
+    draft: IncidentDraft, reasons: Sequence[StepReason], index: RecordIndex
+) -> list[LogRecord]:
+    """List what an agent has logged last before its operation failed, unless a better reason is known."""
+    origin = draft.origin
+    failure = origin.event
+    if not isinstance(failure, events.OperationFailed) or (failure.exit_reason and not failure.is_timeout):
+        return []
+    if any(reason.is_proven and reason.step is origin and reason.code in AGENT_WORDS for reason in reasons):
+        return []
+    start = origin.at - max(DIRECT_SECONDS, stated_timeout(failure) + 1)
+    remarks = index.between(start, origin.at, events.AgentRemark)
+    of_resource = [remark for remark in remarks if remark.event.resource == failure.resource]
+    return [remark for remark in of_resource if remark.host in (failure.node, "")][-MOST_ALIKE:]
 
 
 def _is_on_its_nodes(record: SymptomRecord, window: FaultWindow) -> bool:

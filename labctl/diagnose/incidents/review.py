@@ -10,10 +10,11 @@ from xml.etree import ElementTree as ET
 from labctl.base.context import cancellation
 from labctl.base.host_names import short
 from labctl.base.text import Text
+from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.formatter import IncidentFormatter
-from labctl.diagnose.incidents.index import TIME, RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
@@ -22,15 +23,15 @@ from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked
 from labctl.diagnose.incidents.sentences import duration
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
-from labctl.diagnose.incidents.unknown_errors import excerpt_errors, remaining_errors, strongest_error
+from labctl.diagnose.incidents.unknown_errors import notable_errors, strongest_error
 from labctl.diagnose.incidents.warning_lines import warning_lines
+from labctl.diagnose.incidents.windows import fault_windows
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.merge import MergedLogs, merge_logs
 from labctl.pacemaker.logs.records import (
-    EXCERPT_LINES,
     MAX_RECORDS,
     LogRecord,
     LogSource,
@@ -39,14 +40,14 @@ from labctl.pacemaker.logs.records import (
 )
 
 MOST_INCIDENTS, MOST_CONFIRMED = 500, 20  # the newest
-MOST_WORST, MOST_FAULTS = 10, 200
+MOST_WORST, MOST_FAULTS, MOST_WARNINGS = 10, 200, 30
 
 
 @dataclass(frozen=True)
 class IncidentReview:
     """All that the files say.
 
-    warnings: the other rare ones, of an excerpt or of logs without an incident.
+    warnings: the other rare ones; if there are incidents, only those after which the cluster has not gone on.
     notes: what limits the answer.  names: all resources and nodes that the files mention.
     is_understood: the logs have a fault, or show a cluster at work.
     """
@@ -72,33 +73,24 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     index = RecordIndex(logs, ids.values())
     devices = _fence_devices(configuration, index)
 
-    is_excerpt = not files.is_live and sum(log.lines for log in logs.files) <= EXCERPT_LINES
-    drafts = find_incidents(index, ids, devices, _clones(configuration), is_excerpt=is_excerpt)
-    if is_excerpt:
-        logs.records[:] = sorted([*logs.records, *excerpt_errors(index, drafts)], key=TIME)
-        index = RecordIndex(logs, ids.values())
-    finder = ReasonFinder(drafts, index, devices)
-    faults = other_faults(index, drafts, finder, is_excerpt=is_excerpt)
-    is_understood = bool(drafts) or _has_known_fault(faults) or _is_at_work(index, is_excerpt=is_excerpt)
+    all_drafts = find_incidents(index, ids, devices, _clones(configuration))
+    wanted = _with_members(name, configuration)
+    wanted_drafts = [draft for draft in all_drafts if not name or wanted & _incident_subjects(draft)]
+    drafts = wanted_drafts[-MOST_INCIDENTS:]
+    windows = {draft: fault_windows(draft, index) for draft in all_drafts}
+    # For a lab, `status` tells what is still wrong, so the warnings outside its incidents are not read.
+    context, rest = warning_lines(
+        index, {draft: windows[draft] for draft in drafts}, with_rest=not files.is_live
+    )
 
-    if name:
-        wanted = _with_members(name, configuration)
-        drafts = [draft for draft in drafts if wanted & _incident_subjects(draft)]
-        faults = [repeats for repeats in faults if wanted & _subjects(repeats[:1])]
-    notes = [*_clock_notes(logs), *_limit_notes(logs, len(drafts), len(faults))]
-    drafts = drafts[-MOST_INCIDENTS:]
-
-    with_rest = not (name or files.is_live) and (is_excerpt or not drafts)
-    windows = {draft: finder.windows[draft] for draft in drafts}
-    context, rest = warning_lines(index, windows, with_rest=with_rest)
-    if not (drafts or faults or is_excerpt):
-        errors = remaining_errors(index, rest, is_at_work=is_understood)
-        faults = [[error] for error in errors]
-        is_understood |= any(error.event.code not in UNKNOWN_ERRORS for error in errors)
+    aftermath = Aftermath(index, all_drafts)
+    index.add_symptoms(notable_errors(index, aftermath, rest))
+    finder = ReasonFinder(windows, index, devices)
     reasons = {draft: finder.reasons(draft) for draft in drafts}
-    if not is_excerpt:
-        for draft in drafts:
-            reasons[draft] += strongest_error(index, windows[draft], context[draft])
+    for draft in drafts:
+        reasons[draft] += strongest_error(index, windows[draft], context[draft], reasons[draft])
+    all_faults = other_faults(index, all_drafts, finder, aftermath)
+    faults = [repeats for repeats in all_faults if not name or wanted & _subjects(repeats[:1])]
 
     mask = PasswordMask(configuration)
     formatter = IncidentFormatter(
@@ -106,14 +98,15 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     )
     incidents = _formatted_incidents(formatter, reasons, context, inputs)
     newest_faults = faults[-MOST_FAULTS:]
+    warnings = [] if name else _other_warnings(rest, incidents, faults, aftermath)
     return IncidentReview(
         incidents=ranked(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
-        warnings=[formatter.warning(line) for line in _not_yet_cited(rest, incidents, faults)],
+        warnings=[formatter.warning(line) for line in warnings],
         logs=logs,
-        notes=[*notes, *inputs.notes],
+        notes=[*_clock_notes(logs), *_limit_notes(logs, len(wanted_drafts), len(faults)), *inputs.notes],
         names=_all_names(configuration, index),
-        is_understood=is_understood,
+        is_understood=bool(all_drafts) or _has_known_fault(all_faults) or _is_at_work(index),
     )
 
 
@@ -131,11 +124,11 @@ def _has_known_fault(faults: Sequence[Sequence[LogRecord]]) -> bool:
     return any(fault_code(repeats[0].event) != "other-error" for repeats in faults)
 
 
-def _is_at_work(index: RecordIndex, *, is_excerpt: bool) -> bool:
+def _is_at_work(index: RecordIndex) -> bool:
     """Whether the files show a working cluster: its operations, its DC, its quorum or its status."""
-    if index.all(events.OperationSucceeded) or index.all(events.ControllerIdle):
-        return True
-    if index.all(events.QuorumGained) and not is_excerpt:
+    if any(
+        index.all(kind) for kind in (events.OperationSucceeded, events.ControllerIdle, events.QuorumGained)
+    ):
         return True
     return any(log.status_lines for log in index.logs.files)
 
@@ -154,21 +147,32 @@ def _formatted_incidents(
     newest = reversed(drafts[-MOST_CONFIRMED:])
     worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
     for draft in dict.fromkeys([*newest, *worst]):
-        incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], inputs.verdict(draft))
+        verdict = inputs.verdict(draft)
+        if verdict != SchedulerVerdict():
+            incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], verdict)
     return list(incidents.values())
 
 
-def _not_yet_cited(
-    lines: Sequence[ContextLine], incidents: Sequence[Incident], faults: Sequence[Sequence[LogRecord]]
+def _other_warnings(
+    lines: Sequence[ContextLine],
+    incidents: Sequence[Incident],
+    faults: Sequence[Sequence[LogRecord]],
+    aftermath: Aftermath,
 ) -> list[ContextLine]:
-    """Leave out the warnings that are the evidence of an incident, or a fault with a known meaning."""
-    cited = set()
+    """Select the last rare warnings that are neither an incident's evidence nor a fault with a known meaning.
+
+    Beside incidents, those are left out after which the cluster has gone on, or that belong to a startup.
+    """
+    cited: set[tuple[str, int]] = set()
     for incident in incidents:
         cited.update((evidence.file, evidence.line) for evidence in incident.evidence)
     for repeats in faults:
         if fault_code(repeats[0].event) not in UNKNOWN_ERRORS:
             cited.update((record.file, record.line) for record in repeats)
-    return [line for line in lines if (line.file, line.line) not in cited]
+    others = [line for line in lines if (line.file, line.line) not in cited]
+    if incidents:
+        others = [line for line in others if not aftermath.is_settled(line.host, line.at)]
+    return others[-MOST_WARNINGS:]
 
 
 def _read(source: LogSource) -> ParsedLog:

@@ -8,23 +8,22 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import NamedTuple
 
+from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.index import RecordIndex, reports, with_event
 from labctl.diagnose.incidents.reasons import StepReason, SymptomRecord
 from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS, StepKind
-from labctl.diagnose.incidents.warning_lines import ACCOMPANYING, EVERYTHING, STARTUP_SECONDS
+from labctl.diagnose.incidents.warning_lines import ACCOMPANYING, STARTUP_SECONDS
 from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS, FaultWindow
-from labctl.pacemaker.logs.context import ContextLine, read_context
+from labctl.pacemaker.logs.context import ContextLine
 from labctl.pacemaker.logs.events import (
     KernelBooted,
-    Logged,
     NodeStarted,
     OperationFailed,
-    OperationSucceeded,
     Symptom,
 )
 from labctl.pacemaker.logs.messages import event_of, is_pacemaker, unknown_error
-from labctl.pacemaker.logs.records import EXCERPT_LINES, EventRecord, LogRecord
+from labctl.pacemaker.logs.records import EventRecord, LogRecord
 from labctl.pacemaker.logs.severity import CAUSE_BONUS, ERROR, FAILURE, WARNING, weight
 
 BOOT_SECONDS = 60.0  # from the first services of a node to corosync
@@ -45,9 +44,12 @@ class WeighedError(NamedTuple):
 
 
 def strongest_error(
-    index: RecordIndex, windows: Sequence[FaultWindow], context: Sequence[ContextLine]
+    index: RecordIndex,
+    windows: Sequence[FaultWindow],
+    context: Sequence[ContextLine],
+    known: Sequence[StepReason],
 ) -> list[StepReason]:
-    """Find the error that says most among the warnings just before an incident's cause, if any."""
+    """Find the error that says most just before an incident's cause, unless it is among the known reasons."""
     if not windows or windows[0].kind is StepKind.CHANGE:
         return []
     window = windows[0]
@@ -56,6 +58,8 @@ def strongest_error(
         return []
     strongest = max(errors, key=lambda error: error.weight)
     record = strongest.record
+    if any(record.event.words in reason.record.event.words for reason in known):
+        return []
     if record.event.code not in UNKNOWN_ERRORS:  # its component's code would count as an explanation
         record = with_event(record, replace(record.event, code="system-error", subject=strongest.program))
     return [StepReason(record, window.step, is_proven=False)]
@@ -74,19 +78,30 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
     return is_in_time and _precedes(record, step.record) and not _is_startup_noise(index, record, step)
 
 
-def excerpt_errors(index: RecordIndex, drafts: Sequence[IncidentDraft]) -> list[SymptomRecord]:
-    """Select the strongest warnings and errors of an excerpt, to be used as reasons or faults."""
-    [lines] = read_context(index.logs, [EVERYTHING._replace(most=EXCERPT_LINES)])
-    with_event_lines = {
-        (record.file, record.line) for record in index.logs.records if record.event != Logged()
-    }
-    errors = _weighed(index, [line for line in lines if (line.file, line.line) not in with_event_lines])
-    if drafts:
-        independent = [error for error in errors if not _follows_from_incident(index, error, drafts)]
-        return _strongest([*independent, *_lost_links(index, lines)], WARNING)
-    if index.all(NodeStarted):  # every start logs warnings
-        return _strongest([error for error in errors if not _is_accompanying(error)], ERROR)
-    return _strongest(errors, FAILURE if index.all(OperationSucceeded) else WARNING)
+def notable_errors(
+    index: RecordIndex, aftermath: Aftermath, lines: Sequence[ContextLine]
+) -> list[SymptomRecord]:
+    """Select the strongest of the logs' rare warnings and errors, to be used as reasons or faults."""
+    symptom_lines = {(record.file, record.line) for record in index.all(Symptom)}
+    errors = _weighed(index, [line for line in lines if (line.file, line.line) not in symptom_lines])
+    notable = [error for error in errors if _is_notable(index, aftermath, error)]
+    lost_links = [_as_link_down(error) for error in errors if _is_unreported_link(index, aftermath, error)]
+    return _strongest([*notable, *lost_links])
+
+
+def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
+    """Whether an error still matters, given what the cluster has done around it and after it."""
+    record = error.record
+    is_of_cluster = error.weight >= ERROR and record.event.code not in UNKNOWN_ERRORS
+    if aftermath.has_gone_on(record.at) and not is_of_cluster:
+        return False  # other programs log errors in a healthy cluster, too
+    if aftermath.has_started_up(record.host, record.at):
+        return False
+    if incidents := aftermath.incidents_near(record.at):
+        return error.weight >= WARNING and not _follows_from_incident(index, error, incidents)
+    if aftermath.is_during_startup(record.host, record.at):
+        return error.weight >= ERROR and not _is_accompanying(error)
+    return error.weight >= (FAILURE if aftermath.has_worked_after(record.at) else WARNING)
 
 
 def _is_accompanying(error: WeighedError) -> bool:
@@ -103,29 +118,21 @@ def _follows_from_incident(index: RecordIndex, error: WeighedError, drafts: Sequ
     return all(_is_startup_noise(index, error.record, draft.origin) for draft in drafts)
 
 
-def _lost_links(index: RecordIndex, lines: Sequence[ContextLine]) -> list[WeighedError]:
-    """Read "has no active links" as a link that went down, if the lines lack the report of that link."""
-    if index.all(NodeStarted) or any(record.event.code == "link-down" for record in index.all(Symptom)):
-        return []
-    links = []
-    for error in _weighed(index, lines):
-        if error.record.event.words.endswith(" has no active links"):
-            link_down = replace(error.record.event, code="link-down")
-            links.append(error._replace(record=with_event(error.record, link_down)))
-    return links
+def _is_unreported_link(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
+    """Whether "has no active links" belongs to an incident whose logs lack the report of the failed link."""
+    record = error.record
+    if not record.event.words.endswith(" has no active links") or aftermath.is_during_startup(
+        record.host, record.at
+    ):
+        return False
+    nearby = index.between(record.at - LOOKBACK_SECONDS, record.at + LOOKBACK_SECONDS, Symptom)
+    is_reported = any(symptom.event.code == "link-down" for symptom in nearby)
+    return not is_reported and bool(aftermath.incidents_near(record.at))
 
 
-def remaining_errors(
-    index: RecordIndex, lines: Sequence[ContextLine], *, is_at_work: bool
-) -> list[SymptomRecord]:
-    """Select the strongest errors of whole logs without any known fault.
-
-    is_at_work: the cluster works, so only Pacemaker's count; other programs log errors there, too.
-    """
-    errors = _weighed(index, lines)
-    if is_at_work:
-        errors = [error for error in errors if is_pacemaker(error.program)]
-    return _strongest(errors, ERROR)
+def _as_link_down(error: WeighedError) -> WeighedError:
+    """Give an error the code of a failed link."""
+    return error._replace(record=with_event(error.record, replace(error.record.event, code="link-down")))
 
 
 def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedError]:
@@ -146,15 +153,11 @@ def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedEr
     return errors
 
 
-def _strongest(errors: Iterable[WeighedError], least: int) -> list[SymptomRecord]:
-    """Keep the strongest errors of each kind of program, and its first one: errors cause further errors.
-
-    least: the weight that an error must have. The result is in the order of time.
-    """
+def _strongest(errors: Iterable[WeighedError]) -> list[SymptomRecord]:
+    """Keep the strongest errors of each kind of program, and its first one: errors cause further errors."""
     by_code: dict[str, list[SymptomRecord]] = {}
     for error in sorted(errors, key=lambda error: -error.weight):
-        if error.weight >= least:
-            by_code.setdefault(error.record.event.code, []).append(error.record)
+        by_code.setdefault(error.record.event.code, []).append(error.record)
     kept = []
     for records in by_code.values():
         kept += records[:MOST_ALIKE]

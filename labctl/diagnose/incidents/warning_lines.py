@@ -17,10 +17,10 @@ from labctl.pacemaker.logs.messages import event_of
 
 MOST_WINDOWS, MOST_LINES = 4, 40  # of an incident
 STARTUP_SECONDS = 10.0
-EVERYTHING = Window("", -math.inf, math.inf)
+EVERYTHING = Window("", -math.inf, math.inf, most=300)
 # Pacemaker and corosync log these beside the events that an incident lists anyway.
 ACCOMPANYING = re.compile(
-    r"Scheduling [Nn]ode \S+ for | is unclean!?$| is unrunnable| has no active links|is implicit "
+    r"Scheduling [Nn]ode \S+ for | is unclean(?:!?$| but)| is unrunnable| has no active links|is implicit "
     r"|Stonith/shutdown of|Our (?:DC|peer on the DC)|Input I_\w+ |Blind faith"
     r"|downlist left_list|Token has not|Connection to the CPG API"
 )

@@ -22,6 +22,7 @@ from labctl.diagnose.why.answer import (
     reason,
 )
 from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.diagnose.why.failed import failed_nodes, failure_lines
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.pending import pending_operations
@@ -69,7 +70,8 @@ class Story:
         self._pending = list(pending_operations(cluster, self._matches, is_live=is_live))
         starting = {node for item in self._matches if is_starting(item) for node in item.nodes}
         starting -= {node for item in self._matches if is_up(item) for node in item.nodes}
-        self._running = tuple(node for node in self._now if node not in starting)
+        self._failed = failed_nodes(cluster, self._matches, self._now)
+        self._running = tuple(node for node in self._now if node not in {*starting, *self._failed})
         self._promoted = cluster.now.any_nodes(self._parts, promoted=True)
         self._will_promote = cluster.after.any_nodes(self._parts, promoted=True)
         self._left = [node for node in self._now if node not in self._after]
@@ -110,7 +112,7 @@ class Story:
 
     def account(self) -> ResourceAccount:
         findings = tuple(self._inquiry.find(effect, goal) for effect, goal in self.questions())
-        places = tuple(map(self._unless_starting, self._places.candidates(findings)))
+        places = tuple(map(self._unless_running, self._places.candidates(findings)))
         lines = [*self._state(), *self._plan()]
         examined = (finding for finding in findings if not finding.error)
         causes = [
@@ -125,7 +127,9 @@ class Story:
             lines += [
                 line for line in (*self._places.preferences(places), *promotion) if line.text not in named
             ]
-        lines += [*causes, *self._remarks(findings), *self._dependents()]
+        lines += causes
+        lines += failure_lines(self._inquiry, self._matches, self._failed, lines)
+        lines += [*self._remarks(findings), *self._dependents()]
         waits: tuple[Suspect, ...] = (self._wait,) if self._is_live and self._wait else ()
         waits = (*waits, *(operation for operation in self._pending if operation.id == "start"))
         return ResourceAccount(
@@ -140,18 +144,30 @@ class Story:
             self._required(),
         )
 
-    def _unless_starting(self, place: NodeScore) -> NodeScore:
+    def _unless_running(self, place: NodeScore) -> NodeScore:
+        """Correct the entry of a node on which the resource counts as active, but does not run."""
         if place.node in self._running or place.node not in self._now:
             return place
-        return place.model_copy(update={"runs": False, "message": Text("still starting")})
+        if place.node not in self._failed:
+            return place.model_copy(update={"runs": False, "message": Text("still starting")})
+        if place.codes:  # it already says why the resource cannot stay there
+            return place.model_copy(update={"runs": False})
+        return place.model_copy(
+            update={"runs": False, "message": Text("the resource has failed on this node")}
+        )
 
     def _state(self) -> Iterator[AnswerLine]:
         agent = self._resource.agent if self._is_primitive else Text("a group or clone")
         if self._cluster.is_bundle(self._name):
             agent = Text("a bundle")
-        values = {"name": self._name, "agent": agent, "nodes": self._names(self._running or self._now)}
+        nodes = self._running or self._failed or self._now
+        values = {"name": self._name, "agent": agent, "nodes": self._names(nodes)}
         if self._running:
             yield AnswerLine(Text("{name} ({agent}) is running on {nodes}.", **values))
+            if self._failed:
+                yield AnswerLine(Text("It has failed on {nodes}.", nodes=self._names(self._failed)))
+        elif self._failed:
+            yield AnswerLine(Text("{name} ({agent}) has failed on {nodes}.", **values))
         elif self._now:
             yield AnswerLine(Text("{name} ({agent}) is still starting on {nodes}.", **values))
         elif any(is_held(self._cluster.view, item) for item in self._matches):

@@ -71,6 +71,16 @@ def _result(operation: OperationRecord) -> str:
     return STATUSES.get(operation.status) or RESULTS.get(operation.code, "error")
 
 
+def failed_results(cluster: ExplainedCluster, name: str, node: str) -> list[str]:
+    """List the results of a primitive's failed operations on a node, in Pacemaker's words."""
+    record = cluster.node_record(node)
+    results = []
+    for instance in record.resources if record else ():
+        if primitive_of(instance.id) == name:
+            results += [_result(operation) for operation in instance.operations if operation.has_failed]
+    return results
+
+
 def _failure(
     cluster: ExplainedCluster, name: str, node: str, failed: Sequence[OperationRecord], count: int
 ) -> tuple[str, bool]:

@@ -61,12 +61,12 @@ def _reference_node(shared_events: Mapping[str, EventTimes]) -> str:
 
 def _first_comparable(
     hosts: Sequence[str], shared_events: Mapping[str, EventTimes], reference_times: EventTimes
-) -> str:
-    """Find the first host that has logged an event whose reference time is known. Empty if there is none."""
+) -> str | None:
+    """Find the first named host that has logged an event whose reference time is known."""
     for host in hosts:
-        if not reference_times.keys().isdisjoint(shared_events[host]):
+        if host and not reference_times.keys().isdisjoint(shared_events[host]):
             return host
-    return ""
+    return None
 
 
 def _differences(times: EventTimes, reference_times: EventTimes) -> Samples:

@@ -333,6 +333,11 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
             lambda match: events.StandbyRequested(match[1]),
         ),
         MessageForm(
+            ("Setting standby[",),
+            r"Setting standby\[(\S+)\].* -> (?:off|false|no|0|\(unset\)|\(null\))",
+            lambda match: events.StandbyEnded(match[1]),
+        ),
+        MessageForm(
             ("Setting last-failure-",),
             r"Setting last-failure-([^\s#]+)#(\w+)_\d+\[(\S+)\].* -> (\d{9,10})",
             lambda match: OperationFailed(

@@ -23,7 +23,7 @@ MAX_LINES = 30  # of a window
 PERIOD = 600
 ROUTINE_PERIODS = 6  # a message is routine if so many periods of the preceding day have it
 ROUTINE_HOURS = 12  # the same for a window without a start, in the whole log
-MAX_OCCURRENCES = 100_000  # beyond that, more messages count as rare
+MAX_OCCURRENCES = 200_000  # beyond that, more messages count as rare
 # The parts in which the copies and repetitions of a message differ: function, severity, details, numbers.
 VARIABLE = re.compile(r"^\s*\(\S+\)|^ ?[a-z]+ +(?=\[)|\b[a-z]+_\w+:\s| \| .*|\b(?=[^\W\d]*\d)\w+|\W")
 Template = tuple[str, str, str]  # node, program, and the constant part of the message
@@ -40,6 +40,10 @@ class Window(NamedTuple):
     start: float
     end: float
     most: int = MAX_LINES
+
+    def contains(self, line: ContextLine) -> bool:
+        """Whether a line was logged on the window's node, and in its period."""
+        return self.start <= line.at <= self.end and self.node in ("", line.host)
 
 
 class ContextLine(NamedTuple):
@@ -77,7 +81,7 @@ def _warnings(log: ParsedLog, clock: _MergedClock) -> Iterator[ContextLine]:
             wall_clock = add_years(line.clock, years_until(line.clock, nearest(dated_lines, number)))
         else:
             continue
-        node = clock.node(line.host or log.host)
+        node = clock.node(log, line.host or log.host)
         at = clock.time(node, wall_clock, line.zone)
         yield ContextLine(at, node, line.program, line.message, log.file, number, text)
 
@@ -86,7 +90,7 @@ class _MergedClock:
     """Converts a line's time as that of the nearest records was converted: by their zone and their skew."""
 
     def __init__(self, merged: MergedLogs) -> None:
-        self._names = merged.names
+        self._nodes = list(merged.spans)
         self._zones: dict[str, Samples] = defaultdict(list)
         self._skews: dict[str, Samples] = defaultdict(list)
         for log in merged.files:
@@ -100,9 +104,11 @@ class _MergedClock:
         for samples in (*self._zones.values(), *self._skews.values()):
             samples.sort()
 
-    def node(self, host: str) -> str:
-        """Return the cluster's name for a logged host name, or else that name."""
-        return self._names.get(host) or matching_name(host, list(self._names.values())) or host
+    def node(self, log: ParsedLog, host: str) -> str:
+        """Return the cluster's name for a host name in a log, or else that name."""
+        if host in log.nodes:
+            return log.nodes[host]
+        return matching_name(host, self._nodes) or host
 
     def time(self, node: str, wall_clock: float, zone: int | None) -> float:
         """Convert a time that a node has logged to the merged logs' clock. zone: if the line states it."""
@@ -127,8 +133,10 @@ class _Selection:
 
     def __init__(self, windows: Sequence[Window]) -> None:
         self._windows = windows
-        # With these three, bisection finds the windows that a time can be in.
-        self._by_start = sorted(range(len(windows)), key=lambda index: windows[index].start)
+        self._unbounded = [index for index, window in enumerate(windows) if math.isinf(window.start)]
+        bounded = [index for index, window in enumerate(windows) if not math.isinf(window.start)]
+        # With these three, bisection finds the bounded windows that a time can be in.
+        self._by_start = sorted(bounded, key=lambda index: windows[index].start)
         self._starts = [windows[index].start for index in self._by_start]
         self._latest_ends = list(accumulate((windows[index].end for index in self._by_start), max))
         self._lines: list[dict[Template, ContextLine]] = [{} for _ in windows]
@@ -136,21 +144,23 @@ class _Selection:
         self._occurrences = 0
 
     def add(self, line: ContextLine) -> None:
-        """Add a warning to the windows that contain it, or else count it towards the routine."""
+        """Add a warning to the windows that contain it. Outside the bounded ones, it counts as routine."""
         template = (line.host, line.program, _constant_part(line.message))
+        for index in self._unbounded:
+            if self._windows[index].contains(line):
+                self._add_to_window(index, template, line)
+
         first_open = bisect_left(self._latest_ends, line.at)
         first_later = bisect_right(self._starts, line.at)
         is_outside = True
         for index in self._by_start[first_open:first_later]:
-            window = self._windows[index]
-            if line.at <= window.end and window.node in ("", line.host):
+            if self._windows[index].contains(line):
                 self._add_to_window(index, template, line)
-                if not math.isinf(window.start):
-                    is_outside = False
-        is_during_window = first_open < first_later
+                is_outside = False
+        is_during_window = bool(self._unbounded) or first_open < first_later
         is_day_before = first_later < len(self._starts) and self._starts[first_later] - line.at <= DAY
         if is_outside and (is_during_window or is_day_before):
-            self._count_period(template, line.at)
+            self._count_period(template, line.at, is_needed=is_day_before)
 
     def _add_to_window(self, index: int, template: Template, line: ContextLine) -> None:
         """Keep the line if it is the window's first with this message. A full window is thinned out."""
@@ -160,9 +170,13 @@ class _Selection:
         if len(lines) > 2 * self._windows[index].most:
             self._lines[index] = self.rare(index)
 
-    def _count_period(self, template: Template, at: float) -> None:
-        """Note that a message was logged in the ten minutes around this time."""
-        if self._occurrences >= MAX_OCCURRENCES:
+    def _count_period(self, template: Template, at: float, *, is_needed: bool) -> None:
+        """Note that a message was logged in the ten minutes around this time.
+
+        is_needed: for a window that follows. Half of the memory is reserved for these.
+        """
+        limit = MAX_OCCURRENCES if is_needed else MAX_OCCURRENCES // 2
+        if self._occurrences >= limit:
             return
         periods = self._periods.setdefault(template, set())
         period = int(at // PERIOD)

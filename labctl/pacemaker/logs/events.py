@@ -164,6 +164,10 @@ class StandbyRequested(NodeEvent):
     pass
 
 
+class StandbyEnded(NodeEvent):
+    pass
+
+
 @dataclass(frozen=True)
 class RingFormed(LoggedEvent):
     """A new membership of corosync, with node ids."""
@@ -342,6 +346,14 @@ class Symptom(LoggedEvent):
     subject: str = ""
     resource: str = ""
     node: str = ""
+
+
+@dataclass(frozen=True)
+class AgentRemark(LoggedEvent):
+    """One of the last messages that a resource's agent has logged as INFO before a failure."""
+
+    resource: str
+    words: str
 
 
 @dataclass(frozen=True)

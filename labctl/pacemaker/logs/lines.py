@@ -122,7 +122,7 @@ def parse_line(text: str, *, is_quoted: bool = False) -> LogLine | None:
     elif "program" in fields:  # an agent's name precedes its time
         host, program, message = "", fields["program"], text[stamp.end() :]
     else:
-        host, program, message = _split_origin(text, stamp.end())
+        host, program, message = _split_origin(text[stamp.end() :])
 
     if not host and not is_quoted:
         quoted = parse_line(message, is_quoted=True)
@@ -133,16 +133,17 @@ def parse_line(text: str, *, is_quoted: bool = False) -> LogLine | None:
     return _line(fields, host, program, message)
 
 
-def _split_origin(text: str, start: int) -> tuple[str, str, str]:
+@lru_cache(maxsize=4096)  # a log repeats its messages
+def _split_origin(text: str) -> tuple[str, str, str]:
     """Split the text after a line's time into host, program and message. The first two may be empty."""
     for pattern in ORIGINS:
-        if origin := pattern.match(text, start):
+        if origin := pattern.match(text):
             names = origin.groupdict("")
             host = names.get("host", "").replace(" ", "")
             # Only corosync's own log file has a form without a program.
             program = "kernel" if "kernel" in names else names.get("program", "corosync")
             return host, program, text[origin.end() :]
-    return "", "", text[start:]
+    return "", "", text
 
 
 def parse_untimed(text: str, neighbour: LogLine) -> LogLine:

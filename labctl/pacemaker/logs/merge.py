@@ -9,18 +9,16 @@ from datetime import tzinfo
 from itertools import chain
 from operator import attrgetter
 
-from labctl.base.host_names import matching_name
 from labctl.pacemaker.logs.clocks import SKEW_SECONDS, correct_skews
 from labctl.pacemaker.logs.events import (
-    FenceDecided,
+    Logged,
     LoggedEvent,
-    NodeEvent,
     OperationConfirmed,
     OperationEvent,
-    OperationFailed,
     OperationSucceeded,
     Symptom,
 )
+from labctl.pacemaker.logs.node_names import name_nodes
 from labctl.pacemaker.logs.records import MAX_RECORDS, MAX_SYMPTOMS, LogRecord, ParsedLog
 from labctl.pacemaker.logs.warning_store import MAX_BYTES
 from labctl.pacemaker.logs.zones import HOUR, InputTime, find_summer_time_end, settle_zones
@@ -36,7 +34,7 @@ class MergedLogs:
 
     reference: the node whose clock the times follow.  skews: seconds by which a clock was ahead of it.
     is_cut: older records were dropped.  spans: for each node, the times of its first and last record.
-    names: the node of each logged host name.  files: with the counts of their lines.
+    files: with the counts of their lines, in an order that does not depend on their names.
     summer_time_end: without a zone, later times are still given in summer time; 0 if the logs show no end.
     """
 
@@ -47,7 +45,6 @@ class MergedLogs:
     has_year: bool = True
     has_zone: bool = True
     is_cut: bool = False
-    names: Mapping[str, str] = field(default_factory=dict)
     files: Sequence[ParsedLog] = ()
     summer_time_end: float = 0
 
@@ -66,13 +63,15 @@ def merge_logs(
     """
     files = _within_limits(logs)
     _settle_years(files, written)
-    names = _node_names(_all_records(files), nodes)
-    hosts = _records_by_node(files, names)
+    files.sort(key=_content_order)
+    name_nodes(files, nodes)
+    files.sort(key=_content_order)  # now by node first
+    hosts = _records_by_node(files)
     summer_end = find_summer_time_end(hosts)
     has_zone = settle_zones(hosts, zones, input_time, summer_end)
     hosts = {host: _without_copies(records) for host, records in hosts.items()}
     reference, skews = correct_skews(hosts)
-    merged = _without_confirmed_twice(sorted(chain.from_iterable(hosts.values()), key=_TIME))
+    merged = _without_confirmed_twice(_in_order(chain.from_iterable(hosts.values()), files))
     for position, record in enumerate(merged):
         record.position = position
     return MergedLogs(
@@ -83,7 +82,6 @@ def merge_logs(
         has_year=all(log.is_dated or not log.undated for log in files),
         has_zone=has_zone,
         is_cut=any(log.is_cut or log.warnings.is_cut for log in files),
-        names=names,
         files=files,
         summer_time_end=summer_end.hour + HOUR if summer_end.hour and not has_zone else 0,
     )
@@ -108,15 +106,32 @@ def _settle_years(files: Sequence[ParsedLog], written: float | None) -> None:
             log.move_near(max(known_times))
 
 
-def _records_by_node(files: Sequence[ParsedLog], names: Mapping[str, str]) -> dict[str, list[LogRecord]]:
+def _content_order(log: ParsedLog) -> tuple[str, float, int, bytes]:
+    """Give the key that sorts files by their first event, whatever their names and other lines are."""
+    records = [record for record in log.records if not isinstance(record.event, Logged)]
+    if not records:
+        return "", 0, 0, b""
+    first = records[0]
+    host = log.nodes.get(first.host, "")
+    return host, first.at, len(records), first.text + records[-1].text
+
+
+def _records_by_node(files: Sequence[ParsedLog]) -> dict[str, list[LogRecord]]:
     """Replace each record's host name by its node's name, and group the records by that."""
     hosts: dict[str, list[LogRecord]] = {}
-    for record in _all_records(files):
-        record.host = names[record.host]
-        if isinstance(record.event, OperationEvent) and not record.event.node:  # up to Pacemaker 1.1.11
-            record.event = replace(record.event, node=record.host)
-        hosts.setdefault(record.host, []).append(record)
-    return hosts
+    for log in files:
+        for record in log.records:
+            record.host = log.nodes[record.host]
+            if isinstance(record.event, OperationEvent) and not record.event.node:  # up to Pacemaker 1.1.11
+                record.event = replace(record.event, node=record.host)
+            hosts.setdefault(record.host, []).append(record)
+    return dict(sorted(hosts.items()))
+
+
+def _in_order(records: Iterable[LogRecord], files: Sequence[ParsedLog]) -> list[LogRecord]:
+    """Sort records by time. Those of the same time stay in the order of their files and lines."""
+    file_positions = {log.file: position for position, log in enumerate(files)}
+    return sorted(records, key=lambda record: (record.at, file_positions[record.file], record.line))
 
 
 def _within_limits(logs: Iterable[ParsedLog]) -> list[ParsedLog]:
@@ -142,29 +157,6 @@ def _drop_oldest_records(files: Sequence[ParsedLog]) -> None:
     for log in files:
         log.records = [record for record in log.records if record in kept]
         log.undated = [record for record in log.undated if record in kept]
-
-
-def _node_names(records: Sequence[LogRecord], nodes: Sequence[str]) -> dict[str, str]:
-    """Map each logged host name to the cluster's name for that node, which can be altogether different."""
-    mentioned = set(nodes)
-    operated: dict[str, set[str]] = {record.host: set() for record in records}
-    for record in records:
-        match record.event:
-            case OperationConfirmed(node=node):
-                mentioned.add(node)
-            case OperationSucceeded(node=node) | OperationFailed(node=node, source="node") if node:
-                operated[record.host].add(node)
-                mentioned.add(node)
-            case NodeEvent(node=node) | FenceDecided(target=node) | OperationFailed(node=node) if node:
-                mentioned.add(node)
-    names = {host: matching_name(host, sorted(mentioned)) for host in operated}
-    for host in sorted(names, key=lambda host: (-len(host), host)):
-        # A node also logs the results of the remote nodes that it connects to.
-        targets = operated[host]
-        if not names[host] and len(targets) == 1 and not targets & set(names.values()):
-            names[host] = targets.pop()
-        names[host] = names[host] or matching_name(host, [name for name in names.values() if name]) or host
-    return names
 
 
 def _without_copies(records: list[LogRecord]) -> list[LogRecord]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import cache, lru_cache
 
 from labctl.pacemaker.logs.cluster_forms import CLUSTER_FORMS
-from labctl.pacemaker.logs.events import LoggedEvent, Symptom, SymptomCode
+from labctl.pacemaker.logs.events import AgentRemark, LoggedEvent, Symptom, SymptomCode
 from labctl.pacemaker.logs.forms import MessageForm
 from labctl.pacemaker.logs.severity import names_failure
 from labctl.pacemaker.logs.symptom_forms import AGENT, ANY_PROGRAM, FENCE_AGENT, NOTICE, SYMPTOM_FORMS
@@ -43,7 +43,9 @@ COMPONENTS: dict[SymptomCode, str] = {
     "system-error": r"kernel|corosync-q|multipath|iscsi|tgtd|tcmu|c?lvm|cmirrord|drbd|crm-|mount|booth|pcsd"
     r"|heartbeat|stonith|fenced|qdiskd|rgmanager|clurgmgrd|openais|gfs_|ocfs2|o2cb|pmxcfs|pve-ha-",
 }
-NAMED_BY_PROGRAM = ("fence-agent-error", "process-crashed", "system-error", "other-error")
+NAMED_BY_PROGRAM = ("fence-agent-error", "process-crashed", "system-error", "other-error", "cluster-notice")
+# As in "INFO: shopd: FATAL: no ledger", with which an agent passes on the output of a command.
+PASSED_ON_ERROR = r"\b(?:FATAL|PANIC|CRIT|CRITICAL|ERROR)\b[:\]]"
 
 
 def event_of(program: str, message: str) -> LoggedEvent | None:
@@ -82,6 +84,14 @@ def notice_of(program: str, message: str, *, by_words: bool = False) -> Symptom 
     else:
         is_notice = bool(_compiled(NOTICE).match(words))
     return Symptom("cluster-notice", words, program) if is_notice else None
+
+
+def agent_remark(resource: str, message: str) -> LoggedEvent:
+    """Make the event for an agent's INFO message before a failure. An error inside it is a symptom."""
+    words = message.partition("INFO: ")[2].strip()
+    if _compiled(PASSED_ON_ERROR).search(words):
+        return Symptom("agent-output", words, resource=resource)
+    return AgentRemark(resource, words)
 
 
 def unknown_error(program: str, message: str) -> Symptom:

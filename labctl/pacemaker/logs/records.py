@@ -6,15 +6,15 @@ import sys
 from collections import Counter, deque
 from collections.abc import Callable
 from contextlib import AbstractContextManager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import BinaryIO, Generic, NamedTuple, TypeVar
 
-from labctl.pacemaker.logs.events import Logged, LoggedEvent, ProbedInactive, Symptom
-from labctl.pacemaker.logs.lines import DAY, NO_TIME, LogLine, parse_without_stamp
-from labctl.pacemaker.logs.markers import has_marker, keywords
-from labctl.pacemaker.logs.messages import event_of, notice_of
-from labctl.pacemaker.logs.scan import LogScan
+from labctl.pacemaker.logs.events import Logged, LoggedEvent, OperationFailed, ProbedInactive, Symptom
+from labctl.pacemaker.logs.lines import DAY, NO_TIME, LogLine, parse_line, parse_without_stamp
+from labctl.pacemaker.logs.markers import LOCAL_OPERATION, SUCCESSFUL_EXIT, LineSampler, has_marker, keywords
+from labctl.pacemaker.logs.messages import agent_remark, event_of, notice_of
+from labctl.pacemaker.logs.scan import LineChoice, LogScan
 from labctl.pacemaker.logs.status_text import status_entries
 from labctl.pacemaker.logs.warning_store import WarningStore
 from labctl.pacemaker.logs.years import YearCount, add_years, first_year, in_real_year, years_until
@@ -23,8 +23,9 @@ from labctl.pacemaker.logs.years import YearCount, add_years, first_year, in_rea
 MAX_RECORDS, MAX_SYMPTOMS = 150_000, 30_000
 BURST_LINES, BURST_SECONDS = 20, 10  # of one symptom
 MAX_UNTIMED, MAX_HOSTS = 10_000, 1000
-EXCERPT_LINES = 300  # so few lines have been selected by a person, and every warning among them counts
-MOST_NOTICES = 3  # of an excerpt that has not even a warning
+MAX_NOTICES = 5000  # the scheduler repeats some in every run
+MOST_REMARKS = 3  # of a log that has not even a warning
+MOST_AGENT_LINES = 6  # before a failure; in a central log, some may be of other nodes
 MAX_TEXT = 500  # characters of a line that are kept as evidence
 TOLERANCE = 2 * DAY  # between a file's last line and its modification time, whatever the zone
 
@@ -49,6 +50,7 @@ class EventRecord(Generic[Event_co]):
     position: int = 0  # among the merged records; it orders those of the same second
     skew: float = 0.0  # what has been subtracted from the time
     local: float | None = None  # the wall clock of a line without a zone, once the logs are merged
+    supplement: LogRecord | None = None  # another line, from which details of the event were taken
 
 
 LogRecord = EventRecord[LoggedEvent]
@@ -72,6 +74,8 @@ class ParsedLog:
 
     undated: those of the records whose line has no year.  is_dated: their year is certain.
     unreadable: the number of lines with a time in an unknown format.  status_lines: those of crm_mon.
+    local_nodes: by host name, the nodes that lines without an event call local.
+    nodes: by host name, its node, once the logs are merged.
     """
 
     records: list[LogRecord]
@@ -84,6 +88,8 @@ class ParsedLog:
     unreadable: int = 0
     first_unreadable: int = 0
     status_lines: set[int] = field(default_factory=set)
+    local_nodes: dict[str, set[str]] = field(default_factory=dict)
+    nodes: dict[str, str] = field(default_factory=dict)
     warnings: WarningStore = field(default_factory=WarningStore)
 
     def move_near(self, moment: float) -> None:
@@ -97,17 +103,18 @@ class ParsedLog:
 
 def read_log(source: LogSource) -> ParsedLog:
     """Read the events of a log or a status, and the event Logged for each host's earliest and latest line."""
-    reader = _LogReader(source)
+    choice = LineChoice(keywords(), has_marker, SUCCESSFUL_EXIT, LineSampler().wants)
     untimed: list[_UntimedLine] = []  # they may be a status, which is read as a whole
     with source.open() as stream:
-        scan = LogScan(stream, has_marker, keywords())
+        scan = LogScan(stream, choice)
+        reader = _LogReader(source, scan)
         for number, text, line, has_time in scan:
             if has_time or len(untimed) == MAX_UNTIMED:
                 reader.add(number, text, line, has_time=has_time)
             else:
                 untimed.append(_UntimedLine(number, text, line, reader.years))
     reader.add_untimed(untimed)
-    return reader.result(scan)
+    return reader.result()
 
 
 def shortened(text: str) -> str:
@@ -134,12 +141,14 @@ class _Entry(NamedTuple):
 class _LogReader:
     """Collects the records of one file, line by line."""
 
-    def __init__(self, source: LogSource) -> None:
-        self._source = source
+    def __init__(self, source: LogSource, scan: LogScan) -> None:
+        self._source, self._scan = source, scan
         self._log = ParsedLog([], file=source.name, host=source.host)
         self._events: deque[_Entry] = deque(maxlen=MAX_RECORDS)
         self._symptoms: deque[_Entry] = deque(maxlen=MAX_SYMPTOMS)
-        self._unknown: list[tuple[_Entry, LogLine]] = []  # of an excerpt
+        self._notices: deque[_Entry] = deque(maxlen=MAX_NOTICES)
+        self._remarks: list[_Entry] = []  # lines that only have a word of failure
+        self._agent_lines: set[int] = set()  # the numbers of those that have been read
         # The earliest and the latest line without an event, by host and by whether it has a year.
         self._earliest: dict[tuple[str, bool], _Entry] = {}
         self._latest: dict[tuple[str, bool], _Entry] = {}
@@ -161,17 +170,41 @@ class _LogReader:
         if not (event or has_time) and line.program:  # "dlm: " begins a message, but looks like a program
             event = _event_of("kernel", text[text.find(line.program) :])
 
-        if isinstance(event, Symptom):
-            if self._count_in_burst(event, host, line.clock) <= BURST_LINES:
-                self._keep(self._symptoms, self._entry(event, number, text, line, host))
-        elif event and not isinstance(event, ProbedInactive):
+        if event is None or isinstance(event, ProbedInactive):
+            self._add_without_event(number, text, line, has_time=has_time)
+        elif not isinstance(event, Symptom):
             self._keep(self._events, self._entry(event, number, text, line, host))
-        else:
-            if number <= EXCERPT_LINES:
-                writer = host if has_time or line.program else ""  # a command's output may be any node's
-                self._unknown.append((self._entry(Logged(), number, text, line, writer), line))
-            if has_time and (line.program or not line.host) and len(self._earliest) < MAX_HOSTS:
-                self._extend_span(self._entry(Logged(), number, text, line, host))
+            if isinstance(event, OperationFailed) and event.source != "scheduler":
+                self._add_last_agent_lines(event.resource.partition(":")[0], number)
+        elif event.code == "cluster-notice":
+            self._notices.append(self._entry(event, number, text, line, host))
+        elif self._count_in_burst(event, host, line.clock) <= BURST_LINES:
+            self._keep(self._symptoms, self._entry(event, number, text, line, host))
+
+    def _add_without_event(self, number: int, text: str, line: LogLine, *, has_time: bool) -> None:
+        """Use a line that has no event: as a side remark, for its node's name, and for the log's span."""
+        host = line.host or self._source.host
+        writer = host if has_time or line.program else ""  # a command's output may be any node's
+        if notice := _notice_of(line.program, line.message):
+            self._notices.append(self._entry(notice, number, text, line, writer))
+        elif line.program and not self._events and len(self._remarks) < MOST_REMARKS:
+            remark = notice_of(line.program, line.message, by_words=True)
+            if remark:
+                self._remarks.append(self._entry(remark, number, text, line, writer))
+        if local := LOCAL_OPERATION.search(line.message):
+            self._log.local_nodes.setdefault(host, set()).add(local[1])
+        if has_time and (line.program or not line.host) and len(self._earliest) < MAX_HOSTS:
+            self._extend_span(self._entry(Logged(), number, text, line, host))
+
+    def _add_last_agent_lines(self, resource: str, failure_line: int) -> None:
+        """Record what a resource's agent has last logged as INFO before its failure."""
+        for number, text in self._scan.agent_lines(resource, failure_line, MOST_AGENT_LINES):
+            line = None if number in self._agent_lines else parse_line(text)
+            if line:
+                self._agent_lines.add(number)
+                event = agent_remark(resource, line.message)
+                host = line.host or self._scan.host or self._source.host
+                self._keep(self._symptoms, self._entry(event, number, text, line, host))
 
     def _read_despite_its_time(self, number: int, text: str) -> LogLine | None:
         """Count a line whose time cannot be read. Return its parts if it is still of use.
@@ -210,13 +243,15 @@ class _LogReader:
                 self.years = line.years
                 self.add(line.number, line.text, line.parsed, has_time=False)
 
-    def result(self, scan: LogScan) -> ParsedLog:
+    def result(self) -> ParsedLog:
         """Complete the log, with its records in the order of their lines."""
-        span_ends = dict.fromkeys([*self._earliest.values(), *self._latest.values()])
-        entries = [*self._events, *self._symptoms, *self._notices_of_excerpt(scan), *span_ends]
+        entries = [*self._events, *self._symptoms, *self._notices]
+        if not entries and not any(self._scan.warnings):
+            entries += self._remarks
+        entries += dict.fromkeys([*self._earliest.values(), *self._latest.values()])
         entries.sort(key=lambda entry: entry.record.line)
         log = self._log
-        log.lines, log.warnings = scan.lines, scan.warnings
+        log.lines, log.warnings = self._scan.lines, self._scan.warnings
         log.records = [entry.record for entry in entries]
         log.undated = [entry.record for entry in entries if not entry.has_year]
         if log.undated:
@@ -234,23 +269,6 @@ class _LogReader:
             if has_year and record.at:
                 log.move_near(record.at)
                 break
-
-    def _notices_of_excerpt(self, scan: LogScan) -> list[_Entry]:
-        """Find the side remarks of a short log; if it has nothing else, any line with a word of failure."""
-        if scan.lines > EXCERPT_LINES:
-            return []
-        notices = self._notices(by_words=False)
-        if notices or self._events or self._symptoms or any(scan.warnings):
-            return notices
-        return self._notices(by_words=True)[:MOST_NOTICES]
-
-    def _notices(self, *, by_words: bool) -> list[_Entry]:
-        notices = []
-        for entry, line in self._unknown:
-            notice = notice_of(line.program, line.message, by_words=by_words and bool(line.program))
-            if notice:
-                notices.append(_Entry(replace(entry.record, event=notice), entry.has_year))
-        return notices
 
     def _entry(self, event: LoggedEvent, number: int, text: str, line: LogLine, host: str) -> _Entry:
         """Make the record of a line, in UTC if the line states its zone."""
@@ -279,3 +297,4 @@ class _LogReader:
 
 
 _event_of = lru_cache(maxsize=4096)(event_of)  # repeated messages also share one event
+_notice_of = lru_cache(maxsize=1024)(notice_of)

@@ -37,7 +37,10 @@ TO_SHAPE = bytes.maketrans(b"123456789abcdef", b"0" * 15)
 MAX_BURSTS = 10_000
 NUL = 0  # the byte that a crash leaves in a log
 # The verdicts on a shape. A warning that is not wanted has a positive one: the length of its time and host.
-SKIPPED, WANTED, UNSTAMPED = 0, -1, -2
+SKIPPED, WANTED, UNSTAMPED, AGENT_INFO = 0, -1, -2, -3
+# A resource agent's message of low severity, as in "Filesystem(fs)[1500]: INFO: ".
+AGENT_INFO_LINE = re.compile(r"\w\([\w.:-]+\)(?:\[\d+\])?:.{0,40}?\sINFO: ")
+RECENT_AGENT_LINES = 2000
 REMARK = re.compile(r"-- |--$|░")  # of journalctl and grep
 
 
@@ -53,25 +56,40 @@ class ScannedLine(NamedTuple):
     has_time: bool
 
 
+class LineChoice(NamedTuple):
+    """Which lines with a time a scan selects.
+
+    keywords: must admit all lines that are wanted, sampled, or warn.
+    is_wanted: must give the same answer for all lines of a shape.  unwanted: the exceptions among these.
+    is_sampled: is asked about the first line of each other shape.
+    """
+
+    keywords: KeywordFilter
+    is_wanted: Callable[[str], bool]
+    unwanted: re.Pattern[bytes]
+    is_sampled: Callable[[str], bool]
+
+
 def shape_of(text: str) -> str:
     """Replace every hexadecimal digit of a text by 0."""
     return text.encode().translate(TO_SHAPE).decode()
 
 
 class LogScan:
-    """Iterates over the lines that are wanted, those without a time, and those at both ends of a log.
+    """Iterates over the chosen lines, those without a time, and those at both ends of a log.
 
-    is_wanted: must give the same answer for all lines of a shape.  lines: how many have been read.
-    keywords: must admit all lines that are wanted or warn.  warnings: those of all lines, wanted or not.
+    lines: how many have been read.  warnings: those of all lines, selected or not.
     """
 
-    def __init__(self, log: BinaryIO, is_wanted: Callable[[str], bool], keywords: KeywordFilter) -> None:
-        self._log, self._is_wanted, self._keywords = log, is_wanted, keywords
+    def __init__(self, log: BinaryIO, choice: LineChoice) -> None:
+        self._log, self._choice = log, choice
+        self._sampled: list[int] = []  # indexes in the current block
+        self._agent_lines: list[tuple[int, bytes]] = []  # the recent ones, with their numbers
         self._stamped: set[bytes] = set()  # beginnings of shapes that have a time
         self._verdict_of_shape: dict[bytes, int] = {}
         self._shape_bytes = 0
         self._bursts: set[tuple[bytes, bytes]] = set()
-        self._host = ""  # of the latest line that names one
+        self.host = ""  # of the latest line that names one
         self.lines = 0
         self.warnings = WarningStore()
 
@@ -82,7 +100,7 @@ class LogScan:
         head = list(islice(lines, EDGE_LINES))
         timed_head = [line for _, _, line in head if line]
         previous = timed_head[0] if timed_head else NO_TIME
-        self._host = next((line.host for line in timed_head if line.host), "")
+        self.host = next((line.host for line in timed_head if line.host), "")
 
         for number, text, line in chain(head, lines):
             if line:
@@ -94,16 +112,30 @@ class LogScan:
                 yield ScannedLine(number, text, self._read_untimed(number, text, previous), False)
         self.warnings.flush()
 
+    def agent_lines(self, resource: str, before: int, most: int) -> list[tuple[int, str]]:
+        """List the last INFO lines of a resource's agent before the line `before`, which was just yielded.
+
+        They are too many to be parsed unless an operation fails.
+        """
+        names = f"({resource})".encode(), f"({resource}:".encode()  # the latter for a clone's instance
+        found = []
+        for number, line in reversed(self._agent_lines):
+            if number < before and (names[0] in line or names[1] in line):
+                found.append((number, _text(line)))
+                if len(found) == most:
+                    break
+        return found
+
     def _with_host(self, line: LogLine) -> LogLine:
         """Remember the line's host, or give the line the latest one if it names none."""
         if not line.host:
-            return line._replace(host=self._host)
-        self._host = line.host
+            return line._replace(host=self.host)
+        self.host = line.host
         return line
 
     def _read_untimed(self, number: int, text: str, previous: LogLine) -> LogLine | None:
         """Parse a line without a readable time, and store it if it warns. None if its time is garbled."""
-        line = parse_untimed(text, previous._replace(host=self._host))
+        line = parse_untimed(text, previous._replace(host=self.host))
         has_unreadable_time = not line.program and UNREADABLE_STAMP.match(text.partition(": ")[0])
         if has_unreadable_time:
             if not previous.clock and is_warning(text):  # a neighbour's time might be days off
@@ -123,8 +155,14 @@ class LogScan:
             not_skipped = list(compress(count(), verdicts))  # their indexes
             unstamped = [index for index in not_skipped if verdicts[index] == UNSTAMPED]
 
-            selected = {index for index in not_skipped if verdicts[index] == WANTED}
-            selected.update(unstamped)
+            wanted = [index for index in not_skipped if verdicts[index] == WANTED]
+            self._remember_agent_lines(
+                lines, [index for index in not_skipped if verdicts[index] == AGENT_INFO]
+            )
+
+            selected = {index for index in wanted if not self._choice.unwanted.search(lines[index])}
+            selected.update(self._sampled, unstamped)
+            self._sampled.clear()
             selected.update(index - 1 for index in unstamped if index)  # they may be wrapped
             selected.update(self._edge_indexes(len(lines), is_last=is_last))
             texts = {index: _text(lines[index]) for index in sorted(selected)}
@@ -134,9 +172,14 @@ class LogScan:
             if len(self._bursts) > MAX_BURSTS:
                 self._bursts.clear()
             for index in not_skipped:
-                if index not in selected:
+                if verdicts[index] > 0 and index not in selected:
                     self._store_warning(index, lines[index], shapes[index], verdicts[index])
             self.lines += len(lines)
+
+    def _remember_agent_lines(self, lines: list[bytes], indexes: list[int]) -> None:
+        """Keep these lines of the block for agent_lines(), and forget the oldest of earlier blocks."""
+        del self._agent_lines[:-RECENT_AGENT_LINES]
+        self._agent_lines += [(self.lines + index + 1, lines[index]) for index in indexes]
 
     def _edge_indexes(self, block_lines: int, *, is_last: bool) -> list[int]:
         """List the indexes of the block's lines that are among the first or last of the log."""
@@ -150,7 +193,7 @@ class LogScan:
         burst = shape[:MAX_LINE_BYTES], line[:origin_length]
         if burst not in self._bursts:
             self._bursts.add(burst)
-            self.warnings.add(self.lines + index + 1, _text(line), self._host)
+            self.warnings.add(self.lines + index + 1, _text(line), self.host)
 
     def _verdicts(self, lines: list[bytes], shapes: list[bytes]) -> list[int]:
         """Look up the verdict on each line by its shape. With map(), no Python code runs for known shapes."""
@@ -166,15 +209,18 @@ class LogScan:
             self._verdict_of_shape.clear()
             self._stamped.clear()
             self._shape_bytes = 0
-        known, has_keyword = self._verdict_of_shape, self._keywords.admits
+        known, has_keyword = self._verdict_of_shape, self._choice.keywords.admits
         is_new = map(not_, map(known.__contains__, shapes))  # lazily, so that a shape is new only once
         for index in compress(count(), is_new):
             shape, line = shapes[index], lines[index]
             has_usual_time = shape[:STAMP_BYTES] in self._stamped and NUL not in line
             if has_usual_time and not has_keyword(line):
-                known[shape] = SKIPPED
+                known[shape] = AGENT_INFO if b"INFO: " in line and _is_agent_info(_text(line)) else SKIPPED
             else:
-                known[shape] = self._verdict(_text(line), shape)
+                text = _text(line)
+                known[shape] = self._verdict(text, shape)
+                if known[shape] == SKIPPED and self._choice.is_sampled(text):
+                    self._sampled.append(index)
             self._shape_bytes += len(shape) + 100  # with Python's overhead
 
     def _verdict(self, text: str, shape: bytes) -> int:
@@ -184,11 +230,11 @@ class LogScan:
             return UNSTAMPED if _has_content(text) else SKIPPED
         if stamp.end() < STAMP_BYTES and NUL not in shape:
             self._stamped.add(shape[:STAMP_BYTES])
-        if self._is_wanted(text):
+        if self._choice.is_wanted(text):
             return WANTED
         if may_warn(text):
             return stamp.end() + HOST_BYTES
-        return SKIPPED
+        return AGENT_INFO if _is_agent_info(text) else SKIPPED
 
     def _blocks(self) -> Iterator[tuple[bytes, bool]]:
         """Yield the log as blocks of plain text, each with whether it is the last.
@@ -209,6 +255,11 @@ class LogScan:
             block = held_back + block[end : end + MAX_LINE_BYTES] + more
         if block:
             yield plain_text(block), True
+
+
+def _is_agent_info(text: str) -> bool:
+    """Whether a resource agent has logged a line as INFO."""
+    return "INFO: " in text and bool(AGENT_INFO_LINE.search(text))
 
 
 def _has_content(text: str) -> bool:

@@ -112,6 +112,24 @@ SYMPTOM_FORMS: dict[str, tuple[MessageForm, ...]] = {
             "Hard error - ",
             pattern=r"Hard error - (?P<words>.*): Preventing (?P<resource>\S+) from \S+ on (?P<node>\S+)",
         ),
+        # Why it stops a resource, or does not start it (pcmk_sched_primitive.c, pcmk_sched_recurring.c,
+        # pcmk_sched_instances.c, pcmk_sched_promotable.c and pcmk_sched_resource.c in lib/pacemaker).
+        containing(
+            "cluster-notice",
+            " cannot run anywhere",
+            " cannot run because ",
+            " will not be started under ",
+            " cannot be elevated from ",
+            " cannot be promoted without ",
+            pattern=r"(?:Resource |Clone instance )?(?P<resource>\S+) (?:cannot|will not) ",
+        ),
+        starting(
+            "cluster-notice",
+            "Stopping orphan resource ",
+            "Forcing restart of ",
+            "Forcing recovery of ",
+            pattern=r"\w+ \w+ \w+ (?P<resource>[^\s,]+)",
+        ),
         starting("fencing-unconfigured", "Resource start-up disabled"),
         starting(
             "fencing-needs-quorum",
@@ -245,14 +263,25 @@ SYMPTOM_FORMS: dict[str, tuple[MessageForm, ...]] = {
     ),
 }
 
-# Side remarks on a fault, mostly below the level of a warning. A whole log has better messages for each,
-# so it is not searched for them. An excerpt may have nothing else.
+# Side remarks on a fault, mostly below the level of a warning. Most logs have a better message for each, but
+# an excerpt may not. Each remark must have one of the markers.
+NOTICE_STARTS = (
+    "Scheduling node ", "Scheduling Node ", "lost: ", "Our DC node", "Quorum lost", "Stonith operation ",
+    "Fence operation ", "Call to ", "Initiating remote operation", "Requesting peer fencing",
+    "Setting fail-count-", "finished - ", "dlm: closing connection", "fencing node ", "Writing reset ",
+    "Writing off ",
+)  # fmt: skip
+NOTICE_PHRASES = (
+    " state is now lost", ": quorum lost", " can not fence", " not eligible to fence", " faulty ",
+    ") exited with status ", "fence request ", ":StandAlone", " to 'fence'", ": Connectivity is lost",
+    "not installed", "invalid parameter", "Not installed", "Invalid parameter",
+)  # fmt: skip
 NOTICE = (
     r"Scheduling [Nn]ode \S+ for (?:STONITH|fencing)|Node .* state is now lost|lost: \S+ \d"
     r"|Our DC node|Quorum lost|Membership \d+: quorum lost|.* cannot run anywhere"
     r"|(?:Stonith|Fence) operation .* failed|Call to .* on behalf of .*\(-\d+\)"
     r"|.* (?:can not|not eligible to) fence"
-    r"|Initiating remote operation|Requesting peer fencing|Setting fail-count-.* -> [1-9I]"
+    r"|Initiating remote operation|Requesting peer fencing(?! \(on\))|Setting fail-count-.* -> [1-9I]"
     r"|finished - \S+ action:(?!monitor).* exit-code:[1-9]"
     r"|\S+ (?!monitor)\w+ \(call .* exited with status [1-9]"
     r"|(?:\d+ )?fence request \d|dlm: closing connection|fencing node |Writing (?:reset|off) to node slot"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import date
+from functools import lru_cache
 from typing import NamedTuple
 
 from labctl.pacemaker.logs.lines import DAY, EPOCH, NO_YEAR
@@ -45,8 +46,14 @@ def first_year(last: float, latest: float) -> int:
 
 def in_real_year(at: float, year_of_first_line: int) -> float:
     """Convert a time that was shifted by YearCount to the real calendar."""
-    turns, day = _turns_and_day(at)
-    return _midnight(year_of_first_line + turns, day) + at % DAY
+    return _real_midnight(at - at % DAY, year_of_first_line) + at % DAY
+
+
+@lru_cache(maxsize=1024)
+def _real_midnight(midnight: float, year_of_first_line: int) -> int:
+    """Convert the start of a day that was shifted by YearCount to the real calendar."""
+    turns, day = _turns_and_day(midnight)
+    return _midnight(year_of_first_line + turns, day)
 
 
 def years_until(at: float, moment: float) -> int:

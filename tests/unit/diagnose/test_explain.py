@@ -39,6 +39,7 @@ from tests.rig.cib_states import (
     order,
     primitive,
     resource_set,
+    result,
     section,
 )  # fmt: skip
 from tests.rig.errors import raises_code
@@ -142,6 +143,17 @@ def story(root, view, name):
     """For a scheduler that starts the resource on n2."""
     cluster = ExplainedCluster(root, view, Placement({name: {"n2": [(name, False)]}}))
     return Story(Inquiry(cluster, {}), name, is_live=True).account()
+
+
+@pytest.mark.parametrize(("code_on_n2", "runs"), [(6, ()), (0, ("n2",))])
+def test_a_resource_does_not_run_where_its_parameters_were_rejected(code_on_n2, runs):
+    states = node("n1", result("db", "stop", 6)), node("n2", result("db", "start", code_on_n2))
+    root = cib(primitive("db"), *states)
+    view = view_of(root, db="n1")
+    view = replace(view, resources=(replace(view.resources[0], nodes=("n1", "n2"), failed=True),))
+    account = Story(Inquiry(ExplainedCluster(root, view), {}), "db", is_live=True).account()
+    assert account.runs == runs == tuple(place.node for place in account.places if place.runs)
+    assert any("crm_resource --validate" in line.text for line in account.lines)
 
 
 def test_what_is_about_to_start_is_waited_for():

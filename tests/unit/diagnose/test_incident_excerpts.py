@@ -7,6 +7,7 @@ import pytest
 from labctl.cli.app import invoke
 from tests.rig.cluster_logs import (
     BOOT,
+    IDLE,
     SILENCE,
     fenced,
     log_text,
@@ -19,7 +20,8 @@ from tests.rig.cluster_logs import (
 
 FAILURE = (0, "a", result("start", "db", "a", "error"))
 DENIED = "ledgerd: cannot open /srv/key: Permission denied"
-FILLER = [(-500, "a", *["cron: a job has run"] * 400), (500, "a", *["cron: a job has run"] * 400)]
+# A whole log: it goes on, and so does the cluster.
+FILLER = [(-500, "a", *["cron: a job has run"] * 400), (500, "a", *["cron: a job has run"] * 400, IDLE)]
 NOON = "Mar  3 12:00:00"
 
 

@@ -20,7 +20,7 @@ def test_a_prompt_fence_decision_names_the_lost_id(minute, incidents):
         "peer is no longer part of the cluster\n"
     )
     log = read_log(LogSource("log", "", 1.7e9, lambda: io.BytesIO(text.encode())))
-    assert len(find_incidents(RecordIndex(merge_logs([log]), ()), {}, (), (), is_excerpt=True)) == incidents
+    assert len(find_incidents(RecordIndex(merge_logs([log]), ()), {}, (), ())) == incidents
 
 
 @pytest.mark.parametrize(

@@ -27,7 +27,7 @@ crmd: Result of stop operation for db on a: Timed Out
 pacemaker-controld: Result of monitor operation for db on a: Not running (no pid)
     OperationFailed db a monitor Not running no pid node
 pacemaker-controld: Result of probe operation for db on a: Not installed
-    -
+    Symptom cluster-notice
 crmd: Action 9 (my_db_migrate_to_0) on b failed (target: 0 vs. rc: 1): Error
     OperationFailed my_db b migrate_to transition
 crmd: Action 9 (db_monitor_0) on b failed (target: 7 vs. rc: 0): Error

@@ -14,7 +14,7 @@ from labctl.pacemaker.logs import merge, records, scan
 from labctl.pacemaker.logs.events import Logged, OperationSucceeded, ProbedInactive, TokenLost
 from labctl.pacemaker.logs.lines import parse_line
 from labctl.pacemaker.logs.merge import merge_logs
-from labctl.pacemaker.logs.messages import event_of
+from labctl.pacemaker.logs.messages import event_of, notice_of
 from labctl.pacemaker.logs.records import LogSource, read_log
 from tests.rig.cluster_logs import START, recording
 
@@ -92,10 +92,13 @@ def test_the_search_in_blocks_finds_what_a_loop_over_all_lines_finds(block, end,
     monkeypatch.setattr(scan, "BLOCK_BYTES", block)
     monkeypatch.setattr(scan, "EDGE_LINES", 1)
     lines = recording("stop-timeout").splitlines()
-    expected = [
-        (number, event)
+    events = [
+        (number, event_of(line.program, line.message) or notice_of(line.program, line.message))
         for number, line in enumerate(map(parse_line, lines), 1)
-        if line and (event := event_of(line.program, line.message)) and not isinstance(event, ProbedInactive)
+        if line
+    ]
+    expected = [
+        (number, event) for number, event in events if event and not isinstance(event, ProbedInactive)
     ]
     log = parsed(end.join(lines))
     assert (

@@ -1,0 +1,72 @@
+"""A resource that has failed on a node. Pacemaker counts it as active there until it has been stopped."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.resource_state import is_up
+from labctl.diagnose.why.answer import AnswerLine, merged, reason
+from labctl.diagnose.why.cluster import ExplainedCluster
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.suspects_history import failed_results
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.status import Resource
+
+MOST_FAILURES = 3
+MISCONFIGURED = ("not configured", "invalid parameter")  # OCF_ERR_CONFIGURED and OCF_ERR_ARGS
+
+
+def failed_nodes(
+    cluster: ExplainedCluster, parts: Sequence[Resource], active: Sequence[str]
+) -> tuple[str, ...]:
+    """Select the active nodes on which a part of a resource has failed, and no other part runs."""
+    failed, running = set(), set()
+    for part in parts:
+        nodes = set(part.nodes)
+        if part.failed:
+            # An instance that is active on several nodes may have failed on only some of them.
+            with_failure = {node for node in nodes if failed_results(cluster, primitive_of(part.id), node)}
+            failed_there = with_failure or set(nodes)
+            failed.update(failed_there)
+            nodes -= failed_there
+        if is_up(part):
+            running.update(nodes)
+    return tuple(node for node in active if node in failed - running)
+
+
+def failure_lines(
+    inquiry: Inquiry, parts: Sequence[Resource], nodes: Sequence[str], earlier: Sequence[AnswerLine]
+) -> list[AnswerLine]:
+    """Say how a resource has failed on these nodes, and whether its parameters are at fault.
+
+    earlier: the answer so far, whose failures are not repeated.
+    """
+    if not nodes:
+        return []
+    primitives = sorted({primitive_of(part.id) for part in parts if part.failed})
+    failures = [suspect for suspect in inquiry.suspects.of(primitives) if suspect.code == "failed"]
+    failures = [failure for failure in failures if failure.nodes[0] in nodes]
+    lines = []
+    for failure in merged(failures)[:MOST_FAILURES]:
+        is_told = any(failure.text in line.text for line in earlier)
+        if not is_told:
+            lines.append(reason(failure.text))
+    for primitive in primitives:
+        results = [result for node in nodes for result in failed_results(inquiry.cluster, primitive, node)]
+        if any(map(is_misconfigured, results)):
+            lines.append(AnswerLine(parameter_advice(primitive)))
+    return lines
+
+
+def is_misconfigured(result: str) -> bool:
+    """Whether the result of an operation, in Pacemaker's words, blames the resource's parameters."""
+    return result.lower().startswith(MISCONFIGURED)
+
+
+def parameter_advice(resource: str) -> str:
+    """Give the advice for a resource whose agent has rejected its parameters."""
+    return Text(
+        "Correct the parameters of {resource}, and test them with `crm_resource --validate`.",
+        resource=resource,
+    )

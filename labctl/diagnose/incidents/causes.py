@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from labctl.base.text import Joined, Text
-from labctl.diagnose.incidents.draft import IncidentDraft
-from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.change_causes import cause_of_change
+from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause
+from labctl.diagnose.incidents.index import RecordIndex, node_of
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.membership import UNNAMED
-from labctl.diagnose.incidents.reasons import StepReason, scheduler_remarks
+from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.sentences import clause, names, node_name
 from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS
 from labctl.pacemaker.logs import events
@@ -27,27 +28,6 @@ PLAIN_CODES: dict[type[events.LoggedEvent], str] = {
 # a failed operation.
 VANISHED = "peer is no longer part of the cluster"
 FAILED_THERE = re.compile(r"(?P<resource>[^\s:]+)(?::\d+)? failed there")
-CHANGE_CODES: dict[events.SymptomCode, str] = {
-    "multiple-active": "multiple-active",
-    "migration-threshold": "failed",
-}
-
-
-@dataclass
-class LoggedCause:
-    """The first cause of an incident.
-
-    unknown: what the files leave open.  proof: records besides the incident's steps.
-    fencing: the record of a fencing that the message tells.
-    """
-
-    code: str
-    message: str
-    node: str = ""
-    resource: str = ""
-    unknown: list[str] = field(default_factory=list)
-    proof: Sequence[LogRecord] = ()
-    fencing: LogRecord | None = None
 
 
 @dataclass(frozen=True)
@@ -86,7 +66,7 @@ class CauseReader:
                 return _of_fencing(record)
             case events.NodeStarted():
                 return self._of_restart()
-        return self._of_change()
+        return cause_of_change(self.draft, self.index, self.devices, self.reasons)
 
     def _unless_explained(self, *questions: str) -> list[str]:
         """Return the open questions, or none if a major reason with a known meaning answers them."""
@@ -145,81 +125,6 @@ class CauseReader:
         else:
             question = Text("No fencing was read. The console, crash dump or BMC would tell why.")
         return LoggedCause("node-restarted", text, _single(nodes), unknown=self._unless_explained(question))
-
-    def _of_change(self) -> LoggedCause:
-        """Describe a stop or move that no fault precedes, as far as the logs say why."""
-        if self.draft.plans and self.draft.plans[0].awaits_unfencing:
-            text = Text(
-                "resources were restarted to unfence their nodes, as for a new or changed fence device"
-            )
-            return LoggedCause("unfencing", text)
-        origin = self.draft.origin
-        for record, _, is_proven in self.reasons:
-            symptom = record.event
-            # The scheduler repeats an old ban, which cannot be that of a node on which the resource runs.
-            if is_proven and symptom.code in CHANGE_CODES:
-                return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
-        node = node_of(origin.record)
-        for request in self.index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
-            if request.event.node == node:
-                return LoggedCause("standby", clause(request), node, proof=[request])
-        return self._of_stated_reason()
-
-    def _of_stated_reason(self) -> LoggedCause:
-        """Describe a stop or move by the reason that the scheduler has logged for it, if any."""
-        record = self._most_telling_action()
-        resource, node = resource_of(record), node_of(record)
-        action = record.event if isinstance(record.event, events.ActionPlanned) else None
-        if action and action.verb == "Recover":
-            text = Text(
-                "{resource} had failed on {node}, so the scheduler decided to recover it",
-                resource=resource,
-                node=node_name(node),
-            )
-            question = Text("The log of {node} would have the agent's messages.", node=node_name(node))
-            return LoggedCause("failed", text, node, resource, unknown=[question], proof=[record])
-
-        remarks = scheduler_remarks(self.index, resource, record.at - 2, record.at + 2)[:1]
-        remark = remarks[0].event.words if remarks else ""
-        stated = action.reason if action else ""
-        proof = [record, *remarks]
-        if "definition change" in stated or remark.startswith("Forcing restart"):
-            text = Text("the parameters of {resource} were changed", resource=resource)
-            return LoggedCause("reconfigured", text, resource=resource, proof=proof)
-        if remark.startswith("Stopping orphan"):
-            text = Text("{resource} was removed from the configuration", resource=resource)
-            return LoggedCause("removed", text, resource=resource, proof=proof)
-
-        text = Text("the cluster took {resource} off {node}", resource=resource, node=node_name(node))
-        if stated or remark:
-            reason = Joined("; ", filter(None, [stated, remark]))
-            text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=reason)
-        elif not self.reasons:
-            text = Text("{event}; the cause is unknown", event=text)
-        if self.draft.plans:
-            question = Text("The scheduler's input of this transition would tell the cause.")
-        else:
-            question = Text("The DC's log and the scheduler's input would tell the cause.")
-        code = "quorum" if stated in ("no quorum", "quorum freeze") else "unknown"
-        return LoggedCause(code, text, node, resource, unknown=[question], proof=proof)
-
-    def _most_telling_action(self) -> LogRecord:
-        """Choose the action of the first plan that explains the others; they are logged in the CIB's order.
-
-        That is a recovery, or else the first one with a reason other than another resource.
-        """
-        origin = self.draft.origin.record
-        if not self.draft.plans or not isinstance(origin.event, events.ActionPlanned):
-            return origin
-        actions = [record for record in self.draft.plans[0].actions if record.event.is_disruptive]
-        actions = [record for record in actions if record.event.resource not in self.devices]
-        for record in actions:
-            if record.event.verb == "Recover":
-                return record
-        for record in actions:
-            if record.event.reason and not record.event.is_dependent:
-                return record
-        return origin
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes, by its kind."""

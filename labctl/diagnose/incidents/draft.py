@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -162,6 +163,23 @@ def _crash_order(step: IncidentStep) -> int:
     if isinstance(step.event, events.DaemonFailed) and step.event.daemon == "corosync":
         return 0
     return 2
+
+
+@dataclass
+class LoggedCause:
+    """The first cause of an incident, as the logs show it.
+
+    unknown: what the files leave open.  proof: records besides the incident's steps.
+    fencing: the record of a fencing that the message tells.
+    """
+
+    code: str
+    message: str
+    node: str = ""
+    resource: str = ""
+    unknown: list[str] = field(default_factory=list)
+    proof: Sequence[LogRecord] = ()
+    fencing: LogRecord | None = None
 
 
 class IncidentGraph:

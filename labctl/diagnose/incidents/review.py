@@ -73,16 +73,18 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     index = RecordIndex(logs, ids.values())
     devices = _fence_devices(configuration, index)
 
+    # The incidents. All of them are needed to tell which messages belong to none.
     all_drafts = find_incidents(index, ids, devices, _clones(configuration))
     wanted = _with_members(name, configuration)
     wanted_drafts = [draft for draft in all_drafts if not name or wanted & _incident_subjects(draft)]
     drafts = wanted_drafts[-MOST_INCIDENTS:]
+
+    # The warnings near them and elsewhere, from which come their reasons and the other faults.
     windows = {draft: fault_windows(draft, index) for draft in all_drafts}
     # For a lab, `status` tells what is still wrong, so the warnings outside its incidents are not read.
     context, rest = warning_lines(
         index, {draft: windows[draft] for draft in drafts}, with_rest=not files.is_live
     )
-
     aftermath = Aftermath(index, all_drafts)
     index.add_symptoms(notable_errors(index, aftermath, rest))
     finder = ReasonFinder(windows, index, devices)
@@ -92,6 +94,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     all_faults = other_faults(index, all_drafts, finder, aftermath)
     faults = [repeats for repeats in all_faults if not name or wanted & _subjects(repeats[:1])]
 
+    # The answer in words.
     mask = PasswordMask(configuration)
     formatter = IncidentFormatter(
         index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live

@@ -1,0 +1,108 @@
+"""The cause of a stop or move that no fault precedes, as far as the scheduler's log gives it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from labctl.base.text import Joined, Text
+from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause
+from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.reasons import StepReason, scheduler_remarks
+from labctl.diagnose.incidents.sentences import clause, node_name
+from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.records import LogRecord
+
+CHANGE_CODES: dict[events.SymptomCode, str] = {
+    "multiple-active": "multiple-active",
+    "migration-threshold": "failed",
+}
+QUORUM_REASONS = ("no quorum", "quorum freeze")
+
+
+def cause_of_change(
+    draft: IncidentDraft, index: RecordIndex, devices: Collection[str], reasons: Sequence[StepReason]
+) -> LoggedCause:
+    """Describe a stop or move by an unfencing, a ban, a standby, or the scheduler's own reason."""
+    if draft.plans and draft.plans[0].awaits_unfencing:
+        text = Text("resources were restarted to unfence their nodes, as for a new or changed fence device")
+        return LoggedCause("unfencing", text)
+    for record, _, is_proven in reasons:
+        symptom = record.event
+        # The scheduler repeats an old ban, which cannot be that of a node on which the resource runs.
+        if is_proven and symptom.code in CHANGE_CODES:
+            return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
+    origin = draft.origin
+    node = node_of(origin.record)
+    for request in index.between(origin.at - 15, origin.at + 2, events.StandbyRequested):
+        if request.event.node == node:
+            return LoggedCause("standby", clause(request), node, proof=[request])
+
+    action = _most_telling_action(draft, devices)
+    if isinstance(action.event, events.ActionPlanned) and action.event.verb == "Recover":
+        return _of_recovery(action)
+    cause = _of_stated_reason(action, index, has_other_reasons=bool(reasons))
+    if cause.code in ("unknown", "quorum"):
+        cause.unknown.append(_open_question(draft))
+    return cause
+
+
+def _most_telling_action(draft: IncidentDraft, devices: Collection[str]) -> LogRecord:
+    """Choose the action of the first plan that explains the others; they are logged in the CIB's order.
+
+    That is a recovery, or else the first one with a reason other than another resource.
+    """
+    origin = draft.origin.record
+    if not draft.plans or not isinstance(origin.event, events.ActionPlanned):
+        return origin
+    actions = [record for record in draft.plans[0].actions if record.event.is_disruptive]
+    actions = [record for record in actions if record.event.resource not in devices]
+    for record in actions:
+        if record.event.verb == "Recover":
+            return record
+    for record in actions:
+        if record.event.reason and not record.event.is_dependent:
+            return record
+    return origin
+
+
+def _of_recovery(action: LogRecord) -> LoggedCause:
+    """Describe a failure that only the scheduler's decision to recover the resource shows."""
+    resource, node = resource_of(action), node_of(action)
+    text = Text(
+        "{resource} had failed on {node}, so the scheduler decided to recover it",
+        resource=resource,
+        node=node_name(node),
+    )
+    question = Text("The log of {node} would have the agent's messages.", node=node_name(node))
+    return LoggedCause("failed", text, node, resource, unknown=[question], proof=[action])
+
+
+def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reasons: bool) -> LoggedCause:
+    """Describe a stop or move by its "due to", and by the scheduler's remark on the resource in that run."""
+    resource, node = resource_of(action), node_of(action)
+    due_to = action.event.reason if isinstance(action.event, events.ActionPlanned) else ""
+    remarks = scheduler_remarks(index, resource, action.at - 2, action.at + 2)[:1]
+    remark = remarks[0].event.words if remarks else ""
+    proof = [action, *remarks]
+    if "definition change" in due_to or remark.startswith("Forcing restart"):
+        text = Text("the parameters of {resource} were changed", resource=resource)
+        return LoggedCause("reconfigured", text, resource=resource, proof=proof)
+    if remark.startswith("Stopping orphan"):
+        text = Text("{resource} was removed from the configuration", resource=resource)
+        return LoggedCause("removed", text, resource=resource, proof=proof)
+
+    text = Text("the cluster took {resource} off {node}", resource=resource, node=node_name(node))
+    if due_to or remark:
+        reason = Joined("; ", filter(None, [due_to, remark]))
+        text = Text("{change} (the scheduler's reason: {reason})", change=text, reason=reason)
+    elif not has_other_reasons:
+        text = Text("{event}; the cause is unknown", event=text)
+    code = "quorum" if due_to in QUORUM_REASONS else "unknown"
+    return LoggedCause(code, text, node, resource, proof=proof)
+
+
+def _open_question(draft: IncidentDraft) -> str:
+    """Say which files would tell the cause of a change."""
+    if draft.plans:
+        return Text("The scheduler's input of this transition would tell the cause.")
+    return Text("The DC's log and the scheduler's input would tell the cause.")

@@ -133,9 +133,21 @@ class _UntimedLine(NamedTuple):
     years: YearCount
 
 
-class _Entry(NamedTuple):
+@dataclass(slots=True, eq=False)
+class _Entry:
     record: LogRecord
     has_year: bool
+
+
+@dataclass(slots=True, eq=False)
+class _SpanEnd:
+    """A host's earliest or latest line without an event. Most are replaced, so the record is made last."""
+
+    at: float
+    number: int
+    text: str
+    line: LogLine
+    host: str
 
 
 class _LogReader:
@@ -150,8 +162,8 @@ class _LogReader:
         self._remarks: list[_Entry] = []  # lines that only have a word of failure
         self._agent_lines: set[int] = set()  # the numbers of those that have been read
         # The earliest and the latest line without an event, by host and by whether it has a year.
-        self._earliest: dict[tuple[str, bool], _Entry] = {}
-        self._latest: dict[tuple[str, bool], _Entry] = {}
+        self._earliest: dict[tuple[str, bool], _SpanEnd] = {}
+        self._latest: dict[tuple[str, bool], _SpanEnd] = {}
         self._burst: Counter[tuple[str, str, str]] = Counter()
         self._burst_start = 0.0
         self._has_times = False
@@ -191,10 +203,10 @@ class _LogReader:
             remark = notice_of(line.program, line.message, by_words=True)
             if remark:
                 self._remarks.append(self._entry(remark, number, text, line, writer))
-        if local := LOCAL_OPERATION.search(line.message):
+        if " operation " in line.message and (local := LOCAL_OPERATION.search(line.message)):
             self._log.local_nodes.setdefault(host, set()).add(local[1])
         if has_time and (line.program or not line.host) and len(self._earliest) < MAX_HOSTS:
-            self._extend_span(self._entry(Logged(), number, text, line, host))
+            self._extend_span(_SpanEnd(self._time_of(line), number, text, line, host))
 
     def _add_last_agent_lines(self, resource: str, failure_line: int) -> None:
         """Record what a resource's agent has last logged as INFO before its failure."""
@@ -248,7 +260,10 @@ class _LogReader:
         entries = [*self._events, *self._symptoms, *self._notices]
         if not entries and not any(self._scan.warnings):
             entries += self._remarks
-        entries += dict.fromkeys([*self._earliest.values(), *self._latest.values()])
+        for end in dict.fromkeys([*self._earliest.values(), *self._latest.values()]):
+            entry = self._entry(Logged(), end.number, end.text, end.line, end.host)
+            entry.record.at = end.at  # with the count of years at its place in the file
+            entries.append(entry)
         entries.sort(key=lambda entry: entry.record.line)
         log = self._log
         log.lines, log.warnings = self._scan.lines, self._scan.warnings
@@ -265,19 +280,22 @@ class _LogReader:
         for record in log.undated:
             record.at = in_real_year(record.at, year)
         log.is_dated = abs(log.undated[-1].at - modified) <= TOLERANCE
-        for record, has_year in reversed(entries):
-            if has_year and record.at:
-                log.move_near(record.at)
+        for entry in reversed(entries):
+            if entry.has_year and entry.record.at:
+                log.move_near(entry.record.at)
                 break
 
     def _entry(self, event: LoggedEvent, number: int, text: str, line: LogLine, host: str) -> _Entry:
-        """Make the record of a line, in UTC if the line states its zone."""
-        at = line.clock - (line.zone or 0)
-        if not line.has_year:
-            at += self.years.shift
+        """Make the record of a line."""
+        at = self._time_of(line)
         evidence = shortened(text).encode()
         record = EventRecord(event, at, line.zone, sys.intern(host), self._log.file, number, evidence)
         return _Entry(record, line.has_year)
+
+    def _time_of(self, line: LogLine) -> float:
+        """Return a line's time: in UTC if it states its zone, and after the turns of the year so far."""
+        at = line.clock - (line.zone or 0)
+        return at if line.has_year else at + self.years.shift
 
     def _keep(self, entries: deque[_Entry], entry: _Entry) -> None:
         """Append an entry, and note if that displaces the oldest one."""
@@ -285,15 +303,15 @@ class _LogReader:
             self._log.is_cut = True
         entries.append(entry)
 
-    def _extend_span(self, entry: _Entry) -> None:
-        """Keep the entry if it is its host's earliest or latest so far."""
-        key = entry.record.host, entry.has_year
-        earliest = self._earliest.setdefault(key, entry)
-        latest = self._latest.setdefault(key, entry)
-        if entry.record.at < earliest.record.at:
-            self._earliest[key] = entry
-        elif entry.record.at >= latest.record.at:
-            self._latest[key] = entry
+    def _extend_span(self, end: _SpanEnd) -> None:
+        """Keep a line if it is its host's earliest or latest so far."""
+        key = end.host, end.line.has_year
+        earliest = self._earliest.setdefault(key, end)
+        latest = self._latest.setdefault(key, end)
+        if end.at < earliest.at:
+            self._earliest[key] = end
+        elif end.at >= latest.at:
+            self._latest[key] = end
 
 
 _event_of = lru_cache(maxsize=4096)(event_of)  # repeated messages also share one event

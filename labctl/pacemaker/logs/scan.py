@@ -169,11 +169,8 @@ class LogScan:
             for index, text in unwrapped(texts, unstamped).items():
                 yield self.lines + index + 1, text
 
-            if len(self._bursts) > MAX_BURSTS:
-                self._bursts.clear()
-            for index in not_skipped:
-                if verdicts[index] > 0 and index not in selected:
-                    self._store_warning(index, lines[index], shapes[index], verdicts[index])
+            warnings = [index for index in not_skipped if verdicts[index] > 0 and index not in selected]
+            self._store_warnings(warnings, lines, shapes, verdicts)
             self.lines += len(lines)
 
     def _remember_agent_lines(self, lines: list[bytes], indexes: list[int]) -> None:
@@ -188,12 +185,18 @@ class LogScan:
             indexes += range(block_lines)[-EDGE_LINES:]
         return indexes
 
-    def _store_warning(self, index: int, line: bytes, shape: bytes, origin_length: int) -> None:
-        """Store a warning of the block, unless one with the same shape, time and host has been stored."""
-        burst = shape[:MAX_LINE_BYTES], line[:origin_length]
-        if burst not in self._bursts:
-            self._bursts.add(burst)
-            self.warnings.add(self.lines + index + 1, _text(line), self.host)
+    def _store_warnings(
+        self, indexes: list[int], lines: list[bytes], shapes: list[bytes], verdicts: list[int]
+    ) -> None:
+        """Store these lines of the block as warnings. One for each shape, time and host is enough."""
+        if len(self._bursts) > MAX_BURSTS:
+            self._bursts.clear()
+        for index in indexes:
+            time_and_host = lines[index][: verdicts[index]]
+            burst = shapes[index][:MAX_LINE_BYTES], time_and_host
+            if burst not in self._bursts:
+                self._bursts.add(burst)
+                self.warnings.add(self.lines + index + 1, _text(lines[index]), self.host)
 
     def _verdicts(self, lines: list[bytes], shapes: list[bytes]) -> list[int]:
         """Look up the verdict on each line by its shape. With map(), no Python code runs for known shapes."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from datetime import date
 from functools import lru_cache
-from typing import NamedTuple
 
 from labctl.pacemaker.logs.lines import DAY, EPOCH, NO_YEAR
 
@@ -13,7 +13,8 @@ NEXT_YEAR = 90 * DAY  # a smaller step back is a corrected clock, or the start o
 NO_YEAR_START = date(NO_YEAR, 1, 1).toordinal()
 
 
-class YearCount(NamedTuple):
+@dataclass(slots=True)
+class YearCount:
     """Counts the turns of the year in a log without years, each of which is assumed to have 366 days.
 
     last: the clock of the previous line.  shift: the seconds that have been added to it.

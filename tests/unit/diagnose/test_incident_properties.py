@@ -14,7 +14,7 @@ from labctl.base.context import Context
 from labctl.pacemaker.logs.scan import EDGE_LINES
 from tests.rig.cluster_logs import START, recording
 
-SEEDS = range(12)
+SEEDS = range(30, 42)
 RECORDINGS = ("stop-timeout", "split", "fence-loop", "quorum", "unfencing")
 FAULT = re.compile("will be fenced|Timed Out|processor failed|non-primary|Unfencing of|state is now lost")
 OF_CLUSTER = re.compile(r" (pacemaker-(controld|schedulerd|fenced|attrd)|corosync)\[")
@@ -41,7 +41,7 @@ def excerpt(seed):
 
 
 def unrelated_lines(chance, neighbour, hosts, count):
-    """Harmless lines at the time of another line."""
+    """Harmless lines with the time at the start of `neighbour`."""
     return [
         f"{neighbour[:16]}{chance.choice(hosts)} {chance.choice(UNRELATED).format(chance.randint(2, 9999))}\n"
         for _ in range(count)
@@ -66,10 +66,10 @@ def test_unrelated_lines_change_no_cause(tmp_path, seed):
     chance, lines = random.Random(seed), excerpt(seed)  # noqa: S311
     hosts = [*sorted({host_of(line) for line in lines}), "printer"]
     # At both ends, so many that the excerpt is only searched for markers.
-    padded = unrelated_lines(chance, lines[0], hosts, EDGE_LINES)
+    padded = unrelated_lines(chance, f"{lines[0][:7]}00:00:00 ", hosts, EDGE_LINES)
     for line in lines:
         padded += [line, *unrelated_lines(chance, line, hosts, chance.randint(0, 1))]
-    padded += unrelated_lines(chance, lines[-1], hosts, EDGE_LINES)
+    padded += unrelated_lines(chance, f"{lines[-1][:7]}23:59:59 ", hosts, EDGE_LINES)
     expected = findings(tmp_path / "plain", ["".join(lines)])
     assert any(expected)
     assert findings(tmp_path / "padded", ["".join(padded)]) == expected

@@ -264,7 +264,8 @@ class Story:
         cluster = self._cluster
         if self._top not in {*cluster.elements, *cluster.guests}:
             yield reason(Text("the resource has been removed from the configuration"))
-        if self._is_multiply_active and set(self._now) != set(self._after):
+        # A failed probe or stop only makes it count as active.
+        if self._is_multiply_active and self._running and set(self._now) != set(self._after):
             yield AnswerLine(Text("One instance is active on several nodes, which Pacemaker does not allow."))
         states = self._states
         if wait := self._wait:

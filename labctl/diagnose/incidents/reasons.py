@@ -262,7 +262,7 @@ def lasting_obstacles(draft: IncidentDraft, index: RecordIndex) -> list[SymptomR
 
 def last_agent_lines(
     draft: IncidentDraft, reasons: Sequence[StepReason], index: RecordIndex
-) -> list[LogRecord]:
+) -> Sequence[LogRecord]:
     """List what an agent has logged last before its operation failed, unless a better reason is known."""
     origin = draft.origin
     failure = origin.event

@@ -71,9 +71,11 @@ def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
     """Return where a node's window starts: after its startup's warnings, if it has run resources since."""
     fault_time = fault.step.since
     starts = index.between(fault.start - STARTUP_SECONDS, fault_time - 2 * STARTUP_SECONDS, NodeStarted, node)
-    if starts and index.between(starts[-1].at, fault_time, OperationSucceeded, node):
-        return starts[-1].at + STARTUP_SECONDS
-    return fault.start
+    if not starts:
+        return fault.start
+    last_start = starts[-1].at
+    has_run_resources = index.between(last_start, fault_time, OperationSucceeded, node)
+    return last_start + STARTUP_SECONDS if has_run_resources else fault.start
 
 
 def _is_new(line: ContextLine) -> bool:

@@ -20,8 +20,8 @@ def correct_skews(hosts: Mapping[str, Sequence[LogRecord]]) -> tuple[str, dict[s
     Returns that node, and the largest number of seconds by which each other clock was ahead, if any.
     """
     shared_events: dict[str, EventTimes] = {}
-    for host, records in hosts.items():
-        shared_events[host] = unique_times(record for record in records if _is_simultaneous(record.event))
+    for name, records in hosts.items():
+        shared_events[name] = unique_times(record for record in records if _is_simultaneous(record.event))
     reference = _reference_node(shared_events)
     reference_times = dict(shared_events.get(reference, {}))
     largest_skews: dict[str, float] = {}

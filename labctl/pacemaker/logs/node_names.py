@@ -68,7 +68,7 @@ def name_nodes(files: Sequence[ParsedLog], configured: Sequence[str]) -> None:
 
 def _writers(files: Sequence[ParsedLog]) -> list[_Writer]:
     """Collect what each file says about each of its host names."""
-    writers = []
+    writers: list[_Writer] = []
     resources = set()
     for log in files:
         by_host = {host: _Writer(log, host, set(nodes)) for host, nodes in log.local_nodes.items()}

@@ -7,6 +7,7 @@ real one.
 from __future__ import annotations
 
 import os
+import shlex
 import shutil
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -20,7 +21,7 @@ ROOT = Path(__file__).parents[3]
 # What the launcher itself needs; everything else on PATH is a stand-in.
 TOOLS = (
     "sh", "env", "sed", "readlink", "dirname", "cksum", "cat", "tail", "mkdir", "rm", "find", "ls", "tr",
-    "sort", "flock", "cp", "chmod", "basename",
+    "sort", "flock", "cp", "chmod", "basename", "mv", "touch",
 )  # fmt: skip
 
 # python -c …: fits or not; -m venv -- DIR: copies itself; -m pip install: makes bin/labctl.
@@ -37,14 +38,21 @@ case "$*" in
         [ "$1" = --version ] || exec "$target" -m pip "$@" ;;
     "-m venv --without-pip"*)
         log venv without pip
-        mkdir -p "$5/bin"
+        mkdir -p "$5/bin" "$5/lib"
         : >"$5/pyvenv.cfg"
         cp "$0" "$5/bin/python" ;;
     -V) echo "Python 3.12.0" ;;
-    "-m venv"*) log venv; mkdir -p "$4/bin"; : >"$4/pyvenv.cfg"; : >"$4/bin/pip"; cp "$0" "$4/bin/python" ;;
+    "-m venv"*)
+        log venv
+        mkdir -p "$4/bin" "$4/lib"
+        touch "$4/pyvenv.cfg" "$4/bin/pip"
+        cp "$0" "$4/bin/python" ;;
+    "-m labctl"*) shift 2; printf '%s' "$PYTHONPATH"; printf '[%s]' "$@" ;;
     "-m pip install"*)
         log "pip $*"
         echo "constraints: $PIP_CONSTRAINT $PIP_BUILD_CONSTRAINT"
+        rm -f "${0%/*}/labctl"
+        [ "$STANDIN_PIP_FAILS" != killed ] || kill -9 "$(cat "$STANDIN_LOG.pid")"
         [ -z "$STANDIN_PIP_FAILS" ] || { echo "no matching distribution" >&2; exit 1; }
         printf '#!/bin/sh\nprintf "labctl[%%s]" "$@"\nexit "${STANDIN_LABCTL_RC:-0}"\n' >"${0%/*}/labctl"
         chmod +x "${0%/*}/labctl" ;;
@@ -197,7 +205,42 @@ def test_failing_pip_names_what_mends(clone: Clone) -> None:
     assert result.rc == 69
     assert "no matching distribution" in result.stderr
     assert "PIP_INDEX_URL" in result.stderr
-    assert f"Fix: {clone.root}/lab up" in result.stderr
+    assert shlex.split(result.stderr.rpartition("Fix: ")[2]) == [f"{clone.root}/lab", "up"]
+
+
+def update(clone: Clone) -> None:
+    with (clone.root / "pyproject.toml").open("a") as file:
+        file.write("# changed\n")
+
+
+def test_a_failed_update_runs_the_command_and_only_up_retries(clone: Clone) -> None:
+    clone.lab("ls")
+    update(clone)
+    for verb in ("down", "status", "up"):
+        assert clone.lab(verb, STANDIN_PIP_FAILS="1").stdout == f"{clone.root}[{verb}]"
+    assert clone.lab("test", STANDIN_PIP_FAILS="1").rc == 69
+    assert [line.split()[0] for line in clone.log()] == ["venv", "pip", "pip", "pip", "pip"]
+    assert clone.lab("up").stdout == "labctl[up]"
+    assert clone.lab("ls").stderr == ""
+    assert [path.name for path in clone.venv.glob(".labctl-*")] == [".labctl-made"]
+
+
+@pytest.mark.parametrize("failure", ["1", "killed"])
+def test_an_update_that_is_taken_back_needs_no_pip(clone: Clone, failure: str) -> None:
+    clone.lab("ls")
+    update(clone)
+    clone.put("start", f'echo $$ >"$STANDIN_LOG.pid"; exec "{clone.root}/lab" "$@"')
+    clone.lab("ls", path=clone.bin / "start", STANDIN_PIP_FAILS=failure)
+    shutil.copy(ROOT / "pyproject.toml", clone.root)
+    assert clone.lab("ls", STANDIN_PIP_FAILS="1").stdout == "labctl[ls]"
+
+
+def test_a_clone_that_is_moved_offline_runs_from_its_new_place(clone: Clone) -> None:
+    clone.lab("ls")
+    moved = clone.root.rename(clone.base / "kim's clone")
+    result = clone.lab("down", path=moved / "lab", STANDIN_PIP_FAILS="1")
+    assert result.stdout == f"{moved}[down]"
+    assert shlex.split(result.stderr.rpartition("run: ")[2]) == [f"{moved}/lab", "doctor"]
 
 
 def test_another_folder_for_the_environment(clone: Clone) -> None:

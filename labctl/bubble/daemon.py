@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import signal
+from pathlib import Path
 
 from labctl.base import crashes, files, internal_failures
 from labctl.base.deadline import Deadline
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
+from labctl.bubble import code, start
 from labctl.bubble.listeners import listen
 from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
@@ -29,8 +31,26 @@ def renew(paths: LabPaths, settings: BubbleSettings) -> None:
     restart(paths)
 
 
+def has_lost_python(bubble: start.Bubble) -> bool:
+    """Whether the daemon needs restart(), because its virtual environment is gone."""
+    return code.is_installed(bubble.root) and not code.has_python(bubble.root)
+
+
+def can_restart(paths: LabPaths, bubble: start.Bubble) -> bool:
+    """The daemon of an older labctl runs from the clone, and cannot start again once that has moved."""
+    if code.is_installed(bubble.root):
+        return True
+    settings = BubbleSettings.load(paths.conf / "bubble.json")
+    return Path(settings.environment.get("PYTHONPATH", ""), "labctl").is_dir()
+
+
 def restart(paths: LabPaths) -> None:
-    """Make the daemon start again, and wait for it. The nodes keep running. Raises ActionFailed."""
+    """Make the daemon start again with this labctl, and wait for it. The nodes keep running.
+
+    Raises ActionFailed.
+    """
+    if (bubble := start.find(paths)) and code.is_installed(bubble.root):
+        code.install(bubble.enter("--mount", "--pid"))
     path, before = paths.conf / "bubble.json", files.read_object(paths.ready).get("since")
     crashes.clear(paths)
     for pid, argv in processes.owned():

@@ -27,8 +27,8 @@ from pathlib import Path
 from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
-from labctl.base.run import python_module, run, spawn, succeeds
-from labctl.bubble import apparmor, kernel
+from labctl.base.run import run, spawn, succeeds
+from labctl.bubble import apparmor, code, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
 from labctl.bubble.outside import NETNS
@@ -61,6 +61,7 @@ def main() -> int:
         load_configfs()
         filesystems.load()
         private_run_and_dev(settings)
+        code.install()
         if settings.libvirtd:
             private_libvirt(Path(settings.root) / "libvirt")
             own_accounts(Path(settings.root) / "libvirt")
@@ -257,11 +258,11 @@ class Services:
         inherited = [host.network, host.connections, *ports]
         commands: dict[str, list[str]] = {
             "podman": [*settings.podman, "system", "service", "--time", "0", f"unix://{settings.socket}"],
-            "labd": python_module("labctl.bubble.labd", str(settings_file), *map(str, inherited)),
+            "labd": code.command("labctl.bubble.labd", str(settings_file), *map(str, inherited)),
             # It forwards DNS queries to the server in /etc/resolv.conf (libslirp, get_dns_addr), so it
             # needs the host's current file. The bubble's file names this service itself.
             "outside": ["nsenter", *namespaces, "--", *settings.outside] if settings.outside else [],
-            "wires": python_module("labctl.bubble.wires", settings.wires) if settings.wires else [],
+            "wires": code.command("labctl.bubble.wires", settings.wires) if settings.wires else [],
             "exports": settings.exports,
             "libvirtd": settings.libvirtd,
         }
@@ -292,12 +293,12 @@ class Services:
         self._started.setdefault(name, []).append(time.monotonic())
         log.info("started %s (%d)", name, process.pid)
 
-    def _record_exit(self, name: str, code: int, *, lasting: bool) -> None:
-        if code < 0:
-            output, reason = "", f"signal {-code} ({signal.strsignal(-code)})"
+    def _record_exit(self, name: str, status: int, *, lasting: bool) -> None:
+        if status < 0:
+            output, reason = "", f"signal {-status} ({signal.strsignal(-status)})"
         else:
             output = files.tail(self._paths.logs / f"{name}.log", crashes.MAX_DETAILS).strip()
-            reason = ": ".join([f"exit code {code}", *output.splitlines()[-1:]])
+            reason = ": ".join([f"exit code {status}", *output.splitlines()[-1:]])
         crashes.record(self._paths, name, reason, output, lasting=lasting)
 
     def reap(self) -> int:

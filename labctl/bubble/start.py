@@ -40,6 +40,11 @@ class Bubble:
     outer: int
     init: int
 
+    @property
+    def root(self) -> Path:
+        """The root directory with the bubble's mounts."""
+        return processes.PROC / f"{self.init}/root"
+
     def enter(self, *what: str) -> list[str]:
         """The nsenter(1) prefix that runs a command in these namespaces of the bubble."""
         argv = ["nsenter", "--target", str(self.init), *what, "--"]

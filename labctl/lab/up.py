@@ -247,9 +247,17 @@ def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
             )
         )
         end_processes(paths)
-    if crash := crashes.lasting(paths):
-        if bubble.find(paths):
-            daemon.restart(paths)
+    _repair_daemon(paths, progress)
+
+
+def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
+    crash, running = crashes.lasting(paths), bubble.find(paths)
+    if running and crash and not daemon.can_restart(paths, running):
+        progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))
+        end_processes(paths)
+    elif running and (crash or daemon.has_lost_python(running)):
+        daemon.restart(paths)
+    if crash:
         progress.notes.append(Text("{crash}. It was restarted.", crash=crash.message))
 
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -204,6 +205,11 @@ def printable(text: str) -> str:
     return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)
 
 
+def invoked_program() -> str:
+    """labctl as the user called it, quoted for a shell: ./lab says so in LABCTL_INVOKED_AS."""
+    return shlex.quote(os.environ.get("LABCTL_INVOKED_AS", "labctl"))
+
+
 def as_invoked(text: str) -> str:
-    """The text with `labctl` as the user called it: ./lab says so in LABCTL_INVOKED_AS."""
-    return re.sub(r"\blabctl (?=[a-z-])", os.environ.get("LABCTL_INVOKED_AS", "labctl") + " ", text)
+    """The text with `labctl` as the user called it. A path that ends in /labctl is left unchanged."""
+    return re.sub(r"(?<![\w/])labctl (?=[a-z-])", lambda _: f"{invoked_program()} ", text)

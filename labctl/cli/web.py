@@ -14,7 +14,7 @@ import typer
 
 from labctl.base.errors import Busy
 from labctl.base.paths import DEFAULT_LAB
-from labctl.base.text import Text
+from labctl.base.text import Text, invoked_program
 from labctl.cli import console
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
@@ -94,7 +94,7 @@ def web(
         gc.set_threshold(2000)  # main() has tuned the collector for short commands
         signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell ignores it for background jobs
         with suppress(KeyboardInterrupt):
-            program = os.environ.get("LABCTL_INVOKED_AS", "labctl")
+            program = invoked_program()
             served.run(files, courses=courses, program=program, on_ready=ready)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import contextlib
 import secrets
 import shutil
@@ -64,7 +65,7 @@ def require_family(found: str, wanted: str, path: Path) -> None:
                 family=found,
                 wanted=wanted,
             ),
-            fix=f"labctl up --mode vm --vm-image {path} --family {found}",
+            fix=f"labctl up --mode vm --vm-image {shlex.quote(str(path))} --family {found}",
             code="image.wrong_family",
         )
 

@@ -161,7 +161,7 @@ def _require_machines(lab: LabSpec, options: UpOptions) -> None:
         if value and not lab.has_machines:
             raise UsageError(
                 Text("--{option} requires virtual machines, but this lab has none.", option=option),
-                fix=f"labctl up --lab {lab.name} --mode vm --{option} '{value}'",
+                fix=f"labctl up --lab {lab.name} --mode vm --{option} {shlex.quote(str(value))}",
                 code="lab.no_vms",
             )
     if options.libvirt_uri and lab.has_containers:

@@ -7,6 +7,7 @@ stopped lab leaves nothing behind. The VMs outlive the bubble; the next `up` or 
 
 from __future__ import annotations
 
+import shlex
 import contextlib
 import json
 import os
@@ -143,7 +144,7 @@ class HostHypervisor(Hypervisor):
                     refused=error.message if isinstance(error, LabError) else str(error),
                 ),
                 details=Text("The VMs are managed by libvirt at {uri}.", uri=self.uri),
-                fix=self._fix(f"rm {self.paths.libvirt_uri_file}"),
+                fix=self._fix(f"rm {shlex.quote(str(self.paths.libvirt_uri_file))}"),
                 code="libvirt.unreachable",
             ) from None
         shutil.rmtree(self.paths.wires, ignore_errors=True)

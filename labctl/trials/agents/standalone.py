@@ -63,7 +63,7 @@ def check_file(agent: AgentUnderTest, host: AgentTestNode) -> str:
     content, name = agent.path.read_bytes(), shlex.quote(str(agent.path))
     first = content.partition(b"\n")[0]
     if not agent.path.stat().st_mode & 0o111:
-        raise ActionFailed(Text("the file is not executable"), fix=f"chmod +x {name}")
+        raise ActionFailed(Text("the file is not executable"), fix=f"chmod +x {shlex.quote(name)}")
     if first.startswith(b"\xef\xbb\xbf"):
         raise ActionFailed(
             Text("the file begins with a byte-order mark, so the kernel cannot run it"),

@@ -222,7 +222,7 @@ def _print_summary(result: UpResult) -> None:
     console.line(Text("  inspect     {status}   ·   {validate}", status=status, validate=validate))
     if lab.until != "nodes":
         console.line(Text("  try         {command}", command=f"labctl exec {first}{flag} -- pcs status"))
-        console.line(Text("  learn       {command}", command=f"labctl exercise day1{flag}"))
+        console.line(Text("  learn       {command}", command=f"labctl exercise path{flag}"))
     console.line(Text("  remove      {command}", command=f"labctl down{flag}"))
 
 

@@ -157,8 +157,9 @@ def _python() -> RequirementFinding:
 
 
 def unlisted_ids() -> set[str]:
-    """The findings that only the JSON has: retired ones, and the tools of labctl's own tests."""
-    return {*RETIRED, *(_program_id(need) for need in packages.table() if need.group in TEST_GROUPS)}
+    """The findings that only the JSON has: retired ones, and tools that their commands install."""
+    groups = (*TEST_GROUPS, "incus")
+    return {*RETIRED, *(_program_id(need) for need in packages.table() if need.group in groups)}
 
 
 def _program_id(need: packages.Need) -> str:

@@ -45,7 +45,9 @@ MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
 # Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go).
-RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI runtime)")
+# pcs begins its errors alike, but exits with 1; podman's codes are in libpod/define/exec_codes.go.
+PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
+RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI )")
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 
 
@@ -264,7 +266,8 @@ class PodmanEngine:
             if error.code in ("podman.refused", "exec.not_started"):
                 self._require_runtime(name)
             raise
-        if code and RUNTIME_ERROR.search(err[:500] + out[:500]):
+        output = err[:500] + out[:500]
+        if (code in PODMAN_CODES and output.startswith(PODMAN_ERROR)) or (code and RUNTIME_ERROR.search(output)):
             self._require_runtime(name)
         return code, out, err
 

@@ -19,7 +19,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host import packages
 from labctl.host.capacity import available_memory
 from labctl.host.limits import container_limits, ulimit_options
-from labctl.image import watchdog
+from labctl.image import registry_answer, watchdog
 from labctl.image.auto_order import WITHDRAWN
 from labctl.image.build_log import BuildLog
 from labctl.image.inputs import input_files, packages_hash, stage
@@ -31,8 +31,6 @@ BASES = "localhost/labctl/base"  # of those that were made from packages
 ANSWER_SECONDS = 20.0
 PULL_SECONDS = 3600.0
 REPOSITORY_SECONDS = 60.0
-# The error codes of the OCI distribution specification, and Quay's text for an expired tag.
-NOT_IN_REGISTRY = re.compile(r"manifest unknown|name unknown|repository not found|was deleted or has expired")
 MMDEBSTRAP_SECONDS = 1800.0
 # dpkg syncs its records with every package: in memory that costs nothing. The tree takes 1.9 GiB.
 TREE = 3 * 1024**3
@@ -160,9 +158,8 @@ def pull_reason(output: str) -> str:
     >>> pull_reason("Trying…\\nError: initializing source docker://x: pinging x: no such host")
     'no such host'
     """
-    errors = [line for line in output.splitlines() if line.startswith("Error:")]
-    line = errors[-1] if errors else output.strip().rpartition("\n")[2]
-    if code := NOT_IN_REGISTRY.search(line):  # the registry's own words may follow its code
+    line = registry_answer.error_line(output)
+    if code := registry_answer.MISSING.search(line):  # the registry's own words may follow its code
         return (line[: code.start()].rpartition(": ")[2] + line[code.start() :]).strip()
     return line.rpartition(": ")[2].strip() or Text("podman gave no reason")
 
@@ -301,7 +298,7 @@ def get_base(
         code="image.base_unavailable",
     )
     if family.base_from_packages is None:
-        if NOT_IN_REGISTRY.search(why):
+        if registry_answer.MISSING.search(why):
             missing.code = WITHDRAWN
         raise missing
     on_line(missing.message)

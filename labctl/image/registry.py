@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from labctl.base.errors import ActionFailed, CommandFailed, LabError, NotPermitted, TimedOut, UsageError
 from labctl.base.text import ProgressCallback, Text
-from labctl.image import auto_order
+from labctl.image import auto_order, registry_answer
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage, find_image
 from labctl.image.identity import published_tag, require_image, require_usable
@@ -20,9 +20,6 @@ from labctl.image.transfer import drain, transfer
 
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
 IDLE_SECONDS = 60
-# podman exits with 125 for every failure, so the registry's error code has to be read from the message.
-_MISSING = re.compile(r"manifest unknown|name unknown|reading manifest .*not found")
-_REFUSED = re.compile(r"unauthorized|authentication required|: denied|is denied|invalid username|\b40[13] ")
 
 
 class NotPublished(ActionFailed):
@@ -149,8 +146,8 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
             code="registry.timed_out",
         ) from None
     except CommandFailed as error:
-        last = error.details.lower().rpartition("error: ")[2]
-        if _REFUSED.search(last):
+        last = registry_answer.error_line(error.details)
+        if registry_answer.REFUSED.search(last):
             raise NotPermitted(
                 Text(
                     "Access to {image} was denied: the image requires a login or does not exist.", image=name
@@ -159,7 +156,7 @@ def _explained(reference: Reference, name: str) -> Iterator[None]:
                 fix=f"podman login {host}",
                 code="registry.access_denied",
             ) from None
-        if _MISSING.search(last):
+        if registry_answer.MISSING.search(last):
             raise NotPublished(
                 Text("The registry has no image {image}.", image=name), fix="labctl build"
             ) from None

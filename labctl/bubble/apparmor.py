@@ -1,4 +1,4 @@
-"""Keeps the host's AppArmor profiles for everyday commands out of the nodes (docs/adr/0026-apparmor.md).
+"""Keeps the host's AppArmor profiles out of the nodes (docs/adr/0026-apparmor.md).
 
 A profile attaches by path to any program that an unconfined process starts, in a container too, but only
 within that process's policy namespace (apparmor(7)). The host's own policy is never changed.
@@ -26,6 +26,15 @@ APPARMOR = Path("/sys/kernel/security/apparmor")
 # Of AppArmor 5's profiles/apparmor.d: lsblk may not read a node's own /sys/block, and curl may write only
 # below home and temporary directories.
 HARMFUL = frozenset({"lsblk (enforce)", "curl (enforce)"})
+# Since AppArmor 4 these have profiles that only name them, and a privileged container inherits the name. A
+# confined program accepts signals only from the label "unconfined" (abstractions/base), so nothing in the
+# node could then stop it.
+RUNTIMES = frozenset({"podman", "conmon", "crun", "runc"})
+# Programs of the nodes, or of packages that guides add, for which distributions have profiles.
+SIGNALLED = frozenset(
+    {"chronyd", "rsyslogd", "tcpdump", "ping", "mysqld", "mariadbd", "apache2", "haproxy", "named", "ntpd",
+     "dnsmasq", "smbd", "nmbd", "slapd", "squid", "unbound"}
+)  # fmt: skip
 # aa_change_onexec(2) writes here. The request belongs to the thread, and its children inherit it.
 ON_EXEC = Path("/proc/thread-self/attr/apparmor/exec")
 
@@ -88,7 +97,11 @@ def _namespace(paths: LabPaths) -> Path:
 
 
 def _has_harmful_profiles() -> bool:
-    return not HARMFUL.isdisjoint(files.read(APPARMOR / "profiles").splitlines())
+    profiles = files.read(APPARMOR / "profiles").splitlines()  # each is "NAME (MODE)"; a name may be a path
+    if not HARMFUL.isdisjoint(profiles):
+        return True
+    modes = {Path(name).name: mode for name, _, mode in (line.rpartition(" ") for line in profiles)}
+    return not RUNTIMES.isdisjoint(modes) and any(modes.get(name) == "(enforce)" for name in SIGNALLED)
 
 
 def _server_pid(path: Path) -> int:

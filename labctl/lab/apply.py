@@ -146,8 +146,8 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
         if apparmor.confines_nodes(context.paths):
             current().warn(
                 Text(
-                    "The host's AppArmor profiles for lsblk and curl also apply in the nodes, so lsblk may"
-                    " omit the shared disks and curl may be unable to write files. Log: {path}",
+                    "The host's AppArmor profiles also apply in the nodes, so lsblk may omit the shared"
+                    " disks, and services such as chronyd may not stop. Log: {path}",
                     path=context.paths.logs / "bubble.log",
                 )
             )

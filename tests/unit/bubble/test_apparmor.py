@@ -56,3 +56,17 @@ def test_the_label_of_the_podman_service_tells_whether_host_profiles_apply(paths
         assert apparmor.confines_nodes(paths) is confined
         (apparmor.APPARMOR / "profiles").write_text("lsblk (complain)\n")
         assert not apparmor.confines_nodes(paths)
+
+
+@pytest.mark.parametrize(
+    ("profiles", "needed"),
+    [
+        ("crun (unconfined)\n/usr/sbin/chronyd (enforce)", True),
+        ("podman (unconfined)\nrsyslogd (enforce)", True),
+        ("/usr/sbin/chronyd (enforce)\ntcpdump (enforce)", False),
+        ("runc (unconfined)\ntcpdump (complain)\nMongoDB Compass (unconfined)", False),
+    ],
+)
+def test_a_labelled_runtime_could_not_signal_confined_programs(paths, profiles, needed):
+    (apparmor.APPARMOR / "profiles").write_text(profiles)
+    assert bool(apparmor.create_namespace(paths)) is needed

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import shlex
 import datetime as dt
 import json
 import os
+import shlex
 import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
@@ -204,7 +204,9 @@ def read(path: Path, model: type[Model], newest: int) -> Model | None:
     if isinstance(raw, dict) and isinstance(raw.get("format"), int) and raw["format"] > newest:
         raise BadFile(
             Text("The progress file {path} was written by a newer version of labctl.", path=path),
-            fix=Text("Upgrade labctl, or move the file away: mv {path} {path}.newer", path=shlex.quote(str(path))),
+            fix=Text(
+                "Upgrade labctl, or move the file away: mv {path} {path}.newer", path=shlex.quote(str(path))
+            ),
         )
     return model.model_validate(raw)
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import shlex
 import contextlib
 import secrets
+import shlex
 import shutil
 from pathlib import Path
 

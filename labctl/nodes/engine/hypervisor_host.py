@@ -7,10 +7,10 @@ stopped lab leaves nothing behind. The VMs outlive the bubble; the next `up` or 
 
 from __future__ import annotations
 
-import shlex
 import contextlib
 import json
 import os
+import shlex
 import shutil
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import shlex
 import contextlib
 import errno
+import shlex
 import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -169,7 +169,10 @@ def require_reachable(path: Path, account: QemuAccount) -> None:
                     folder=folder,
                 ),
                 details=Text("The VM disks are stored under {path}.", path=path),
-                fix=Text("chmod o+x {folder}   (or LABCTL_STATE=/var/lib/labctl labctl up …)", folder=shlex.quote(str(folder))),
+                fix=Text(
+                    "chmod o+x {folder}   (or LABCTL_STATE=/var/lib/labctl labctl up …)",
+                    folder=shlex.quote(str(folder)),
+                ),
                 commands=[["chmod", "o+x", str(folder)]],
                 code="libvirt.path_inaccessible",
             )

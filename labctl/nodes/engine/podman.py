@@ -267,7 +267,9 @@ class PodmanEngine:
                 self._require_runtime(name)
             raise
         output = err[:500] + out[:500]
-        if (code in PODMAN_CODES and output.startswith(PODMAN_ERROR)) or (code and RUNTIME_ERROR.search(output)):
+        if (code in PODMAN_CODES and output.startswith(PODMAN_ERROR)) or (
+            code and RUNTIME_ERROR.search(output)
+        ):
             self._require_runtime(name)
         return code, out, err
 

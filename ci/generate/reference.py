@@ -43,6 +43,8 @@ VARIABLES = {
     "LABCTL_DEBUG": "`1`: as `--debug`.",
     "LABCTL_FAMILY_PATH": "Directories with "
     "[your own families](../development/extending.md#a-node-family), separated by colons.",
+    "LABCTL_DEBIAN_MIRROR": "The [Debian mirror](../how-to/install.md#proxies-certificates-and-mirrors) "
+    "for builds and nodes.",
     "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` "
     "[pulls the node image](../how-to/portable-images.md) instead of building it.",
     "LABCTL_IMAGE_TIMEOUT": "Seconds after which a push or pull that transfers nothing fails. Default: 60.",
@@ -106,7 +108,7 @@ The [keys of JSON documents](json.md) have a page of their own.
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
 does. When `./lab` becomes root, it passes on these, all variables that begin with `LABCTL_` or `PIP_`, `CI`,
-`TERM`, `SSL_CERT_FILE`, and `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` in upper or lower case.
+`TERM`, `SSL_CERT_FILE`, and `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY` in upper or lower case.
 """
 MORE_EXIT_CODES = """\
 `exec`, `ssh`, `cp`, `podman`, `virsh` and `console` return the exit code of the program that they run.

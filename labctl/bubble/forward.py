@@ -48,7 +48,7 @@ async def start_forwarding(
             writer.close()
             return
         with contextlib.suppress(asyncio.CancelledError):  # the forward is being closed
-            await asyncio.gather(_pump(reader, far_writer), _pump(far_reader, writer))
+            await asyncio.gather(pump(reader, far_writer), pump(far_reader, writer))
         writer.close()
         far_writer.close()
 
@@ -114,12 +114,13 @@ def _not_running(bubble: Bubble) -> ActionFailed:
     )
 
 
-async def _pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     """One direction of a connection, until it ends; the answer may still come the other way (shutdown(2))."""
     try:
         while data := await reader.read(65536):
             writer.write(data)
             await writer.drain()
-        writer.write_eof()
+        if writer.can_write_eof():  # TLS cannot
+            writer.write_eof()
     except OSError:
         writer.close()

@@ -31,7 +31,7 @@ from labctl.base.run import run, spawn, succeeds
 from labctl.bubble import apparmor, code, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
-from labctl.bubble.outside import NETNS
+from labctl.bubble.outside import NETNS, RESOLVER
 from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED
@@ -153,7 +153,7 @@ def private_run(settings: BubbleSettings) -> None:
     Their run-time state must not survive the bubble: the processes it speaks of do not.
     """
     resolver = Path(os.path.realpath("/etc/resolv.conf"))
-    content = "nameserver 10.0.2.3\n" if settings.outside else "# this lab has no outside\n"
+    content = f"nameserver {RESOLVER}\n" if settings.outside else "# this lab has no outside\n"
     libvirt_sockets = Path(os.path.realpath(settings.seen)) if settings.seen else Path("/")
     before = os.open(libvirt_sockets, os.O_PATH)
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=256m", "labctl", "/run"], timeout=10)

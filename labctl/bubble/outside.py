@@ -1,7 +1,8 @@
 """Outbound network access through user-mode networking, without routes, addresses or rules on the host.
 
 slirp4netns or pasta gives the bubble an interface tap0 that reaches whatever the host reaches, except the
-host's 127.0.0.1, and forwards DNS queries for 10.0.2.3 to the host's resolver.
+host's 127.0.0.1, and forwards DNS queries for 10.0.2.3 to the host's resolver. It also runs while the host is
+offline, so that the nodes are online as soon as the host is.
 """
 
 from __future__ import annotations
@@ -9,8 +10,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from labctl.base import files
+from labctl.base.run import python_module
 from labctl.host.packages import find_program
 
+RESOLVER = "10.0.2.3"
 # The bubble's network namespace by name, in mounts that only outbound networking sees. AppArmor's profile for
 # pasta lets it open files there.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
@@ -19,7 +22,7 @@ SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "ta
 # passt(1), with slirp4netns's addresses; by itself it would take the host's, and forward every open port.
 PASTA = (
     "--foreground", "--quiet", "--ipv4-only", "--config-net", "--ns-ifname", "tap0",
-    "--address", "10.0.2.100", "--netmask", "24", "--gateway", "10.0.2.2", "--dns-forward", "10.0.2.3",
+    "--address", "10.0.2.100", "--netmask", "24", "--gateway", "10.0.2.2", "--dns-forward", RESOLVER,
     "--no-map-gw", "-t", "none", "-u", "none", "-T", "none", "-U", "none",
     # As nobody, its default, it may not enter a namespace of root's.
     "--runas", "0", "--netns", NETNS,
@@ -31,17 +34,11 @@ SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")
 AS_COPY = ("sh", "-c", 'cp -f -- "$0" /tmp/pasta && exec /tmp/pasta "$@"')
 
 
-def outbound_command() -> list[str]:
-    """The result of command() if the host has a default route; otherwise empty."""
-    routes = Path("/proc/net/route").read_text().splitlines()[1:]
-    return command() if any(line.split()[1] == "00000000" for line in routes) else []
-
-
 def command() -> list[str]:
     """The argv of slirp4netns or pasta, to be run in the host's network; empty if neither is installed."""
     if program := find_program("slirp4netns"):
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):
         enforcing = files.read(SELINUX_ENFORCE) == "1"
-        return [*(AS_COPY if enforcing else ()), str(program), *PASTA]
+        return python_module("labctl.bubble.pasta", *(AS_COPY if enforcing else ()), str(program), *PASTA)
     return []

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import platform
-import re
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,7 +18,8 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host import packages
 from labctl.host.capacity import available_memory
 from labctl.host.limits import container_limits, ulimit_options
-from labctl.image import registry_answer, watchdog
+from labctl.host.mirror import mirror_sources
+from labctl.image import host_access, registry_answer, watchdog
 from labctl.image.auto_order import WITHDRAWN
 from labctl.image.build_log import BuildLog
 from labctl.image.inputs import input_files, packages_hash, stage
@@ -134,7 +134,9 @@ def require_repositories(
     text = f"FROM {base.reference}\nRUN {family.repository_test}\n"
     options = ("--no-cache", *ulimit_options(container_limits()))
     try:
-        result = store.build(tag, text, *options, timeout=REPOSITORY_SECONDS, on_line=log.line)
+        result = store.build(
+            tag, text, *options, timeout=REPOSITORY_SECONDS, on_line=log.line, suite=family.suite
+        )
     except TimedOut:
         return
     if result.ok:
@@ -196,17 +198,6 @@ def host_mirrors(suite: str) -> list[str]:
     return lines if any(line.split()[2] == suite for line in lines) else []
 
 
-def host_proxies() -> list[str]:
-    """mmdebstrap options that carry the host's apt proxies; http_proxy in the environment works anyway."""
-    options: list[str] = []
-    for key in ("Acquire::http::Proxy", "Acquire::https::Proxy"):
-        with contextlib.suppress(LabError):
-            value = run.run(["apt-config", "dump", "--format", "%v%n", key], timeout=30).stdout.strip()
-            if value and '"' not in value and "\n" not in value:
-                options.append(f'--aptopt={key} "{value}"')
-    return options
-
-
 def from_packages(
     store: ImageStore, family: Family, suite: str, on_line: ProgressCallback, *, bare: bool = False
 ) -> BaseImage:
@@ -238,18 +229,19 @@ def _make(
     context.mkdir()
     tree.mkdir()
     stage(input_files(sources(), family), context)
-    mirrors = host_mirrors(suite)
+    mirrors = mirror_sources(suite) or host_mirrors(suite)
     secure = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
     hook = [] if bare else [f"--customize-hook={context}/images/common/bootstrap"]
     memory = TREE if available_memory() >= MEMORY_FOR_TREE else 0
     # fmt: off
     argv = ["sh", "-c", _MAKE, "sh", str(memory), str(tree), str(archive), sys.executable, _WRITE,
             "mmdebstrap", "--variant=minbase", "--format=directory", "--dpkgopt=force-unsafe-io",
-            *hook, *secure, *host_proxies(),
+            *host_access.around_hooks(archive.parent, hook), *secure,
             suite, f"{tree}/root", *mirrors]
     # fmt: on
     environment = {
         **store.environment,
+        **host_access.apt_environment(),
         "TMPDIR": str(tree),
         "LABCTL_CONTEXT": str(context),
         "LABCTL_ARCHIVES": str(store.archives()),

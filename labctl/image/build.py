@@ -151,7 +151,13 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
             ]  # fmt: skip
             log, text = BuildLog(on_line), files["Containerfile.node"].decode()
             result = store.build(
-                unlabelled, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=context
+                unlabelled,
+                text,
+                *options,
+                timeout=BUILD_SECONDS,
+                on_line=log.line,
+                context=context,
+                suite=family.suite,
             )
             if not result.ok:
                 raise log.error(family.name, store.root, result.describe())

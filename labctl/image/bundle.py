@@ -57,7 +57,15 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
     with store.temporary_directory() as folder:
         stage(files, folder)
         text = files["Containerfile"].decode()
-        result = store.build(tag, text, *options, timeout=BUILD_SECONDS, on_line=log.line, context=folder)
+        result = store.build(
+            tag,
+            text,
+            *options,
+            timeout=BUILD_SECONDS,
+            on_line=log.line,
+            context=folder,
+            suite=source_family().suite,
+        )
     if not result.ok:
         raise log.error(family, store.root, result.describe())
     if former := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:

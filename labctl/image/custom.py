@@ -17,6 +17,7 @@ from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.build import BuiltImage, node_tag
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
+from labctl.labfile.family import load_family
 
 SECONDS: Final = 3600.0
 HOST: Final = Path("/var/lib/containers/storage")  # root's images of the host's podman
@@ -121,7 +122,15 @@ def _built(
         say(Text("building the custom node image"))
         options = ("--pull=never", *ulimit_options(container_limits()), "--label", f"{BASE}={base.id}")
         with store.locked(say), staged(store, say) as on_line:
-            result = store.build(tag, text, *options, timeout=SECONDS, on_line=on_line, context=folder)
+            result = store.build(
+                tag,
+                text,
+                *options,
+                timeout=SECONDS,
+                on_line=on_line,
+                context=folder,
+                suite=load_family(base.family).suite,
+            )
             if not result.ok:
                 raise ActionFailed(
                     Text("Building the custom node image failed."),

@@ -85,17 +85,13 @@ def input_files(source: Path, family: Family) -> Files:
 
 def inputs_hash(source: Path, family: Family) -> str:
     """SHA-256, in hex, over names and contents of the inputs and the base's reference."""
-    return hashed(f"{family.base} {_suite(family)}", input_files(source, family))
+    return hashed(f"{family.base} {family.suite}", input_files(source, family))
 
 
 def packages_hash(source: Path, family: Family) -> str:
     """SHA-256, in hex, over what decides which packages a node has, and how they are installed."""
     installer = read_files(source, "images/common/install", "images/common/bootstrap")
-    return hashed(_suite(family), installer | family_files(source, family, *_PACKAGE_PARTS))
-
-
-def _suite(family: Family) -> str:
-    return family.base_from_packages.suite if family.base_from_packages else ""
+    return hashed(family.suite, installer | family_files(source, family, *_PACKAGE_PARTS))
 
 
 def hashed(beginning: str, files: Files) -> str:

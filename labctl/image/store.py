@@ -17,7 +17,7 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.image import watchdog
+from labctl.image import host_access, watchdog
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
@@ -76,7 +76,8 @@ class ImageStore:
 
     @property
     def environment(self) -> dict[str, str]:
-        return {**environment(self.root / "containers.conf"), "TMPDIR": str(self.run_root)}
+        configuration = environment(self.root / "containers.conf")
+        return {**host_access.proxy_environment(), **configuration, "TMPDIR": str(self.run_root)}
 
     def podman(self, *words: str, timeout: float, check: bool = True) -> run.RunResult:
         """Run podman for this store. Raises as labctl.base.run.run."""
@@ -110,10 +111,12 @@ class ImageStore:
         timeout: float,
         on_line: ProgressCallback,
         context: Path | None = None,
+        suite: str = "",
     ) -> run.RunResult:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
-        context: the directory that COPY takes files from.  The caller must hold the store's lock.
+        context: the directory that COPY takes files from.  suite: Debian's, if the image has apt.
+        The caller must hold the store's lock.
         """
         with self.temporary_directory() as directory:
             file = directory / "Containerfile"
@@ -122,6 +125,7 @@ class ImageStore:
             arguments = (
                 "build",
                 *fixed,
+                *host_access.build_options(directory, suite),
                 *options,
                 "--file",
                 str(file),

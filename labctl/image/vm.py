@@ -146,7 +146,14 @@ def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: Pro
     store.prepare()
     with store.temporary_directory() as folder:
         stage(below(of_family, "vm") | read_files(source / "images/vm", "add-kernel"), folder)
-        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=folder)
+        result = store.build(
+            tag,
+            text,
+            timeout=BUILD_SECONDS,
+            on_line=log.line,
+            context=folder,
+            suite=load_family(image.family).suite,
+        )
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")

@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import wait
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 from typing import TypeVar
 
@@ -21,6 +22,7 @@ from labctl.diagnose.checks.roster import rosters_from
 from labctl.image.build import BuiltImage
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
+from labctl.lab.host_network import HostNetwork
 from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.family import load_family
@@ -119,6 +121,10 @@ class UpContext:
     @property
     def family_paths(self) -> Mapping[str, str]:
         return load_family(self.lab.family).paths
+
+    @cached_property
+    def host_network(self) -> HostNetwork:
+        return HostNetwork(self.lab, self.paths)
 
     def announce(self, action: PlanAction, doing: str) -> None:
         """Report that an action begins, with its node and its reason."""
@@ -321,6 +327,7 @@ def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Con
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
     files = base_files(lab, node, context.secrets, context.family_paths)
     files.append(prompt_advice.profile(lab, node))
+    files += context.host_network.for_new_node(node)
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
         files += _cluster_files(context, node, setup, living)
     elif not node.is_member and context.until is not Until.NODES:

@@ -48,6 +48,11 @@ CONTAINERS = """\
 # Hosts without the pids controller refuse any limit but none.
 pids_limit = 0
 log_driver = "k8s-file"
+# Otherwise podman reads /etc/resolv.conf, which is the host's again once the host has replaced that file.
+dns_servers = ["{resolver}"]
+dns_searches = ["."]
+# The variables may contain a password. Nodes use the lab's relay instead.
+http_proxy = false
 """
 # netavark before 1.6 insists on these two. It gets some that do nothing: one ruleset of ours leads all nodes
 # out (labctl.bubble.network), where each container would take 21 calls. -C asks whether a rule is there.
@@ -73,7 +78,7 @@ def prepare(
         folder.mkdir(mode=0o700, exist_ok=True)
     storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
     storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
-    containers.write_text(_containers_conf(paths))
+    containers.write_text(_containers_conf(paths, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
     return BubbleSettings(
@@ -87,7 +92,7 @@ def prepare(
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
         callers=callers(),
-        outside=[] if lab.isolated else outside.outbound_command(),
+        outside=[] if lab.isolated else outside.command(),
         forwards=[
             BubbleForward(*port.host_ports, str(node.address(lab.cluster.links[0])), port.port)
             for node in lab.nodes
@@ -120,7 +125,7 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     }
 
 
-def _containers_conf(paths: LabPaths) -> str:
+def _containers_conf(paths: LabPaths, *, isolated: bool) -> str:
     """The configuration of the lab's podman, whose netavark is to leave the firewall alone."""
     chosen = programs()
     found = chosen.netavark_version()
@@ -140,7 +145,7 @@ def _containers_conf(paths: LabPaths) -> str:
         events="file",
         env={"NETAVARK_FW": "none"} if alone else {},
     )
-    return text + CONTAINERS
+    return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else outside.RESOLVER)
 
 
 def _stub_directory(paths: LabPaths) -> Path:

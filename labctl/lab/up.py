@@ -146,8 +146,11 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     resolved.save(
         paths, before.model_copy(update={"options": known.options}) if before and changes else known
     )
+    host_network = context.host_network  # refuses a wrong setting before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
     actions, observed = converge(context, progress, memory_in, examined)
+    host_network.configure_relay()
+    apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
     if before and changes:
         with progress.during(Text("changes")):
             left = amend.amend(changes, context, before.lab, progress.notes.append)

@@ -96,6 +96,11 @@ class Family(FamilyFile, FamilyLifecycle):
     directories: tuple[Path, ...]
 
     @property
+    def suite(self) -> str:
+        """The code name of its Debian release; empty for other distributions."""
+        return self.base_from_packages.suite if self.base_from_packages else ""
+
+    @property
     def has_ended(self) -> bool:
         today = datetime.fromtimestamp(time.time(), UTC).date()
         return self.end_of_life is not None and today > self.end_of_life

@@ -10,7 +10,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from labctl.image.base_image import from_packages, host_mirrors, host_proxies
+from labctl.host.proxy import host_proxy
+from labctl.image.base_image import from_packages, host_mirrors
 from labctl.image.build_log import BuildFailed
 from labctl.labfile.family import load_family
 from tests.rig.tiny_images import empty_state
@@ -80,7 +81,7 @@ def store():
 
 @pytest.fixture
 def proxy(store, tmp_path, monkeypatch):
-    if host_proxies() or any("https:" in line for line in host_mirrors(SUITE)):
+    if host_proxy() or any("https:" in line for line in host_mirrors(SUITE)):
         pytest.skip("the test's proxy needs a mirror that speaks http and is reached without another proxy")
     with Proxy(store.archives()) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -13,7 +13,6 @@ from labctl.base.errors import FAILED, USAGE
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
-from labctl.bubble.outside import outbound_command
 from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, LABCTL, ROOT, TIMEOUT, Driver, refused
 
@@ -99,8 +98,6 @@ def outside_host(tmp_path: Path) -> Iterator[tuple[str, int]]:
 
 
 def test_nodes_reach_the_outside(calm: Driver, outside_host: tuple[str, int], tmp_path: Path) -> None:
-    if not outbound_command():
-        pytest.skip("this host has no default route, or no slirp4netns")
     serve = (
         "import socket; s = socket.create_server(('', 4711)); print('ready', flush=True);"
         "c, _ = s.accept(); c.sendall(b'outside\\n'); c.close()"

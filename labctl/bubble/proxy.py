@@ -1,0 +1,218 @@
+"""The nodes' HTTP proxy, which relays their requests to the host's (docs/adr/0080-proxy-relay.md).
+
+It listens in the lab's network, and runs in the host's. Only this process knows the proxy's password.
+Run as: python -m labctl.bubble.proxy LAB INIT_PID LISTENER_FD
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import contextlib
+import errno
+import json
+import os
+import socket
+import sys
+from dataclasses import asdict, dataclass
+from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
+from pathlib import Path
+from urllib.parse import SplitResult, unquote, urlsplit
+from urllib.request import proxy_bypass_environment  # type: ignore[attr-defined]
+
+from labctl.base import files
+from labctl.base.paths import LabPaths
+from labctl.base.run import python_module, spawn
+from labctl.bubble.forward import lab_socket, pump
+from labctl.bubble.start import Bubble
+from labctl.host.proxy import HostProxy
+
+SETTINGS = "run/labctl-proxy.json"  # in the bubble's memory: no snapshot has it
+TIMEOUT_SECONDS = 30.0
+END_OF_HEAD = b"\r\n\r\n"
+DEFAULT_PORTS = {"http": 80, "https": 443}
+HOP_HEADERS = ("connection:", "keep-alive:", "proxy-connection:", "proxy-authorization:")
+
+Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+
+
+@dataclass(frozen=True)
+class RelaySettings:
+    """subnets: the lab's.  clients: those among them whose nodes may reach the outside."""
+
+    proxy: HostProxy
+    subnets: list[str]
+    clients: list[str]
+
+    @classmethod
+    def load(cls, path: Path) -> RelaySettings:
+        raw = json.loads(path.read_text())
+        return cls(HostProxy(**raw["proxy"]), raw["subnets"], raw["clients"])
+
+    def upstream(self, url: SplitResult) -> SplitResult | None:
+        """The proxy for a URL; None to connect directly, as for the lab's addresses and simple host names."""
+        host, bypass = url.hostname or "", self.proxy.bypass
+        if "." not in host or _is_within(host, [*self.subnets, *bypass.split(",")]):
+            return None
+        if proxy_bypass_environment(url.netloc, {"no": bypass}):
+            return None
+        chosen = self.proxy.https if url.scheme == "https" else self.proxy.http
+        return urlsplit(chosen) if chosen else None
+
+
+def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: int) -> None:
+    """Apply the settings to later requests. Starts the relay if there is a proxy; it ends with the lab."""
+    file = bubble.root / SETTINGS
+    if settings.proxy == HostProxy() and not file.exists():
+        return
+    files.write(file, json.dumps(asdict(settings)), mode=0o600)
+    with lab_socket(bubble) as listener:
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            listener.bind(("", port))
+        except OSError as error:
+            if error.errno == errno.EADDRINUSE:  # it is running
+                return
+            raise
+        listener.listen()
+        relay = python_module("labctl.bubble.proxy", paths.lab, str(bubble.init), str(listener.fileno()))
+        # With --fork, the lab's PID 1 becomes its parent.
+        argv = [*bubble.enter("--pid", "--cgroup"), "setsid", "--fork", *relay]
+        spawn(argv, log_file=paths.logs / "proxy.log", pass_fds=[listener.fileno()]).wait(TIMEOUT_SECONDS)
+
+
+class RequestRefused(Exception):
+    """Its arguments are the status and the text of the answer."""
+
+
+async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    """Serve one request or tunnel (RFC 9110, 9.3.6)."""
+    with contextlib.closing(writer), contextlib.ExitStack() as cleanup:
+        try:
+            await _relay(bubble, (reader, writer), cleanup)
+        except RequestRefused as refusal:
+            _answer(writer, *refusal.args)
+        except (ValueError, asyncio.LimitOverrunError):
+            _answer(writer, "400 Bad Request", "The request or the address of the host's proxy is invalid.")
+        except (OSError, EOFError) as error:
+            _answer(writer, "502 Bad Gateway", f"The connection failed: {type(error).__name__}.")
+
+
+async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack) -> None:
+    reader, writer = client
+    settings = RelaySettings.load(bubble.root / SETTINGS)
+    head = await asyncio.wait_for(reader.readuntil(END_OF_HEAD), TIMEOUT_SECONDS)
+    request, *headers = head.decode("latin-1").strip().splitlines() or [""]
+    method, target, version = request.split()
+    is_tunnel = method == "CONNECT"
+    url = urlsplit(f"https://{target}" if is_tunnel else target)
+    if not url.hostname or url.scheme not in DEFAULT_PORTS:
+        raise ValueError(target)
+    if not _is_within(writer.get_extra_info("peername")[0], settings.clients):
+        raise RequestRefused("403 Forbidden", "This network is internal.")
+    # A proxy on the host would reach the host's 127.0.0.1, and TRACE would echo the password.
+    if _is_loopback(url.hostname) or method.upper() == "TRACE":
+        raise RequestRefused("403 Forbidden", "This request is not relayed.")
+
+    headers = [line for line in headers if not line.lower().startswith(HOP_HEADERS)]
+    if upstream := settings.upstream(url):
+        far_reader, far_writer = await asyncio.wait_for(_connect_to_proxy(upstream), TIMEOUT_SECONDS)
+        headers += _authorization(upstream)
+    else:
+        far_reader, far_writer = await asyncio.wait_for(_connect_directly(bubble, url), TIMEOUT_SECONDS)
+        target = url._replace(scheme="", netloc="").geturl() or "/"
+    cleanup.callback(far_writer.close)
+    if not is_tunnel:
+        headers.append("Connection: close")  # the next request needs its own route and password
+    if is_tunnel and not upstream:
+        writer.write(b"HTTP/1.1 200 Connection established" + END_OF_HEAD)
+    else:
+        far_writer.write(
+            "\r\n".join([f"{method} {target} {version}", *headers]).encode("latin-1") + END_OF_HEAD
+        )
+    sending = asyncio.create_task(pump(reader, far_writer))
+    cleanup.callback(sending.cancel)
+    if upstream and upstream.password:
+        await _pass_head(far_reader, writer)
+    await pump(far_reader, writer)
+
+
+async def _pass_head(far_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    """Pass on the head of an answer, but replace an error page: a proxy's may quote the request's headers."""
+    while True:
+        head = await far_reader.readuntil(END_OF_HEAD)
+        status = head.decode("latin-1").splitlines()[0].partition(" ")[2]
+        if status.startswith(("4", "5")):
+            raise RequestRefused(status, f"The host's proxy or the server answered: {status}")
+        writer.write(head)
+        if not status.startswith("100"):  # Continue: the final answer follows
+            return
+
+
+def _answer(writer: asyncio.StreamWriter, status: str, text: str) -> None:
+    body = f"labctl: {text}\n"
+    head = (
+        f"HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {len(body)}\r\nConnection: close"
+    )
+    writer.write(f"{head}\r\n\r\n{body}".encode("latin-1"))
+
+
+async def _connect_to_proxy(proxy: SplitResult) -> Streams:
+    port = proxy.port or DEFAULT_PORTS[proxy.scheme]
+    return await asyncio.open_connection(proxy.hostname, port, ssl=proxy.scheme == "https")
+
+
+async def _connect_directly(bubble: Bubble, url: SplitResult) -> Streams:
+    """Connect from the lab's network, which reaches only what the nodes reach."""
+    loop = asyncio.get_running_loop()
+    port = url.port or DEFAULT_PORTS[url.scheme]
+    addresses = await loop.getaddrinfo(url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM)
+    with contextlib.ExitStack() as on_failure:
+        connection = on_failure.enter_context(lab_socket(bubble))
+        connection.setblocking(False)
+        await loop.sock_connect(connection, addresses[0][4])
+        on_failure.pop_all()
+    return await asyncio.open_connection(sock=connection)
+
+
+def _authorization(proxy: SplitResult) -> list[str]:
+    if not proxy.username:
+        return []
+    login = f"{unquote(proxy.username)}:{unquote(proxy.password or '')}"
+    return [f"Proxy-Authorization: Basic {base64.b64encode(login.encode()).decode()}"]
+
+
+def _address(host: str) -> IPv4Address | IPv6Address | None:
+    """The address, in any notation that inet_aton(3) or inet_pton(3) accepts; None for a name."""
+    with contextlib.suppress(OSError):
+        return IPv4Address(socket.inet_aton(host))
+    with contextlib.suppress(ValueError):
+        address = ip_address(host)
+        return getattr(address, "ipv4_mapped", None) or address
+    return None
+
+
+def _is_loopback(host: str) -> bool:
+    if address := _address(host):
+        return address.is_loopback or address.is_unspecified
+    return "localhost" in host.split(".")
+
+
+def _is_within(host: str, networks: list[str]) -> bool:
+    """Whether the host is an address in one of the networks. Entries that are names are skipped."""
+    address = _address(host)
+    for network in networks if address else ():
+        with contextlib.suppress(ValueError):
+            if address in ip_network(network.strip(), strict=False):
+                return True
+    return False
+
+
+async def serve(bubble: Bubble, listener: socket.socket) -> None:
+    server = await asyncio.start_server(lambda reader, writer: relay(bubble, reader, writer), sock=listener)
+    await server.serve_forever()
+
+
+if __name__ == "__main__":
+    lab, init, descriptor = sys.argv[1:]
+    asyncio.run(serve(Bubble(lab, os.getppid(), int(init)), socket.socket(fileno=int(descriptor))))

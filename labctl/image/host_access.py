@@ -1,0 +1,73 @@
+"""Lends the host's proxy, certificate authorities and mirror to a build, without leaving them in the image.
+
+podman passes the proxy variables to RUN steps, and stores them nowhere (podman-build(1), --http-proxy).
+"""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+from labctl.base import files
+from labctl.host.authorities import host_authorities
+from labctl.host.mirror import mirror_sources
+from labctl.host.proxy import apt_proxy, host_proxy
+
+LENT = "/run/labctl-host"  # images/centos/family.sh looks here
+APT_CONF = "/etc/apt/apt.conf.d/99labctl-build"
+BUNDLE = "ca.pem"
+
+
+def proxy_environment() -> dict[str, str]:
+    """The variables for podman: it also pulls through this proxy."""
+    proxy = host_proxy()
+    return proxy.environment() if proxy and not proxy.only_packages else {}
+
+
+def apt_environment() -> dict[str, str]:
+    """The variables for mmdebstrap. Its --aptopt would write the proxy, with its password, into the image."""
+    proxy = apt_proxy() or host_proxy()
+    return proxy.environment() if proxy else {}
+
+
+def build_options(directory: Path, suite: str) -> list[str]:
+    """Options of podman build that mount files from this private directory. suite: Debian's, or empty."""
+    lent = _lend(directory)
+    settings = _trust(lent)
+    if suite and (proxy := apt_proxy()):
+        urls = {"http": proxy.http, "https": proxy.https}
+        settings += [f'Acquire::{scheme}::Proxy "{url}";' for scheme, url in urls.items() if url]
+        for host in filter(None, proxy.bypass.split(",")):
+            settings += [f'Acquire::{scheme}::Proxy::{host} "DIRECT";' for scheme in urls]
+    if suite and (sources := mirror_sources(suite)):
+        files.write(lent / "sources.list", "\n".join(sources) + "\n")
+        settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
+    options = ["--volume", f"{lent}:{LENT}:ro"] if any(lent.iterdir()) else []
+    if suite and settings:
+        files.write(directory / "apt.conf", "\n".join(settings) + "\n", mode=0o600)
+        options += ["--volume", f"{directory}/apt.conf:{APT_CONF}:ro"]
+    return options
+
+
+def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
+    """mmdebstrap's customize hooks, during which apt in the new root trusts the host's authorities."""
+    lent = _lend(directory)
+    if not hooks or not (settings := _trust(lent)):
+        return hooks
+    lend = f'cp -r {shlex.quote(str(lent))} "$1{LENT}" && echo {shlex.quote(settings[0])} >"$1{APT_CONF}"'
+    return [f"--customize-hook={lend}", *hooks, f'--customize-hook=rm -r "$1{LENT}" "$1{APT_CONF}"']
+
+
+def _lend(directory: Path) -> Path:
+    """A directory that apt's unprivileged downloader may read, with the host's bundle if that is needed."""
+    lent = directory / "host"
+    lent.mkdir()
+    lent.chmod(0o755)
+    if authorities := host_authorities():
+        (lent / BUNDLE).write_text(authorities.bundle)
+        (lent / BUNDLE).chmod(0o644)
+    return lent
+
+
+def _trust(lent: Path) -> list[str]:
+    return [f'Acquire::https::CaInfo "{LENT}/{BUNDLE}";'] if (lent / BUNDLE).exists() else []

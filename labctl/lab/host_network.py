@@ -1,0 +1,156 @@
+"""Gives the nodes the host's proxy and certificate authorities, and the chosen mirror.
+
+A new node gets them with its other files. Every `up` and restore brings the existing nodes up to date.
+Services get no proxy, so neither the cluster nor its agents ever use one.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base import files
+from labctl.base.paths import LabPaths
+from labctl.bubble import start as bubble
+from labctl.host.authorities import HostAuthorities, host_authorities
+from labctl.host.mirror import mirror_sources
+from labctl.host.proxy import HostProxy, host_proxy
+from labctl.lab.transport import PROXY_PROFILE
+from labctl.labfile.family import load_family
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.nodes.engine.base import Engine, File
+
+PROXY_PORT = 13128
+VARIABLES = "http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY"
+# Not all programs understand a subnet in no_proxy. The relay connects their requests directly.
+PROFILE = """\
+# labctl: the host's proxy. The names and addresses in /etc/hosts are exempt.
+if [ -z "${{http_proxy-}}${{https_proxy-}}" ]; then
+    http_proxy={url} https_proxy={url}
+    no_proxy=$(awk '{{ sub(/#.*/, ""); for (i = 1; i <= NF; i++) printf "%s,", $i }}' /etc/hosts){subnets}
+    HTTP_PROXY=$http_proxy HTTPS_PROXY=$https_proxy NO_PROXY=$no_proxy
+    export {variables}
+fi
+"""
+APT_PROXY = """\
+// labctl: the host's proxy, which takes one request per connection.
+Acquire::http::Proxy "{url}";
+Acquire::https::Proxy "{url}";
+Acquire::http::Pipeline-Depth "0";
+"""
+
+
+@dataclass(frozen=True)
+class TrustStore:
+    """A distribution's file for added authorities, its bundle, and the program that generates the bundle."""
+
+    anchor: str
+    bundle: str
+    update: str
+
+
+DEBIAN = TrustStore(
+    "/usr/local/share/ca-certificates/labctl-host.crt",
+    "/etc/ssl/certs/ca-certificates.crt",
+    "update-ca-certificates",
+)
+RED_HAT = TrustStore(
+    "/etc/pki/ca-trust/source/anchors/labctl-host.crt",
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+    "update-ca-trust",
+)
+
+
+class HostNetwork:
+    """The host's current settings for one lab. An isolated lab gets none. Raises UsageError."""
+
+    def __init__(self, lab: LabSpec, paths: LabPaths) -> None:
+        self._lab, self._paths = lab, paths
+        suite = load_family(lab.family).suite
+        self._trust = DEBIAN if suite else RED_HAT
+        self._proxy: HostProxy | None = None if lab.isolated else host_proxy()
+        self._authorities: HostAuthorities | None = None if lab.isolated else host_authorities()
+        self._sources = mirror_sources(suite) if suite and not lab.isolated else []
+
+    def for_new_node(self, node: NodeSpec) -> list[File]:
+        """The files to create a node with. The host's bundle saves it a second for generating its own."""
+        wanted = self._contents(node)
+        self._remember(node, wanted)
+        if self._authorities and not _is_mounted(node, self._trust.bundle):
+            wanted[self._trust.bundle] = self._authorities.bundle
+        return [_file(path, text) for path, text in wanted.items()]
+
+    def update(self, node: NodeSpec, engine: Engine) -> None:
+        """Replace the files of a running node whose settings are outdated."""
+        wanted, given = self._contents(node), files.read_object(self._record(node))
+        changed = {path: text for path, text in wanted.items() if given.get(path) != _digest(text)}
+        # A node keeps its mirror, because it has no other sources.
+        changed |= {path: "" for path in given if path not in wanted and "/sources.list" not in path}
+        if not changed:
+            return
+        access = engine.node(node.name)
+        access.put([_file(path, text) for path, text in changed.items()])
+        if self._trust.anchor in changed:
+            access.run([self._trust.update], timeout=120, check=False)
+        self._remember(node, wanted)
+
+    def configure_relay(self) -> None:
+        """Tell the running lab's relay the host's proxy, or that there is none any more."""
+        running = (
+            bubble.find(self._paths) if self._proxy or (self._paths.logs / "proxy.log").exists() else None
+        )
+        if running is None:
+            return
+        from labctl.bubble import proxy  # imports asyncio, which most hosts do not need
+
+        subnets = [str(network.subnet) for network in self._lab.networks]
+        clients = [str(network.subnet) for network in self._lab.networks if not network.internal]
+        settings = proxy.RelaySettings(self._proxy or HostProxy(), subnets, clients)
+        proxy.configure(self._paths, running, settings, PROXY_PORT)
+
+    def _contents(self, node: NodeSpec) -> dict[str, str]:
+        contents = self._proxy_contents(node)
+        if self._authorities:
+            contents[self._trust.anchor] = self._authorities.added
+        if self._sources:
+            contents["/etc/apt/sources.list"] = "\n".join(self._sources) + "\n"
+            contents["/etc/apt/sources.list.d/debian.sources"] = ""
+        return {path: text for path, text in contents.items() if not _is_mounted(node, path)}
+
+    def _proxy_contents(self, node: NodeSpec) -> dict[str, str]:
+        networks = (self._lab.network(nic.network) for nic in node.interfaces)
+        outward = next((network for network in networks if not network.internal), None)
+        has_own = any(name.lower() in ("http_proxy", "https_proxy") for name in node.extras.environment)
+        if self._proxy is None or outward is None or has_own:
+            return {}
+        url, contents = f"http://{outward.bridge}:{PROXY_PORT}", {}
+        if self._trust is DEBIAN:
+            contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)
+        if not self._proxy.only_packages:
+            subnets = ",".join(str(network.subnet) for network in self._lab.networks)
+            contents[PROXY_PROFILE] = PROFILE.format(url=url, subnets=subnets, variables=VARIABLES)
+            contents["/etc/sudoers.d/labctl-proxy"] = f'Defaults env_keep += "{VARIABLES}"\n'
+        return contents
+
+    def _record(self, node: NodeSpec) -> Path:
+        """The digests of the files that a node was given. Snapshots include it, as they do the files."""
+        return self._paths.conf / f"host-files-{node.name}.json"
+
+    def _remember(self, node: NodeSpec, contents: dict[str, str]) -> None:
+        digests = {path: _digest(text) for path, text in contents.items()}
+        self._record(node).write_text(json.dumps(digests))
+
+
+def _is_mounted(node: NodeSpec, path: str) -> bool:
+    """Whether the path is in a volume of the lab file, where labctl must not write."""
+    return any(Path(path).is_relative_to(volume.target) for volume in node.extras.volumes)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _file(path: str, text: str) -> File:
+    return File(path, text.encode(), mode=0o440 if "/sudoers.d/" in path else 0o644)

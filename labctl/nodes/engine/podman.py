@@ -180,13 +180,21 @@ class PodmanEngine:
     def _kill_cgroup(self, container_id: str) -> bool:
         """Kill all processes at once, so that none reports the end of another to the cluster.
 
-        False outside the bubble, and before Linux 5.14 (cgroup.kill in admin-guide/cgroup-v2.rst).
+        cgroup.kill signals one process after another, so they are frozen first. False before Linux 5.14,
+        which lacks that file (admin-guide/cgroup-v2.rst).
         """
-        control = Path(f"/sys/fs/cgroup/libpod_parent/libpod-{container_id}/cgroup.kill")
+        root = proc.parent if (proc := self._proc()) else Path("/")  # of the bubble
+        cgroup = root / f"sys/fs/cgroup/libpod_parent/libpod-{container_id}"
+        if not (cgroup / "cgroup.kill").exists():
+            return False
         try:
-            control.write_text("1")
+            (cgroup / "cgroup.freeze").write_text("1")
+            (cgroup / "cgroup.kill").write_text("1")
         except OSError:
             return False
+        finally:
+            with contextlib.suppress(OSError):  # podman may have removed it already
+                (cgroup / "cgroup.freeze").write_text("0")
         return True
 
     def _kill_init(self, name: str) -> None:

@@ -5,6 +5,12 @@ repositories="baseos appstream crb highavailability"
 # DLM and GFS2 need virtual machines, which need x86_64. On arm64 the repository may not exist.
 [ "$(uname -m)" != x86_64 ] || repositories="$repositories resilientstorage"
 
+# labctl mounts this file if the host trusts additional certificate authorities (labctl/image/host_access.py).
+dnf() {
+    [ ! -e /run/labctl-host/ca.pem ] || [ "$1" = config-manager ] || set -- --setopt=sslcacert=/run/labctl-host/ca.pem "$@"
+    command dnf "$@"
+}
+
 begin() {
     # A node keeps its manual pages; the container base leaves documentation out.
     sed -i '/^tsflags=nodocs/d' /etc/dnf/dnf.conf

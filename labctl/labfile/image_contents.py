@@ -20,7 +20,7 @@ BUNDLE_PROGRAMS = (
 
 # The first unit file in systemd's order counts (systemd.unit(5)); a masked one is no regular file.
 _TESTS = r"""
-PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
+PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/usr/lib/labctl/iscsi/bin
 has_unit() {
     case $1 in *.service | *.socket | *.target | *.timer | *.mount | *.path) ;; *) set -- "$1.service" ;; esac
     for name in "$1" "${1%%@*}@.${1##*.}"; do

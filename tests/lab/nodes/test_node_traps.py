@@ -5,7 +5,11 @@ import pytest
 from labctl.base.wait import wait_until
 from labctl.labfile.kernel_features import FEATURES
 
-pytestmark = [pytest.mark.minutes(2), pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=2, storage="none")]
+pytestmark = [
+    pytest.mark.minutes(2),
+    pytest.mark.usefixtures("image"),
+    pytest.mark.lab(nodes=2, storage="none"),
+]
 
 AGENTS = "/usr/lib/ocf/resource.d"
 NOT_INSTALLED, NOT_RUNNING = 5, 7
@@ -39,7 +43,9 @@ def test_agents_that_need_a_kernel_refuse_to_start_and_stop_cleanly(lab):
     assert len(agents) > len(FURTHER_AGENTS)
     for agent in agents:
         call = f"OCF_ROOT=/usr/lib/ocf {agent}"
-        result = sh(lab, f"for action in monitor start stop meta-data; do {call} $action >/dev/null; echo $?; done")
+        result = sh(
+            lab, f"for action in monitor start stop meta-data; do {call} $action >/dev/null; echo $?; done"
+        )
         assert result.stdout.split() == [str(NOT_RUNNING), str(NOT_INSTALLED), "0", "0"], agent
         assert "--mode vm" in result.stderr, agent
 

@@ -71,5 +71,12 @@ def test_no_process_sees_another_end_when_the_power_is_cut(lab):
     wait_until("the processes", lambda: node.run("ls", "/run/witnesses-ready", check=False).ok, timeout=60)
     with lab.fault("power-off", "node2"):
         pass
-    lab.up()
+    lab.wait_for_node("node2", state="booted")
     assert not node.run("test", "-e", "/root/saw-an-end", check=False).ok
+
+
+def test_the_images_own_services_stay_disabled_when_their_packages_are_updated(lab):
+    """A package's script enables a unit if this command succeeds (deb-systemd-helper(1p))."""
+    helper = "DPKG_MAINTSCRIPT_PACKAGE=test deb-systemd-helper --quiet was-enabled"
+    units = "apache2 mariadb nfs-server multipathd"
+    assert sh(lab, f"for unit in {units}; do {helper} $unit.service && echo $unit; done").stdout == ""

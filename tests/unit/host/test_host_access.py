@@ -14,7 +14,7 @@ from labctl.host.mirror import VARIABLE, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
 from labctl.image import host_access
 
-SECRET = "http://kim:s3cret@proxy.test:3128"
+WITH_LOGIN = "http://kim:s3cret@proxy.test:3128"
 
 
 @pytest.fixture(autouse=True)
@@ -31,7 +31,7 @@ def plain_host(tmp_path, monkeypatch):
         ({}, None),
         ({"ALL_PROXY": "socks5://proxy.test"}, None),
         ({"HTTPS_PROXY": "proxy.test:8080", "NO_PROXY": "a"}, HostProxy("", "http://proxy.test:8080", "a")),
-        ({"all_proxy": SECRET}, HostProxy(SECRET, SECRET)),
+        ({"all_proxy": WITH_LOGIN}, HostProxy(WITH_LOGIN, WITH_LOGIN)),
     ],
 )
 def test_the_proxy_of_the_environment(environment, expected):
@@ -47,13 +47,13 @@ def test_without_variables_dnfs_proxy_counts():
 @pytest.mark.skipif(not shutil.which("apt-config"), reason="this host has no apt")
 def test_a_build_gets_apts_proxy_in_a_private_file(tmp_path, monkeypatch):
     settings = tmp_path / "named.conf"
-    settings.write_text(f'Acquire::http::Proxy "{SECRET}"; Acquire::http::Proxy::near.test "DIRECT";')
+    settings.write_text(f'Acquire::http::Proxy "{WITH_LOGIN}"; Acquire::http::Proxy::near.test "DIRECT";')
     monkeypatch.setenv("APT_CONFIG", str(settings))
-    assert host_proxy({}) == HostProxy(SECRET, "", "near.test", only_packages=True)
+    assert host_proxy({}) == HostProxy(WITH_LOGIN, "", "near.test", only_packages=True)
     options = host_access.build_options(tmp_path, "bookworm")
     mounted = Path(options[-1].partition(":")[0])
     assert "s3cret" not in " ".join(options)
-    assert SECRET in mounted.read_text()
+    assert WITH_LOGIN in mounted.read_text()
     assert mounted.stat().st_mode & 0o077 == 0
 
 
@@ -70,7 +70,7 @@ def test_a_build_gets_apts_proxy_in_a_private_file(tmp_path, monkeypatch):
     ],
 )
 def test_the_relay_spares_the_proxy_the_labs_traffic_and_the_hosts_exceptions(host, proxied):
-    settings = RelaySettings(HostProxy(SECRET, "", ".corp.test, 10.0.0.0/8"), ["192.168.122.0/24"], [])
+    settings = RelaySettings(HostProxy(WITH_LOGIN, "", ".corp.test, 10.0.0.0/8"), ["192.168.122.0/24"], [])
     assert bool(settings.upstream(urlsplit(f"http://{host}/"))) is proxied
 
 
@@ -101,7 +101,7 @@ def test_a_mirror_and_its_security_updates(monkeypatch):
     ]
 
 
-@pytest.mark.parametrize("value", [SECRET, "m.test/debian", "http://a http://b http://c"])
+@pytest.mark.parametrize("value", [WITH_LOGIN, "m.test/debian", "http://a http://b http://c"])
 def test_a_wrong_mirror_is_refused_without_being_printed(value, monkeypatch):
     monkeypatch.setenv(VARIABLE, value)
     with pytest.raises(UsageError) as raised:

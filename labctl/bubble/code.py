@@ -45,7 +45,7 @@ def install(enter: Sequence[str] = ()) -> None:
     # Only the services import most of it. Compiled in the copy, it would be compiled at every start.
     compileall.compile_dir(PACKAGE / "bubble", quiet=2)
     venv = sys.prefix if sys.prefix != sys.base_prefix else ""
-    arguments = [DIRECTORY, venv, sys.executable, data_file("images").parent]
+    arguments: list[str | Path] = [DIRECTORY, venv, sys.executable, data_file("images").parent]
     run([*enter, "sh", "-c", _INSTALL, "sh", *arguments, *(PACKAGE / part for part in PARTS)], timeout=60)
 
 

@@ -52,7 +52,9 @@ def install(enter: Sequence[str] = ()) -> None:
 def command(module: str, *arguments: str) -> list[str]:
     """The command that runs a module of the lab's labctl, in the bubble."""
     _, *words = python_module(module, *arguments)
-    return ["env", f"PYTHONPATH={DIRECTORY}", str(PYTHON), *words]
+    # Libraries may be next to the package, as after `pip install --target`.
+    beside = "" if PACKAGE.is_relative_to(sys.prefix) else f":{PACKAGE.parent}"
+    return ["env", f"PYTHONPATH={DIRECTORY}{beside}", str(PYTHON), *words]
 
 
 def is_installed(root: Path) -> bool:

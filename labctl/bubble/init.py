@@ -28,6 +28,7 @@ from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import run, spawn, succeeds
+from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor, code, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
@@ -61,16 +62,18 @@ def main() -> int:
         load_configfs()
         filesystems.load()
         private_run_and_dev(settings)
-        code.install()
         if settings.libvirtd:
             private_libvirt(Path(settings.root) / "libvirt")
             own_accounts(Path(settings.root) / "libvirt")
         listeners = [(forward, listen(forward.first, forward.last)) for forward in settings.listeners]
         host_network = os.open("/proc/self/ns/net", os.O_RDONLY)
-        own_network(settings.subnets)
-        for bridge in settings.bridges:
-            make_bridge(bridge)
-        enable_nat(settings.bridges)
+        with ThreadPool(1) as pool:
+            installation = pool.submit(code.install)  # while the network is set up
+            own_network(settings.subnets)
+            for bridge in settings.bridges:
+                make_bridge(bridge)
+            enable_nat(settings.bridges)
+            installation.result()
         if NETNS in settings.outside:
             name_network(Path(NETNS), host_mounts)
         # Nodes are root on machines of their own, but the clock, the modules, the log and the

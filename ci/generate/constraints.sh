@@ -14,7 +14,7 @@ python3 -m venv "$tools"
 compile=("$tools/bin/uv" pip compile --quiet --no-python-downloads pyproject.toml)
 
 # hatchling and editables build labctl itself.
-printf '%s\n' hatchling editables | "${compile[@]}" - --extra dev --universal --python-version 3.11 \
+printf '%s\n' hatchling editables | "${compile[@]}" - --extra dev --extra slow --universal --python-version 3.11 \
     --no-annotate --custom-compile-command ci/generate/constraints.sh --output-file constraints.txt "$@"
 
 # Users have no compiler: each pin that labctl needs to run must have a wheel.

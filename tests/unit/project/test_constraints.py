@@ -42,7 +42,8 @@ def test_every_line_is_one_version_without_an_address():
 @pytest.mark.parametrize("python", ["3.11.0", "3.12.0", "3.13.0", "3.14.0"])
 def test_each_declared_dependency_has_a_pin_in_its_range(python):
     pins = applying(LINES, python)
-    for name, declared in applying([*INSTALLED, *PROJECT["build-system"]["requires"]], python).items():
+    others = [*PROJECT["project"]["optional-dependencies"]["slow"], *PROJECT["build-system"]["requires"]]
+    for name, declared in applying([*INSTALLED, *others], python).items():
         [pin] = pins[name].specifier
         assert pin.version in declared.specifier, name
 

@@ -454,3 +454,10 @@ def test_development_tools_are_added_once_and_kept(clone: Clone, command: str) -
     for word in ("ls", command, "ls", command):
         assert clone.lab(word).rc == 0
     assert [line.split()[-1] for line in clone.log() if line.startswith("pip")] == [".", ".[dev]"]
+
+
+@pytest.mark.parametrize("selection", ["web", "tests/lab/web", "-k page", "release"])
+def test_only_slow_tests_install_their_libraries(clone: Clone, selection: str) -> None:
+    for words in ("test -x", "test tests/unit", f"test {selection}", "test", "ls"):
+        assert clone.lab(*words.split()).rc == 0
+    assert [line.split()[-1] for line in clone.log() if line.startswith("pip")] == [".[dev]", ".[dev,slow]"]

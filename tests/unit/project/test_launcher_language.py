@@ -54,13 +54,13 @@ def test_what_is_asked_for_comes_before_the_locale(
 def test_a_failure_is_explained_in_korean(clone: Clone) -> None:
     result = clone.lab("up", LABCTL_LANG="ko", STANDIN_PIP_FAILS="1")
     messages = [line for line in result.stderr.splitlines() if line.startswith("lab: ")]
-    assert messages[-1] == f"lab: 해결: {clone.root}/lab up"
+    assert messages[-1] == f"lab: 해결: '{clone.root}/lab' up"
     assert all(map(HANGUL.search, messages))
 
 
 def test_every_message_has_korean() -> None:
     """Except for commands, which start with a variable."""
     script = (ROOT / "lab").read_text(encoding="utf-8").replace("\\\n", "")
-    messages = re.findall(r'\b(?:say|die \d+) "(?!\$\*|\$self|LABCTL_).*', script)
+    messages = re.findall(r'\b(?:say|die \d+) "(?!\$\*|\$command|LABCTL_).*', script)
     assert messages
     assert [message for message in messages if not HANGUL.search(message)] == []

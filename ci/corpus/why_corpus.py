@@ -203,8 +203,8 @@ def _confirmations(
             if not reference.rechecks:
                 continue
             yield "causes checked again"
-            rest = [suspect for suspect in cause.remedy if suspect is not cause.suspect]
-            if not is_reached(finding.goal, roles(cause.remedy)) or is_reached(finding.goal, roles(rest)):
+            rest = [suspect for suspect in cause.obstacles if suspect is not cause.suspect]
+            if not is_reached(finding.goal, roles(cause.obstacles)) or is_reached(finding.goal, roles(rest)):
                 yield "causes not confirmed"
 
 

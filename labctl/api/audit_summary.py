@@ -192,7 +192,7 @@ class AuditSummary:
             return []
         baseline = self._run.baseline
         names = {name for location in baseline.suspects.locations for name in location.attributes}
-        return sorted(name for name in names if baseline.is_undescribed(name))
+        return sorted(name for name in names if baseline.unknown_agent_may_set(name))
 
     def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
         """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""

@@ -74,6 +74,7 @@ class AgentAttributes:
     ) -> bool:
         """Set the attributes that an agent sets in a successful operation.
 
+        is_failed_primary: the instance was promoted when the scenario made it fail.
         Return whether a new score can change the planned promotion.
         """
         name = primitive_of(resource)
@@ -82,7 +83,7 @@ class AgentAttributes:
         promotion = self.promotions.get(name)
         restarts_primary = operation == "start" and is_failed_primary
         if promotion and restarts_primary and not promotion.rejoins:
-            return False
+            return False  # it gets no attributes or score until an operator has repaired it
         self._set_attributes(cib, operation, name, node)
         if promotion is None:
             return False
@@ -106,8 +107,8 @@ class AgentAttributes:
                 cib.set_attribute(node, attribute, values.promoted)
             elif operation in ("start", "demote"):
                 # A node that had a replica gets the value back that it has in the file.
-                given = self._given(attribute, [node]) if node in self._replica_nodes(name) else []
-                cib.set_attribute(node, attribute, given[0] if given else values.started)
+                in_file = self._given(attribute, [node]) if node in self._replica_nodes(name) else []
+                cib.set_attribute(node, attribute, in_file[0] if in_file else values.started)
 
     def _withdraw_score(self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion) -> bool:
         """Set the promotion score of an instance that has stopped. Return whether it has changed."""
@@ -125,10 +126,11 @@ class AgentAttributes:
         attribute = f"master-{resource}"
         if cib.attribute(node, attribute) not in ("", promotion.scores.stopped):
             return
-        # The node's score in the file applies again, unless it was that of the primary.
+        # The node's score in the file applies again, unless it was that of the primary and a stop resets it.
         was_primary = node in self._cluster.now.nodes(primitive_of(resource), promoted=True)
-        given = self._given(attribute, [node]) if promotion.survives_stop or not was_primary else []
-        cib.set_attribute(node, attribute, given[0] if given else promotion.scores.started)
+        file_applies = promotion.survives_stop or not was_primary
+        in_file = self._given(attribute, [node]) if file_applies else []
+        cib.set_attribute(node, attribute, in_file[0] if in_file else promotion.scores.started)
 
     def _set_primary_score(
         self, cib: SimulatedCib, resource: str, node: str, promotion: AgentPromotion

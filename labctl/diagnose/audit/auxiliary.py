@@ -43,6 +43,7 @@ def _reports_on_one_node(baseline: Baseline, service: AuditedService) -> bool:
     allowed_nodes = baseline.members - baseline.banned_nodes([service.id])
     if len(allowed_nodes) != 1:
         return False
+    # The attribute is set by a part of the service, or by a resource that depends on its last part.
     possible_reporters = set(service.parts)
     for step in baseline.links.dependents(service.parts[-1]):
         possible_reporters.update(cluster.members(step.target))

@@ -86,11 +86,11 @@ class Baseline:
             self.agents.preset_bundles(self.cib)
             self._grant_tickets()
         yield from settle(self.side)
-        if self.side.last is None and self.side.members:
+        if self.side.last_transition is None and self.side.members:
             raise ActionFailed(
                 Text("Pacemaker's scheduler failed on a modified copy of the CIB."), code="scheduler.failed"
             )
-        view = self.side.last.view if self.side.last else self.cluster.view
+        view = self.side.last_transition.view if self.side.last_transition else self.cluster.view
         self.cluster = ExplainedCluster(self.cib.element(), view)
         self.services = [service for name in self.tops if (service := self._running_service(name))]
         self.cib = self._without_probes()
@@ -142,6 +142,7 @@ class Baseline:
         configuration = CibConfiguration(cib)
         for pair in configuration.property_pairs("enable-startup-probes"):
             pair.set("value", "false")
+        # The CIB may lack the property, so a set with the highest score is added as well.
         overriding_set = configuration.add_set(
             configuration.section("crm_config"),
             PROPERTIES,
@@ -232,8 +233,8 @@ class Baseline:
         reach.extend(self.steps_from)
         return set(reach.steps)
 
-    def is_undescribed(self, attribute: str) -> bool:
-        """Tell whether a node attribute may be set, although neither the file nor a description says so."""
+    def unknown_agent_may_set(self, attribute: str) -> bool:
+        """Tell whether an agent may set a node attribute, although no agent's description mentions it."""
         cluster, configuration = self.cluster, self.cluster.configuration
         is_built_in = attribute.startswith("#")
         if is_built_in or attribute in self.agents.setters:
@@ -242,6 +243,7 @@ class Baseline:
         is_permanent = any(attribute in configuration.declared(node, PARAMETERS) for node in node_elements)
         if is_permanent:
             return False
+        # Something sets it if the status has it. Otherwise the input may just fail to show it.
         is_in_status = any(attribute in cluster.attributes(node) for node in cluster.nodes)
         return is_in_status or self._lacks_node_attributes or self._has_unknown_setter
 
@@ -253,7 +255,8 @@ class Baseline:
         """
         for name, behavior in self.agents.behaviors.items():
             agent = self.cluster.configuration.agent(self.cluster.element_of(name))
-            if behavior.source or agent.standard != "ocf":
+            has_description = bool(behavior.source)
+            if has_description or agent.standard != "ocf":
                 continue
             if self.is_in_clone(name) or agent.provider not in ("heartbeat", "pacemaker"):
                 return True

@@ -27,8 +27,12 @@ class BatchScheduler:
         self._lock = threading.Lock()
 
     def drive(self, calculations: Sequence[Steps[None]]) -> None:
-        """Run the calculations to their ends, with one command for each step of all. Raises LabError."""
-        answers: dict[Steps[None], Transition | None] = dict.fromkeys(calculations)
+        """Run the calculations to their ends. Raises LabError.
+
+        A calculation is a generator that yields a CIB and is sent its transition. In each round, the CIBs of
+        all unfinished calculations go to the scheduler in one command.
+        """
+        answers: dict[Steps[None], Transition | None] = dict.fromkeys(calculations)  # None starts them
         while answers:
             questions = {}
             for calculation, answer in answers.items():

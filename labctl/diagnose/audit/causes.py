@@ -42,15 +42,16 @@ class DownCauses:
         """Find out why a service is down at the end of the scenario. Raises LabError."""
         ending = self._played.endings[0]
         side = next((side for side in ending.sides if side.members), None)
-        if side is None or side.last is None:
+        if side is None or side.last_transition is None:
             return DownExplanation((_why_no_node_is_left(ending),), is_certain=True)
-        inquiry = self._shared_inquiry(side, side.last)
+        inquiry = self._shared_inquiry(side, side.last_transition)
         missing_parts = tuple(part for part in service.parts if not ending.nodes(part))
         if missing_parts:
             goal = Goal(missing_parts)
-        else:
+        else:  # each part runs somewhere, but none is promoted, or no node has all of them
             goal = Goal(service.parts[:1], promoted=bool(service.most_promoted))
-        if goal.is_reached(inquiry.cluster.after):
+        is_placed_by_scheduler = goal.is_reached(inquiry.cluster.after)
+        if is_placed_by_scheduler:
             return self._explain_blocked(inquiry, side, service)
         return self._explain_unplaced(inquiry, side, goal, missing_parts)
 
@@ -68,7 +69,7 @@ class DownCauses:
         causes = side.blockers or _reasons_to_leave_alone(inquiry, service)
         if not causes:
             return DownExplanation((UNKNOWN_CAUSE,), is_certain=False)
-        if expiry := self._expiry(causes):
+        if expiry := self._failure_timeout_cause(causes):
             return DownExplanation((*causes, expiry), is_certain=False)
         return DownExplanation(tuple(causes), is_certain=True)
 
@@ -77,9 +78,9 @@ class DownCauses:
     ) -> DownExplanation:
         """Explain a service that the scheduler does not start or promote anywhere."""
         finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
-        up_to_agents = [cause.suspect for cause in finding.causes if self._is_up_to_agents(inquiry, cause)]
-        if up_to_agents:
-            return DownExplanation(tuple(merged(up_to_agents)), is_certain=False)
+        removable = [cause.suspect for cause in finding.causes if self._agents_may_remove(inquiry, cause)]
+        if removable:  # the real agents may bring the service back without an operator
+            return DownExplanation(tuple(merged(removable)), is_certain=False)
         if finding.error:
             causes = [reason("not-examined", finding.error)]
         else:
@@ -91,7 +92,7 @@ class DownCauses:
             )
             if colocation:
                 causes.append(colocation)
-        if expiry := self._expiry(causes):
+        if expiry := self._failure_timeout_cause(causes):
             return DownExplanation((*merged(causes), expiry), is_certain=False)
         all_causes = merged([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
         return DownExplanation(tuple(all_causes), is_certain=True)
@@ -108,7 +109,7 @@ class DownCauses:
     def _forbids_recovery(self) -> bool:
         """Tell whether the response to an injected failure is to leave the resource as it is."""
         for failure in self._played.failures:
-            if failure.kind == "stop":
+            if failure.kind == "stop":  # the resource may still be active, so it cannot start elsewhere
                 return True
             if not failure.is_operation:
                 continue
@@ -116,23 +117,28 @@ class DownCauses:
                 return True
         return False
 
-    def _is_up_to_agents(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
-        """Tell whether agents could remove a cause by themselves, by setting other node attributes."""
+    def _agents_may_remove(self, inquiry: Inquiry, cause: ConfirmedCause) -> bool:
+        """Tell whether agents could remove all obstacles of a cause by setting other node attributes.
+
+        They can change a promotion score if their replicas elect a primary among themselves, and the result
+        of a location rule if it reads an attribute that the simulation does not set.
+        """
         baseline = self._baseline
-        rules_on_unknown_attributes = {
+        changeable_rules = {
             location.id
             for location in inquiry.suspects.locations
-            if any(map(baseline.is_undescribed, location.attributes))
+            if any(baseline.unknown_agent_may_set(attribute) for attribute in location.attributes)
         }
         promotions = baseline.agents.promotions.values()
-        elected_scores = {promotion.attribute for promotion in promotions if promotion.elects}
-        for obstacle in cause.remedy:
-            changeable_ids = elected_scores if obstacle.code == "promotion" else rules_on_unknown_attributes
+        changeable_scores = {promotion.attribute for promotion in promotions if promotion.elects_primary}
+        for obstacle in cause.obstacles:
+            # The id of an obstacle is the name of the score's attribute, or the id of the constraint.
+            changeable_ids = changeable_scores if obstacle.code == "promotion" else changeable_rules
             if obstacle.id not in changeable_ids:
                 return False
         return True
 
-    def _expiry(self, causes: Sequence[Suspect]) -> Suspect | None:
+    def _failure_timeout_cause(self, causes: Sequence[Suspect]) -> Suspect | None:
         """Return a further cause if a failure among these has a failure-timeout, and so may not last.
 
         Pacemaker Explained, "Failure Response".

@@ -28,12 +28,13 @@ def changes(old: AuditRun, new: AuditRun, *, is_complete: bool) -> Iterator[tupl
         if weakness.key not in stopped:
             yield "worse", weakness
     examined = {scenario.key for scenario in new.verdicts.values()}
-    idle = set(new.baseline.tops) - {service.id for service in new.baseline.services}
+    not_running = set(new.baseline.tops) - {service.id for service in new.baseline.services}
     for weakness in exceeding(before, after):
-        if weakness.scenario and weakness.failure not in examined and not is_complete:
+        was_not_repeated = weakness.scenario and weakness.failure not in examined
+        if was_not_repeated and not is_complete:  # it may still exist
             continue
         # A service that has stopped for good has not become safer.
-        if new.baseline.cluster.top(weakness.subject) in idle and weakness.id != STOPPED:
+        if new.baseline.cluster.top(weakness.subject) in not_running and weakness.id != STOPPED:
             continue
         yield "better", weakness
 
@@ -71,7 +72,7 @@ def newly_stopped(old: AuditRun, new: AuditRun) -> Iterator[Weakness]:
     explanations = {breach.subject: breach for breach in stopped_breaches(new)}
     for top, part in first_lost_parts.items():
         breach = explanations.get(top)
-        if breach is None:
+        if breach is None:  # the rule reports only the services that still exist and are enabled
             runs_in_part = bool(after.where(top))
             text = Text("The change stops {subjects}.", subjects=part if runs_in_part else top)
             breach = RuleBreach(top, text, Text("If that is intended, add a waiver."))

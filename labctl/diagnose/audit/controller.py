@@ -60,14 +60,16 @@ class SimulatedController:
         end_time = self._add_duration(action, options)
         is_broken = (resource, node) in side.broken or (resource, ANYWHERE) in side.broken
         if operation == "start" and is_broken:
-            if side.start_tries(resource) < INFINITY:  # for the digest, which the failure takes over
+            # The record of a failure copies its parameter digest from an earlier one, so one must exist.
+            will_record_failure = side.start_tries(resource) < INFINITY
+            if will_record_failure:
                 side.cib.record(node, primitive, "stop", options)
             self.has_changed |= side.fail_start(resource, node)
             return False
         if operation in NOT_RECORDED:
             return True
         self.has_changed = True
-        side.unstable.add(primitive_of(resource))
+        side.unstable.add(primitive_of(resource))  # settle() empties this before each transition
         if operation == "cancel":
             side.cib.cancel(node, primitive, options.get("CRM_meta_interval", ""))
         elif operation == "clear_failcount":
@@ -101,9 +103,11 @@ class SimulatedController:
         side = self._side
         if operation in ("start", "demote"):  # on-fail=demote repairs an instance without a restart
             side.dead.discard((resource, node))
+        # The connection to a remote node has the name of that node.
         provided_node = side.cluster.nodes.get(resource)
         if operation == "start" and provided_node and provided_node.remote:
             side.cib.connect(resource)
+        # Before any failure, a pending restart must not erase the attributes that the file has.
         operations_with_attributes = ("start", "promote") if side.is_baseline else ROLE_CHANGES
         if operation not in operations_with_attributes:
             return False
@@ -129,18 +133,21 @@ class SimulatedController:
         return True
 
     def _use_fence_devices(self, action_id: str, node: str, options: dict[str, str]) -> bool:
-        """Let the devices fence a node. Return False if they cannot, or if the node is spared for now."""
+        """Let the devices fence a node, and add the time that this takes. Return whether it is fenced.
+
+        While it is open which side of a split fences first, an attempt on the other side is only noted.
+        """
         side = self._side
         delay = seconds(options.get("CRM_meta_priority_fencing_delay"))
-        waiting = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
-        attempt = side.fence(node, side.members).after(waiting)
+        priority_delay = FenceAttempt(succeeds=True, earliest=delay, latest=delay, deadline=delay)
+        attempt = side.fence(node, side.members).after(priority_delay)
         if attempt.succeeds is False:
             side.blockers.append(reason("unfenceable", attempt.obstacle, node))
             return False
         if node in side.spared:
-            side.intended[node] = attempt
+            side.planned_fencing[node] = attempt
             return False
-        if attempt.succeeds is None:
+        if attempt.succeeds is None:  # it may work, so the simulation continues as if it did
             side.doubts.append(reason("fencing", attempt.obstacle, node))
         self.end_times[action_id] = self.end_times[action_id].plus(
             least=attempt.earliest,

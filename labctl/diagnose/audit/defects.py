@@ -78,7 +78,7 @@ class ClusterDefects:
         must_recover = verdict.outcome == "recovers"
         of_service = self.of_service(verdict.service)
         of_fencing = self.of_fencing(scenario.fenced)
-        if not must_recover:
+        if not must_recover:  # it needs no fencing, and is only harmed if a device hits the wrong node
             of_fencing = [rejection for rejection in of_fencing if rejection.defect.hits_other_nodes]
         if certain := [rejection for rejection in (*of_service, *of_fencing) if rejection.defect.is_certain]:
             return ServiceVerdict(verdict.service, "down", causes=_as_causes(certain))

@@ -17,7 +17,7 @@ def risk_verdict(
     played: PlayedScenario, ending: ScenarioEnding, service: AuditedService
 ) -> ServiceVerdict | None:
     """Return the verdict at-risk if one side starts or promotes a service before the other is fenced."""
-    if not ending.unfenced:
+    if not ending.unfenced:  # the scenario has no split
         return None
     baseline, promoted = played.baseline, bool(service.most_promoted)
     for part in _exclusive_parts(baseline, service):
@@ -40,7 +40,8 @@ def _exclusive_parts(baseline: Baseline, service: AuditedService) -> list[str]:
     cluster = baseline.cluster
     if service.is_cloned and not service.most_promoted:
         if not cluster.is_unique(service.id):
-            return []
+            return []  # an anonymous clone may run on any number of nodes
+        # Each instance of a unique clone may run only once.
         return [instance.id for instance in cluster.view.resources if service.id in instance.parents]
     # A remote node accepts one connection, and the services on it are judged by themselves.
     return [part for part in service.parts if not baseline.is_remote_node(part)]

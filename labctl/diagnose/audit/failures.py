@@ -55,7 +55,8 @@ class InjectedFailure:
 
     def clause(self, baseline: Baseline) -> Text:
         """Describe the failure in words that can follow "If"."""
-        if self.kind == "split" and (len(self.nodes) > 1 or len(baseline.members) == 2):
+        cuts_off_one_of_many = len(self.nodes) <= 1 and len(baseline.members) != 2
+        if self.kind == "split" and not cuts_off_one_of_many:
             other_nodes = baseline.members - set(self.nodes)
             first_side, second_side = sorted([sorted(self.nodes), sorted(other_nodes)])
             return Text(
@@ -109,12 +110,13 @@ def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
 def pairs(singles: Sequence[InjectedFailure]) -> Iterator[Failures]:
     """Yield the pairs of failures that can happen at the same moment, and differ from each of the two."""
     for first, second in combinations(singles, 2):
-        if first.kind == second.kind == "split":
+        if first.kind == second.kind == "split":  # the audit simulates at most two sides
             continue
         has_same_nodes = first.nodes == second.nodes
         if has_same_nodes and first.kind == "node":  # nothing else can fail on a node without power
             continue
-        if has_same_nodes and first.is_operation and first.instance == second.instance:
+        is_same_instance = has_same_nodes and first.is_operation and first.instance == second.instance
+        if is_same_instance:
             continue
         yield first, second
 
@@ -127,7 +129,7 @@ def _splits(members: Sequence[str]) -> Iterator[tuple[str, ...]]:
     for node in members:
         yield (node,)
     for size in range(2, count // 2 + 1):
-        if count > ALL_SPLITS:
+        if count > ALL_SPLITS:  # there are too many, so one group stands for all of its size
             yield tuple(members[-size:])
         elif 2 * size == count:  # of two halves, take the one without the first node
             yield from combinations(members[1:], size)
@@ -145,7 +147,7 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
         if resource.fences or baseline.is_remote_node(name) or top not in cluster.elements:
             continue
         is_cloned = cluster.is_clone(top) or (cluster.is_bundle(top) and name in cluster.elements)
-        instance = resource.id if cluster.is_unique(top) else name
+        instance = resource.id if cluster.is_unique(top) else name  # as the history names it
         for node in set(resource.nodes) & set(baseline.side.nodes(instance)):
             if baseline.cib.monitor_interval(node, instance):
                 yield InjectedFailure("monitor", name, (node,), instance, is_cloned)
@@ -153,7 +155,7 @@ def _operation_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
             yield InjectedFailure("stop", name, (node,), instance, is_cloned)
 
 
-def is_last_failure(baseline: Baseline, name: str, node: str) -> bool:
+def next_failure_bans(baseline: Baseline, name: str, node: str) -> bool:
     """Tell whether one more failure of a resource on a node reaches its migration-threshold."""
     fail_count = 0
     for attribute, value in baseline.cluster.attributes(node).items():

@@ -127,7 +127,7 @@ class CauseGroup:
         finding_id = self.first.id
         services = [weakness.subject for weakness in self.weaknesses if weakness.scenario is scenario]
         causes = root_causes(self.baseline, self.first)
-        if finding_id == UNCERTAIN or not causes:
+        if finding_id == UNCERTAIN or not causes:  # then the injected failure is part of the explanation
             causes = verdict.causes
         values = {
             "failure": advice.description(self.baseline, scenario.failures),
@@ -178,6 +178,7 @@ def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
         if leader and leader.first.breach and group.first.id == UNCERTAIN:
             leader.weaknesses += group.weaknesses
             continue
+        # Parts are not nested. A stopped service, or a second finding of the same id, stands by itself.
         if leader and not leader.part_of and group.first.id not in (STOPPED, leader.first.id):
             group.part_of = leader
         findings.append(group)
@@ -216,10 +217,11 @@ def _identity(baseline: Baseline, weakness: Weakness) -> Hashable:
         message_without_subjects = str(_with_subjects(breach.message, ""))
         return message_without_subjects, breach.advice, bool(breach.changes)
     failures = weakness.scenario.failures if weakness.scenario else ()
-    if weakness.id == EVEN_SPLIT or weakness.is_by_design:
+    if weakness.id == EVEN_SPLIT or weakness.is_by_design:  # their causes do not tell them apart
         return len(failures)
     if causes := root_causes(baseline, weakness):
         return len(failures), frozenset(cause_key(cause) for cause in causes)
+    # The injected failures are the only cause, so their kinds decide.
     return len(failures), tuple(failure.kind for failure in failures)
 
 

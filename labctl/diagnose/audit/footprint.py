@@ -47,7 +47,7 @@ def _footprint_of_change(baseline: Baseline, change: CibChange) -> set[str]:
     """Return the primitives whose recovery one change can alter, or EVERYTHING or MEMBERSHIP."""
     if isinstance(change, SetProperty):
         return {MEMBERSHIP if change.name in MEMBERSHIP_PROPERTIES else EVERYTHING}
-    if isinstance(change, SetDeviceOption):
+    if isinstance(change, SetDeviceOption):  # a meta-attribute such as provides can hold up any start
         return {EVERYTHING if change.is_meta else MEMBERSHIP}
     if isinstance(change, AddMonitor):
         return {change.resource}
@@ -126,13 +126,16 @@ class ProofScope:
             return True
         if failure.kind == "monitor" and failure.target in self._newly_monitored:
             return True
-        if not self._footprint:
+        if not self._footprint:  # the changes only add monitors
             return False
-        if EVERYTHING in self._footprint or failure.target in self._footprint or not failure.is_operation:
+        is_within_reach = EVERYTHING in self._footprint or failure.target in self._footprint
+        if is_within_reach or not failure.is_operation:  # a node, split or device concerns every resource
             return True
         if failure not in self._old_failures:  # the changed load has moved the resource to another node
             return True
         # If the failure of an unrelated resource gets its node fenced, the rest is as in the loss of that
         # node, unless the fencing costs quorum.
         before = self._old.verdicts.get((failure,))
-        return before.loses_quorum if before else failure.kind == "stop"
+        if before:
+            return before.loses_quorum
+        return failure.kind == "stop"  # it was not examined, and by default only a stop leads to fencing

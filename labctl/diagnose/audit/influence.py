@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.controller import ROLE_CHANGES
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, is_last_failure
+from labctl.diagnose.audit.failures import Failures, InjectedFailure, next_failure_bans
 from labctl.diagnose.audit.partition import ClusterSide
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.suspect import Suspect
@@ -55,11 +55,12 @@ class AgentInfluence:
 
     def doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
         """Yield the doubts about an affected service: unknown attributes, and replicas that may lack data."""
+        # Agents change their attributes when an instance changes its role.
         if any(operation in side.finished for operation in ROLE_CHANGES):
             for attribute in self._undescribed_attributes[service]:
                 yield unknown_attribute_doubt(attribute)
         started = side.finished.get("start", {})
-        for name, node in self._takeovers(service, side):
+        for name, node in self._new_primaries(service, side):
             if (name, node) in started:
                 text = Text(
                     "the replica of {name} restarts without its primary, and may lack data", name=name
@@ -73,9 +74,9 @@ class AgentInfluence:
         """
         if not any(self._breaks_address(failure, side) for failure in failures):
             return
-        for name, node in self._takeovers(service, side):
+        for name, node in self._new_primaries(service, side):
             behavior = self._baseline.agents.behaviors[name]
-            if behavior.switchover_needs_address and is_last_failure(self._baseline, name, node):
+            if behavior.switchover_needs_address and next_failure_bans(self._baseline, name, node):
                 text = Text(
                     "a replica of {name} that uses the failed address refuses its first promotion,"
                     " and migration-threshold allows no second",
@@ -91,17 +92,18 @@ class AgentInfluence:
     def conditions(self, service: str, side: ClusterSide) -> list[str]:
         """Return a clause for each promotion that a service needs, such as that the replica is in sync."""
         promotions = self._baseline.agents.promotions
-        return [promotions[name].condition for name, _ in self._takeovers(service, side)]
+        return [promotions[name].condition for name, _ in self._new_primaries(service, side)]
 
     def other_replicas(self, service: str, side: ClusterSide, nodes: tuple[str, ...]) -> Iterator[str]:
         """Yield the nodes that may be promoted instead, if a service ends on the node of a new primary."""
         agents = self._baseline.agents
-        for name, promoted_node in self._takeovers(service, side):
+        for name, promoted_node in self._new_primaries(service, side):
             if nodes != (promoted_node,):
                 continue
             promotion = agents.promotions[name]
             # A primary that is restarted may have its score back before the replica is promoted.
-            if promotion.rejoins and not promotion.failed and not promotion.survives_stop:
+            regains_score = promotion.rejoins and not promotion.failed and not promotion.survives_stop
+            if regains_score:
                 yield from (node for node in side.nodes(name) if (name, node) in side.failed_primaries)
             # Without real scores, any replica may be the one that is furthest ahead.
             if not agents.has_given_score(name):
@@ -117,7 +119,7 @@ class AgentInfluence:
             if has_score and node not in former_primaries and node not in banned:
                 yield node
 
-    def _takeovers(self, service: str, side: ClusterSide) -> Iterator[tuple[str, str]]:
+    def _new_primaries(self, service: str, side: ClusterSide) -> Iterator[tuple[str, str]]:
         """Yield the primitive and node of each new primary that a service needs.
 
         A primary whose agent has no condition for a promotion is left out.
@@ -151,7 +153,7 @@ def _undescribed(
     for primitive in primitives:
         for name in baseline.cluster.names(primitive):
             attributes.update(attributes_by_resource.get(name, ()))
-    return sorted(attribute for attribute in attributes if baseline.is_undescribed(attribute))
+    return sorted(attribute for attribute in attributes if baseline.unknown_agent_may_set(attribute))
 
 
 def _is_scaled_out(baseline: Baseline, name: str) -> bool:

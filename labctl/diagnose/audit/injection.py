@@ -41,7 +41,8 @@ class FailureInjector:
             doubts=list(baseline.side.doubts),
         )
         side.cib.tick()
-        if self._agents is not baseline.agents:
+        uses_other_scores = self._agents is not baseline.agents
+        if uses_other_scores:
             self._replace_typical_scores(side)
         side.set_quorum(is_quorate)
         if members != baseline.members:
@@ -58,9 +59,10 @@ class FailureInjector:
         """Tell whether a side keeps quorum when a node leaves. Return None if that depends on timing."""
         quorum = self._baseline.quorum
         outcomes = quorum.outcomes([members], members_before, device_works=self.quorum_device_works)
-        (is_quorate,) = outcomes[0]
+        (is_quorate,) = outcomes[0]  # a single partition has a single outcome
         if is_quorate:
             return True
+        # last_man_standing lowers the expected votes, but only some time after the previous loss.
         is_second_loss = len(members_before) < len(quorum.nodes)
         if is_second_loss and quorum.number("quorum", "last_man_standing"):
             return None
@@ -121,12 +123,12 @@ class FailureInjector:
         if failure.kind == "start":
             side.broken.add((name, node))
             is_banned = side.fail_start(name, node)
-            if not is_banned:
+            if not is_banned:  # fail_start() records only a failure that bans the resource
                 side.cib.record_failure(node, name, "start", 0, "1")
         elif failure.kind == "stop":
             side.cib.record_failure(node, name, "stop", 0, "INFINITY")
             side.clock = side.clock.plus(most=side.timeout(name, "stop"), expected=OPERATION_SECONDS)
-        else:
+        else:  # a monitor, which also notices the loss of a remote node or a fence device
             interval_ms = side.cib.monitor_interval(node, name)
             side.cib.record_failure(node, name, "monitor", interval_ms, "1")
             interval, timeout = interval_ms / 1000, side.timeout(name, "monitor", interval_ms)

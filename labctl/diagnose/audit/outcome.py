@@ -46,6 +46,7 @@ class ScenarioJudge:
     def outcome(self, service: AuditedService) -> ServiceVerdict:
         """Judge a service without searching for the causes of `down`, which may yet make it uncertain."""
         verdict = self._in_all_endings(service, self._played.endings)
+        # The scores of unknown agents are guesses, so the outcome must also hold with a second set of them.
         if not self._played.other_endings or verdict.outcome in ("at-risk", "uncertain"):
             return verdict
         with_other_scores = self._in_all_endings(service, self._played.other_endings)
@@ -68,10 +69,10 @@ class ScenarioJudge:
                 return verdict
             doubts += verdict.causes
         outcomes = {verdict.outcome for verdict in verdicts}
-        if outcomes != {"down"}:
+        if outcomes != {"down"}:  # the doubts of an ending only question that a service survives
             for ending in endings:
                 doubts += ending.doubts
-            if "down" in outcomes and not doubts:
+            if "down" in outcomes and not doubts:  # it survives in some endings only
                 doubts.append(reason("race", Text("a random delay decides which side is fenced")))
         if doubts:
             return _uncertain(verdicts, doubts)
@@ -99,7 +100,7 @@ class ScenarioJudge:
         """Yield the reasons why the final state of a service may be another on the real cluster."""
         influence, service, sides = self._influence, verdict.service, ending.surviving_sides()
         is_affected, is_down = verdict.outcome != "unaffected", verdict.outcome == "down"
-        if is_affected:
+        if is_affected:  # its recovery depends on fencing, so the doubts about that count, too
             for side in sides:
                 yield from side.doubts
         for side in sides:
@@ -110,7 +111,7 @@ class ScenarioJudge:
             if is_affected and not is_down_without_quorum:
                 yield from influence.doubts(service, side)
                 yield from influence.switchover_doubts(service, side, self._played.failures)
-        if not is_down:
+        if not is_down:  # even a service that seems unaffected may depend on a lost instance
             yield from influence.scale_out_doubts(service, ending.recovering_side)
 
     def _alternatives(
@@ -128,7 +129,7 @@ class ScenarioJudge:
         """Yield a clause for each thing that the recovery of a service requires."""
         baseline, side = self._baseline, ending.recovering_side
         yield from self._influence.conditions(service.id, side)
-        fenced_without_power = self._played.off & side.fenced
+        fenced_without_power = self._played.powered_off & side.fenced
         if any(depends_on_bmc(baseline, node) for node in fenced_without_power):
             yield Text("the BMC still has power")
         for failure in self._played.failures:
@@ -146,12 +147,13 @@ class ScenarioJudge:
         if not start_times:
             return ServiceVerdict(service.id, "unaffected", nodes)
         has_undisturbed_instance = service.is_cloned and any(node not in start_times for node in nodes)
-        if has_undisturbed_instance:
+        if has_undisturbed_instance:  # there is no outage
             return ServiceVerdict(service.id, "recovers", nodes)
         outage = last_of(*(start_times[node] for node in nodes if node in start_times))
         if not self._loses_power(service):
             outage = outage._replace(least=0)  # it may have worked until it was stopped or fenced
-        return ServiceVerdict(service.id, "recovers", nodes, outage if outage.most < math.inf else None)
+        are_timers_known = outage.most < math.inf
+        return ServiceVerdict(service.id, "recovers", nodes, outage if are_timers_known else None)
 
     def _serving_nodes(self, service: AuditedService, ending: ScenarioEnding) -> tuple[str, ...]:
         """Return the nodes that provide a service in the end; none if any part of it is missing."""
@@ -173,7 +175,7 @@ class ScenarioJudge:
     def _loses_power(self, service: AuditedService) -> bool:
         """Tell whether a service ran only on cluster nodes that lose power, so that it fails at once."""
         baseline = self._baseline
-        powerless_members = self._played.off & baseline.members
+        powerless_members = self._played.powered_off & baseline.members
         for part in service.parts:
             nodes = baseline.side.nodes(part, promoted=bool(service.most_promoted))
             if not powerless_members.issuperset(nodes):
@@ -216,5 +218,6 @@ def _merged(verdicts: Sequence[ServiceVerdict]) -> ServiceVerdict:
     alternatives = tuple(node for node in dict.fromkeys(all_nodes) if node not in worst.nodes)
     outage = None
     if outages := [verdict.outage for verdict in verdicts if verdict.outage]:
-        outage = last_of(*outages)._replace(least=min(span.least for span in outages))
+        shortest = min(span.least for span in outages)
+        outage = last_of(*outages)._replace(least=shortest)
     return replace(worst, outage=outage, alternatives=alternatives)

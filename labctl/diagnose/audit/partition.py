@@ -50,10 +50,10 @@ class ClusterSide:
     is_baseline: bool = False
 
     # The results. `blockers` keep planned actions from running; `doubts` make the other results unreliable.
-    last: Transition | None = None
+    last_transition: Transition | None = None
     finished: dict[str, dict[Instance, Span]] = field(default_factory=dict)  # by operation
     fenced: set[str] = field(default_factory=set)
-    intended: dict[str, FenceAttempt] = field(default_factory=dict)  # the fencing of the spared nodes
+    planned_fencing: dict[str, FenceAttempt] = field(default_factory=dict)  # of the spared nodes
     blockers: list[Suspect] = field(default_factory=list)
     doubts: list[Suspect] = field(default_factory=list)
     placement: Placement = field(default_factory=lambda: Placement({}))
@@ -118,6 +118,7 @@ class ClusterSide:
             self.blockers.append(self._endless_starts(resource, node))
             return False
         self.cib.record_failure(node, resource, "start", 0, "INFINITY")
+        # All tries are recorded at once, with the time of the starts and of the stops between them.
         starting = tries * self.timeout(resource, "start")
         stopping = (tries - 1) * self.timeout(resource, "stop")
         self.clock = self.clock.plus(most=starting + stopping, expected=tries * OPERATION_SECONDS)

@@ -104,7 +104,7 @@ class FixProver:
         if not self.proven or not self._try(self.proven).objection:
             return
         accepted: list[CauseGroup] = []
-        for finding in self.proven:
+        for finding in self.proven:  # add one fix at a time, to find those that conflict
             proof = self._try([*accepted, finding])
             if proof.objection:
                 sentences = [Text("It conflicts with another fix."), proof.objection]

@@ -85,9 +85,10 @@ def has_fence_race(baseline: Baseline) -> bool:
     second = fencer.attempt(second_node, [first_node])
     if not (first.succeeds and second.succeeds):
         return False
+    # The lead is the time by which the delays can let one node fence before the other.
     greatest_lead = max(first.latest - second.earliest, second.latest - first.earliest)
     has_priorities = any(cluster.number(name, "priority", default=0) for name in cluster.parents)
-    if has_priorities:
+    if has_priorities:  # priority-fencing-delay has no effect without them
         greatest_lead = max(greatest_lead, seconds(cluster.properties.get("priority-fencing-delay")))
     return greatest_lead < LEAD_SECONDS
 

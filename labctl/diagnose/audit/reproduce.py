@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from labctl.base.paths import for_lab
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures, InjectedFailure, is_last_failure
+from labctl.diagnose.audit.failures import Failures, InjectedFailure, next_failure_bans
 from labctl.diagnose.checks.result import in_node
 from labctl.labfile.twin.fencing import ADDED_DEVICE
 from labctl.pacemaker.cib.elements import FENCE_AGENT, STUB_PROVIDER
@@ -46,13 +46,14 @@ class FaultLab:
             if not lines:
                 return []
             injections += lines
-        # The recovery from the first failure of a pair must already meet the second.
-        broken_operations = [
+        # Starts and stops are set to fail before any injection, because the recovery from the first failure
+        # of a pair must already meet the second.
+        stub_faults = [
             in_node(self.machines[failure.nodes[0]], "labctl-stub", "fail", failure.target, failure.kind)
             for failure in ordered
             if failure.kind in ("start", "stop")
         ]
-        lines = [*self._preparation(baseline, failures), *broken_operations, *injections]
+        lines = [*self._preparation(baseline, failures), *stub_faults, *injections]
         return [*self.setup, *(for_lab(self.lab, line) for line in lines)]
 
     def _preparation(self, baseline: Baseline, failures: Failures) -> list[str]:
@@ -131,7 +132,7 @@ class FaultLab:
         if baseline.is_in_bundle(failure.target):
             return  # a twin has no containers
         if self._is_stub(baseline, failure.target):
-            yield from self._provoke(baseline, failure)
+            yield from self._trigger_operation(baseline, failure)
         elif failure.kind == "monitor":
             machine = self.machines[failure.nodes[0]]
             yield in_node(machine, "crm_resource", "--force-stop", "--force", "--resource", failure.target)
@@ -143,7 +144,7 @@ class FaultLab:
             return
         name = ADDED_DEVICE if device == WATCHDOG else device
         yield self._on_a_member(baseline, "labctl-stub", "fail", name, "off")
-        if any(baseline.links.dependents(device)):
+        if any(baseline.links.dependents(device)):  # they react only if the device's resource fails, too
             yield self._on_a_member(baseline, "labctl-stub", "fail", name, "monitor")
             # The monitor of a device is often rare, or missing.
             for node in baseline.side.nodes(device):
@@ -159,21 +160,23 @@ class FaultLab:
         if nodes and all(node in self.machines for node in nodes):
             yield "labctl fault inject bmc-gone " + " ".join(self.machines[node] for node in nodes)
 
-    def _provoke(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
+    def _trigger_operation(self, baseline: Baseline, failure: InjectedFailure) -> Iterator[str]:
         """Yield a command after which the cluster runs the failing operation on its node.
 
         A failed monitor leads to a stop and a start there only with on-fail=restart, and below the
         migration-threshold (Pacemaker Explained, "Failure Response").
         """
         name, node = failure.target, failure.nodes[0]
-        would_move_away = failure.kind == "start" and is_last_failure(baseline, name, node)
+        would_move_away = failure.kind == "start" and next_failure_bans(baseline, name, node)
         failure_restarts_it = failure.on_fail(baseline, "monitor") == "restart" and not would_move_away
         has_monitor = bool(baseline.cib.monitor_interval(node, failure.instance))
         if failure.kind == "monitor" or (failure_restarts_it and has_monitor):
             yield in_node(self.machines[node], "labctl-stub", "fail", name, "monitor", NOT_RUNNING)
         elif not failure_restarts_it and not failure.is_cloned:
+            # A changed parameter restarts it without a failure, but would restart all instances of a clone.
             yield self._on_a_member(baseline, "crm_resource", f"--resource={name}", *RESTART)
-        elif not would_move_away or failure.on_fail(baseline, "start") == "restart":  # which bans it, too
+        elif not would_move_away or failure.on_fail(baseline, "start") == "restart":
+            # If the reported failure bans it before the start, that equals a failed start with this on-fail.
             yield self._report_failure(baseline, failure.instance, node)
 
     def _report_failure(self, baseline: Baseline, instance: str, node: str) -> str:

@@ -32,14 +32,16 @@ def root_causes(baseline: Baseline, weakness: Weakness) -> Sequence[Suspect]:
 
 def _is_injected(cause: Suspect, failures: Failures) -> bool:
     """Tell whether a cause is one of the scenario's failures, or only follows from them."""
-    if cause.code == "failure-timeout":
+    if cause.code == "failure-timeout":  # it only qualifies a failure, and is no cause by itself
         return True
     failing_nodes = {node for failure in failures for node in failure.nodes}
     is_on_failing_node = any(node in failing_nodes for node in cause.nodes)
     if cause.code == "failed":
         is_of_target = any(failure.target in cause.resources for failure in failures)
-        return is_of_target and (is_on_failing_node or not failing_nodes)
-    return is_on_failing_node and (cause.code == "offline" or cause.follows)
+        only_devices_fail = not failing_nodes
+        return is_of_target and (is_on_failing_node or only_devices_fail)
+    may_be_consequence = cause.code == "offline" or cause.follows
+    return is_on_failing_node and may_be_consequence
 
 
 def cause_key(cause: Suspect) -> CauseKey:

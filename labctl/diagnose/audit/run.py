@@ -99,8 +99,8 @@ class AuditRun:
     def _examine_in_parallel(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
         """Divide the scenarios into batches, and examine those in several threads."""
         workers = max(2, len(os.sched_getaffinity(0)) // 2)  # each command uses all CPUs
-        share = math.ceil(len(scenarios) / workers)
-        size = max(1, min(self.batch_size, share))
+        scenarios_per_worker = math.ceil(len(scenarios) / workers)
+        size = max(1, min(self.batch_size, scenarios_per_worker))
         batches = [scenarios[start : start + size] for start in range(0, len(scenarios), size)]
         with ThreadPool(min(workers, MOST_THREADS)) as pool:
             done = 0
@@ -118,7 +118,8 @@ class AuditRun:
         """Play some scenarios together, and store their verdicts. Return their number."""
         plays = []
         for failures in batch:
-            already_harmed = self._with_outcome_alone(failures, HARMFUL)
+            already_harmed = self._services_hit_by_either(failures, HARMFUL)
+            # A pair can show nothing new if its two failures, each alone, already harm all services.
             if all(service.id in already_harmed for service in self.baseline.services):
                 self.verdicts[failures] = ScenarioVerdict(failures, services=())
             else:
@@ -138,13 +139,13 @@ class AuditRun:
         """Judge the services in a scenario. For a pair, keep only what neither failure does alone."""
         judge, earlier = self.judge(played), self.down_before(played.failures)
         # The connection to a remote node stands for that node, and is no service once the node is gone.
-        lost_nodes = played.off | played.fenced
-        skipped = lost_nodes | self._with_outcome_alone(played.failures, HARMFUL)
+        lost_nodes = played.powered_off | played.fenced
+        skipped = lost_nodes | self._services_hit_by_either(played.failures, HARMFUL)
         services = [service for service in self.baseline.services if service.id not in skipped]
         verdicts = [judge.verdict(service, earlier.get(service.id)) for service in services]
         if len(played.failures) == 1:
             return tuple(verdicts)
-        already_uncertain = self._with_outcome_alone(played.failures, ["uncertain"])
+        already_uncertain = self._services_hit_by_either(played.failures, ["uncertain"])
         new_verdicts = []
         for verdict in verdicts:
             is_newly_uncertain = verdict.outcome == "uncertain" and verdict.service not in already_uncertain
@@ -152,7 +153,7 @@ class AuditRun:
                 new_verdicts.append(verdict)
         return tuple(new_verdicts)
 
-    def _with_outcome_alone(self, failures: Failures, outcomes: Collection[str]) -> set[str]:
+    def _services_hit_by_either(self, failures: Failures, outcomes: Collection[str]) -> set[str]:
         """Return the services that get one of these outcomes from either failure of a pair alone."""
         if len(failures) == 1:
             return set()

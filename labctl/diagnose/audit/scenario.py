@@ -62,7 +62,7 @@ class ScenarioEnding:
 class PlayedScenario:
     """The simulation of one set of failures. play() fills in its endings.
 
-    off: the nodes that lose power.
+    powered_off: the nodes that lose power.
     partitions: the cluster nodes that remain, by side.
     other_endings: those with other promotion scores for unknown agents, if the failures concern one.
     """
@@ -70,12 +70,12 @@ class PlayedScenario:
     def __init__(self, baseline: Baseline, failures: Failures) -> None:
         """Divide the nodes that keep their power into the sides of a split, or into one side."""
         self.baseline, self.failures = baseline, failures
-        self.off = frozenset(failure.target for failure in failures if failure.kind == "node")
+        self.powered_off = frozenset(failure.target for failure in failures if failure.kind == "node")
         cut_off: set[str] = set()
         for failure in failures:
             if failure.kind == "split":
                 cut_off.update(failure.nodes)
-        alive = baseline.members - self.off
+        alive = baseline.members - self.powered_off
         self.partitions = [nodes for nodes in (alive - cut_off, alive & cut_off) if nodes]
         self.endings: list[ScenarioEnding] = []
         self.other_endings: list[ScenarioEnding] = []
@@ -112,7 +112,7 @@ class PlayedScenario:
         if not linked:
             return False
         for failure in self.failures:
-            may_affect_any_resource = failure.kind not in ("monitor", "start")
+            may_affect_any_resource = failure.kind not in ("monitor", "start")  # a stop may fence its node
             if may_affect_any_resource or failure.target in linked:
                 return True
         return False
@@ -161,21 +161,24 @@ class PlayedScenario:
             side.spared = self.partitions[1 - index]
             yield from self._settle(side)
             unfenced.append(side)
-        attackers = [index for index, side in enumerate(unfenced) if side.intended]
+        # These lists hold indexes of partitions; the other side of `index` is `1 - index`.
+        attackers = [index for index, side in enumerate(unfenced) if side.planned_fencing]
         if not attackers:
             quorate_first = sorted(unfenced, key=lambda side: not side.is_quorate)
             return [ScenarioEnding(quorate_first, unfenced)]
-        leaders = [index for index in attackers if _fences_first(unfenced[index], unfenced[1 - index])]
+        sure_winners = [index for index in attackers if _fences_first(unfenced[index], unfenced[1 - index])]
+        is_race = not sure_winners
         endings = []
-        for index in leaders or attackers:
+        for index in attackers if is_race else sure_winners:
+            # The winner's side is played again from the start, and this time it may fence.
             winner = injector.side(self.partitions[index], is_quorate=has_quorum[index])
             loser = unfenced[1 - index]
             yield from self._settle(winner)
             ending = ScenarioEnding([winner, loser], unfenced)
-            loser_can_strike_back = bool(loser.intended and loser.members - winner.fenced)
-            if not leaders and _has_random_lead(unfenced):
+            loser_can_strike_back = bool(loser.planned_fencing and loser.members - winner.fenced)
+            if is_race and _has_random_lead(unfenced):
                 ending.is_random = True
-            elif not leaders or loser_can_strike_back:
+            elif is_race or loser_can_strike_back:
                 ending.doubts.append(FENCE_RACE)
             endings.append(ending)
         return endings
@@ -211,7 +214,7 @@ def _has_random_lead(sides: Sequence[ClusterSide]) -> bool:
     if any(len(side.members) != 1 for side in sides):
         return False
     for side in sides:
-        for attempt in side.intended.values():
+        for attempt in side.planned_fencing.values():
             if attempt.latest - attempt.earliest >= LEAD_SECONDS:
                 return True
     return False
@@ -219,8 +222,8 @@ def _has_random_lead(sides: Sequence[ClusterSide]) -> bool:
 
 def _fences_first(side: ClusterSide, other: ClusterSide) -> bool:
     """Tell whether one side of a split has certainly fenced the other before that can fence it."""
-    if not other.intended:
+    if not other.planned_fencing:
         return True
-    finishes = max(attempt.latest for attempt in side.intended.values())
-    other_begins = min(attempt.earliest for attempt in other.intended.values())
+    finishes = max(attempt.latest for attempt in side.planned_fencing.values())
+    other_begins = min(attempt.earliest for attempt in other.planned_fencing.values())
     return finishes + LEAD_SECONDS <= other_begins

@@ -25,29 +25,33 @@ REPETITIONS = 3  # of one transition, after which it is assumed to be the last
 
 
 def settle(side: ClusterSide) -> Steps[None]:
-    """Ask the scheduler and carry out its transitions, until the side comes to rest."""
+    """Ask the scheduler and carry out its transitions, until the side comes to rest.
+
+    It yields each CIB, and is sent its transition, or None if the scheduler has failed.
+    """
     plans: list[set[tuple[str, str]]] = []
     for _ in range(MOST_TRANSITIONS + 2 * len(side.cluster.nodes)):
-        side.unstable = set()
+        side.unstable = set()  # in the end, it has the primitives that even the last transition acts on
         if not side.members:
             return
         _elect_dc(side)
-        side.last = yield side.cib.text()
-        if side.last is None:
+        side.last_transition = yield side.cib.text()
+        if side.last_transition is None:
             text = Text("Pacemaker's scheduler failed on a modified copy of the CIB")
             side.doubts.append(reason("not-examined", text))
             return
-        has_changed = _carry_out(side, side.last.graph)
-        plans.append(_planned_actions(side.last.graph))
+        has_changed = _carry_out(side, side.last_transition.graph)
+        plans.append(_planned_actions(side.last_transition.graph))
         if not has_changed or _keeps_repeating(plans):
             break
     else:
         side.doubts.append(reason("unstable", Text("the scheduler does not come to rest")))
     _check_self_fencing(side)
-    # With each try, Pacemaker 2.1.5 also restarts another instance of a promotable clone.
+    # A start that is retried forever is a known cause, and no instability, although with each try
+    # Pacemaker 2.1.5 also restarts another instance of a promotable clone.
     side.unstable -= _retried_forever(side)
-    if side.last:
-        _take_placement(side, side.last.view)
+    if side.last_transition:
+        _take_placement(side, side.last_transition.view)
 
 
 def _elect_dc(side: ClusterSide) -> None:

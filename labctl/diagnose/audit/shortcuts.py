@@ -18,7 +18,6 @@ from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVer
 from labctl.pacemaker.cib.elements import INFINITY
 
 LOCAL_RESPONSES = ("restart", "stop", "block", "ignore")  # the values of on-fail that leave the node alone
-# With these, a resource may follow another that pays no regard to it.
 INDIFFERENT = ".//rsc_colocation[@influence]", ".//nvpair[@name='critical']"
 
 
@@ -26,7 +25,11 @@ class OutcomePlan:
     """Sorts scenarios into those that stand for each other, those that can be combined, and the rest."""
 
     def __init__(self, baseline: Baseline, scenarios: Sequence[Failures]) -> None:
-        """Group the failed stops by the node that they get fenced, and the local failures by island."""
+        """Group the scenarios so that few of them have to be played.
+
+        Failed stops that get the same node fenced have one outcome. Failures that leave their node alone can
+        share a scenario if they are on different islands: sets of primitives that do not affect each other.
+        """
         self._scenarios = scenarios
         self._islands = _islands(baseline)
         self._by_fenced_node: dict[str, list[Failures]] = {}
@@ -74,7 +77,7 @@ class OutcomePlan:
 
         A failure that may do new harm gets none, so that it is examined alone.
         """
-        if played.fenced or played.loses_quorum:
+        if played.fenced or played.loses_quorum:  # that affects all services, so no failure can be blamed
             return []
         harmed = self._harmed_services(run, played)
         if harmed is None:
@@ -82,7 +85,10 @@ class OutcomePlan:
         verdicts = []
         for failure, services in harmed.items():
             earlier = run.down_before((failure,))
-            if all(verdict.outcome == "down" and verdict.service in earlier for verdict in services):
+            is_harm_known = all(
+                verdict.outcome == "down" and verdict.service in earlier for verdict in services
+            )
+            if is_harm_known:
                 unchanged = tuple(earlier[verdict.service] for verdict in services)
                 verdicts.append(ScenarioVerdict((failure,), unchanged))
         return verdicts
@@ -92,7 +98,8 @@ class OutcomePlan:
     ) -> dict[InjectedFailure, list[ServiceVerdict]] | None:
         """Assign each service that does not survive a combined scenario to the failure on its island.
 
-        Return None if one of them has no failure on its island.
+        An island is a set of linked primitives that no other resource affects. Return None if one of these
+        services has no failure on its island.
         """
         failure_by_primitive: dict[str, InjectedFailure] = {}
         for failure in played.failures:
@@ -116,11 +123,12 @@ def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> lis
 
 
 def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
-    """Return the island of each primitive that belongs to one.
+    """Return, by primitive, its island: the linked primitives, if no other resource affects their outcomes.
 
     Other resources still change the nodes' load, but that only decides between nodes with equal scores
     (Pacemaker Explained, "Utilization and Placement Strategy").
     """
+    # With influence or critical, a resource may follow another that pays no regard to it.
     has_indifferent_resource = any(baseline.cluster.cib.find(path) is not None for path in INDIFFERENT)
     if baseline.has_placement_strategy or has_indifferent_resource:
         return {}
@@ -131,12 +139,12 @@ def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
             continue
         linked = frozenset(baseline.linked([service.id]))
         visited |= linked
-        if all(_is_plain(baseline, name) for name in linked):
+        if all(_is_self_contained(baseline, name) for name in linked):
             islands.update(dict.fromkeys(linked, linked))
     return islands
 
 
-def _is_plain(baseline: Baseline, name: str) -> bool:
+def _is_self_contained(baseline: Baseline, name: str) -> bool:
     """Tell whether a primitive acts on others only through its links, and any of equal nodes suits it."""
     behavior = baseline.agents.behaviors.get(name)
     if behavior is None or behavior.attributes:
@@ -168,7 +176,7 @@ def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
     if failure.kind == "start" and baseline.side.start_tries(failure.target) >= INFINITY:
         return False  # its node is never banned, so the load decides whether it leaves
     response = failure.on_fail(baseline, failure.kind)
-    if response == "fence":
+    if response == "fence":  # without fencing, Pacemaker only stops or blocks the resource
         return not baseline.fencer.setup.enabled
     return response in LOCAL_RESPONSES
 
@@ -184,6 +192,6 @@ def _ends_in_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
     if node not in baseline.members or failure.on_fail(baseline, "stop") != "fence":
         return False
     has_special_options = baseline.cluster.meta(failure.target, "requires", "is-managed", "maintenance")
-    if has_special_options:
+    if has_special_options:  # they can change the response to the failure
         return False
     return bool(baseline.fencer.attempt(node, baseline.members).succeeds)

@@ -59,7 +59,8 @@ def _unreached_goal(baseline: Baseline, top: str, running: AuditedService | None
         is_enabled = cluster.meta(name, "target-role").lower() != "stopped"
         if is_enabled and not baseline.side.nodes(name):
             return Goal((name,))
-    if running and cluster.most_promoted(top) and not running.most_promoted:
+    is_promotable = bool(cluster.most_promoted(top))
+    if running and is_promotable and not running.most_promoted:  # it runs, but no instance is promoted
         return Goal(running.parts[:1], promoted=True)
     return None
 
@@ -68,18 +69,18 @@ def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind
     """Find out why a goal is not reached, and whether that is a fault of the cluster."""
     finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
     causes = [cause.suspect for cause in finding.causes]
-    if not causes:
+    if not causes:  # the search has confirmed none, so a recorded failure is the most likely one
         causes = [suspect for suspect in inquiry.suspects.of(goal.primitives) if suspect.code == "failed"]
     if not causes:
         causes = [reason("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
     if any(cause.code in ("disabled", "target-role") for cause in causes):
         return "intended", causes
-    if finding.error or any(_is_outside_the_file(baseline, cause.remedy) for cause in finding.causes):
+    if finding.error or any(_may_run_in_reality(baseline, cause.obstacles) for cause in finding.causes):
         return "not-judged", causes
     return "broken", causes
 
 
-def _is_outside_the_file(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
+def _may_run_in_reality(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
     """Tell whether a service with these obstacles may run on the real cluster, at another site, or later."""
     if not baseline.cluster.nodes:
         return True
@@ -88,6 +89,7 @@ def _is_outside_the_file(baseline: Baseline, obstacles: Sequence[Suspect]) -> bo
         return True
     locations = baseline.suspects.locations
     undecidable_rules = {location.id for location in locations if _is_undecidable(baseline, location)}
+    # An obstacle that only follows from others goes away with them.
     root_obstacles = [obstacle for obstacle in obstacles if not obstacle.follows]
     return bool(root_obstacles) and all(obstacle.id in undecidable_rules for obstacle in root_obstacles)
 
@@ -96,4 +98,4 @@ def _is_undecidable(baseline: Baseline, location: LocationScores) -> bool:
     """Tell whether a location rule depends on the date, or on an attribute whose value the file lacks."""
     if location.constraint.find(".//date_expression") is not None:
         return True
-    return not baseline.has_status and any(map(baseline.is_undescribed, location.attributes))
+    return not baseline.has_status and any(map(baseline.unknown_agent_may_set, location.attributes))

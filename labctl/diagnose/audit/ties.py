@@ -14,7 +14,11 @@ from labctl.pacemaker.cib.constraints import LocationScores
 
 
 def equal_nodes(baseline: Baseline, service: AuditedService, side: ClusterSide, chosen: str) -> list[str]:
-    """Return the nodes on which a service that has moved to the chosen node may end just as well."""
+    """Return the nodes on which a service that has moved to the chosen node may end just as well.
+
+    Between equal nodes, Pacemaker takes the one with the fewest resources. Sticky resources stay where they
+    once started, so without a status that load is unknown.
+    """
     is_load_unknown = baseline.has_stickiness and not baseline.has_status
     if not is_load_unknown or baseline.has_placement_strategy or service.is_cloned:
         return []

@@ -50,6 +50,7 @@ def _entries_by_name(
         return entries
     # If neither names nor ids connect the two files, the order does.
     member_names = {node.name.lower() for node in members}
+    # An entry that has matched no node is listed under its first address.
     unmatched_entries = [address for address in entries if address.lower() not in member_names]
     unmatched_members = [node.name for node in members if node.name not in entries]
     if len(unmatched_entries) != len(unmatched_members):

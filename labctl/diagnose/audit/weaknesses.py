@@ -108,6 +108,7 @@ def _from_scenario(scenario: ScenarioVerdict, verdict: ServiceVerdict, *, is_aux
         finding_id = UNCERTAIN
     else:
         finding_id = EVEN_SPLIT if scenario.is_even_split else DOWN
+    # A service that only supports another one is meant to give way when a constraint says so.
     is_by_design = is_auxiliary and any(cause.code in CONSTRAINT_CAUSES for cause in verdict.causes)
     is_error = finding_id in (DOWN, AT_RISK) and not scenario.is_pair and not is_by_design
     return Weakness(

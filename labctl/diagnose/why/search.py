@@ -42,7 +42,7 @@ class ConfirmedCause:
     """A confirmed suspect. path: from the goal's resource to `resource`, to which it applies."""
 
     suspect: Suspect
-    remedy: Trial
+    obstacles: Trial  # the suspects, including this one, whose joint removal reaches the goal
     resource: str = ""
     path: tuple[DependencyStep, ...] = ()
 

@@ -32,7 +32,7 @@ class AgentPromotion:
     failed: the score of a primary whose monitor has failed; empty if it does not change.
     restarted: its score when it has started again; empty for that of a replica.
     survives_stop: a stop leaves the score as it is.  rejoins: a primary can start again without an operator.
-    elects: replicas without a usable score may still choose a primary among themselves.
+    elects_primary: replicas without a usable score may still choose a primary among themselves.
     """
 
     attribute: str
@@ -41,7 +41,7 @@ class AgentPromotion:
     failed: str = ""
     survives_stop: bool = False
     rejoins: bool = True
-    elects: bool = False
+    elects_primary: bool = False
     is_typical: bool = False
     restarted: str = ""
 
@@ -90,13 +90,13 @@ def typical_promotions(primitive: str) -> tuple[AgentPromotion, AgentPromotion]:
     """
     attribute, condition = f"master-{primitive}", Text("the agent lets the replica take over")
     return (
-        AgentPromotion(attribute, StateValues("5", "10"), condition, elects=True, is_typical=True),
+        AgentPromotion(attribute, StateValues("5", "10"), condition, elects_primary=True, is_typical=True),
         AgentPromotion(
             attribute,
             StateValues("1000", "1001"),
             condition,
             survives_stop=True,
-            elects=True,
+            elects_primary=True,
             is_typical=True,
         ),
     )

@@ -39,7 +39,7 @@ def _missing_clone_options(baseline: Baseline, name: str) -> Iterator[RuleBreach
         if _matches(cluster.meta(clone, option), value):
             continue
         breach = _missing_option(baseline, name, option, value)
-        if option not in behavior.clone_options:
+        if option not in behavior.clone_options:  # the agent is not known to need it, so it is no defect
             yield breach
         elif behavior.enforces_clone_options:
             yield cannot_work(baseline, name, breach)

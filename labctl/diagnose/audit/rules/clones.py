@@ -25,6 +25,7 @@ def _restarts_everywhere(run: AuditRun) -> Iterator[RuleBreach]:
         is_symmetrical = link.element is not None and is_true(link.element.get("symmetrical", "true"))
         if not has_several_instances or not is_symmetrical or link.to_promote:
             continue
+        # interleave helps only between two clones, so a single resource needs other advice.
         if not (cluster.is_clone(primary) or cluster.is_bundle(primary)):
             text = Text(
                 "Whenever {other} moves or restarts, the ordering restarts {subjects} on all nodes.",

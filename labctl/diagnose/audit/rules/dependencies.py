@@ -25,7 +25,7 @@ def _missing(run: AuditRun) -> Iterator[RuleBreach]:
         reported.add(baseline.cluster.top(breach.subject))
         yield breach
     for breach in _half_tied_services(baseline):
-        if baseline.cluster.top(breach.subject) not in reported:
+        if baseline.cluster.top(breach.subject) not in reported:  # a shared path is the better evidence
             yield breach
     yield from _lone_addresses(baseline)
 
@@ -44,7 +44,7 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
             if not missing[provider]:
                 continue
             is_only_provider = len(providers[prefix]) == 1
-            breach = _untied(
+            breach = _missing_constraint_breach(
                 baseline, user, provider, missing[provider], is_provider_certain=is_only_provider
             )
             if is_only_provider and (failure := _certain_failure(baseline, user, provider)):
@@ -54,7 +54,7 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
 
 
 def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | None:
-    """Say why a primitive lacks its provider even without a failure; None if it may find it."""
+    """Say why a primitive lacks the provider of its path even without a failure; None if it may find it."""
     values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
     if user in started_before(baseline, provider).steps:
         return Text("{subjects} cannot work without {other}, but starts before it.", **values)
@@ -113,11 +113,14 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
     for service, storage in mandatory_pairs:
         if cluster.is_clone(service) or not _is_local_storage(baseline, storage):
             continue
-        if users := _storage_users(baseline, service, storage):
-            user, provider = users[-1], cluster.members(storage)[0]
-            if missing := _missing_constraints(baseline, user, provider):
-                breach = _untied(baseline, user, provider, missing, is_provider_certain=False)
-                yield may_not_work(user, breach)
+        users = _storage_users(baseline, service, storage)
+        if not users:
+            continue
+        # In groups, this pair is the most likely to be tied: the last user, and the first storage resource.
+        user, provider = users[-1], cluster.members(storage)[0]
+        if missing := _missing_constraints(baseline, user, provider):
+            breach = _missing_constraint_breach(baseline, user, provider, missing, is_provider_certain=False)
+            yield may_not_work(user, breach)
 
 
 def _is_local_storage(baseline: Baseline, top: str) -> bool:
@@ -150,7 +153,9 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
     """Return the colocation and the ordering that a primitive lacks to find its provider when it starts."""
     cluster = baseline.cluster
     user_top, provider_top = cluster.top(user), cluster.top(provider)
-    if cluster.is_bundle(user_top) or (cluster.is_clone(user_top) and not cluster.is_clone(provider_top)):
+    # A bundle has its own paths, and a colocation with a single provider would confine a clone to one node.
+    would_confine_clone = cluster.is_clone(user_top) and not cluster.is_clone(provider_top)
+    if cluster.is_bundle(user_top) or would_confine_clone:
         return ()
     neighbors, earlier = colocated(baseline, user), started_before(baseline, user)
     if cluster.most_promoted(provider_top) and user_top != provider_top:
@@ -173,13 +178,14 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
     return tuple(missing)
 
 
-def _untied(
+def _missing_constraint_breach(
     baseline: Baseline, user: str, provider: str, missing: tuple[CibChange, ...], *, is_provider_certain: bool
 ) -> RuleBreach:
     """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
     cluster = baseline.cluster
     values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
-    if isinstance(missing[0], AddColocation):
+    lacks_colocation = isinstance(missing[0], AddColocation)  # it is listed before the ordering
+    if lacks_colocation:
         text = Text("{subjects} cannot work without {other}, but may be placed on another node.", **values)
     else:
         text = Text(
@@ -217,6 +223,7 @@ def _lone_addresses(baseline: Baseline) -> Iterator[RuleBreach]:
     if not without_address:
         return
     for service in baseline.services:
+        # The neighbors include the service's own parts, so it consists of addresses as well.
         is_lone_address = not service.is_cloned and neighbors[service] <= addresses
         # constraint.role reports the address of a primary.
         if is_lone_address and not started_before(baseline, service.id).promoted:

@@ -46,6 +46,7 @@ def _unwatched_roles(baseline: Baseline) -> dict[str, set[MonitoredRole]]:
         if not behavior or not behavior.needs_monitor or not resource.managed or resource.fences:
             continue
         for node in set(resource.nodes) & set(baseline.side.nodes(name)):
+            # The history names an instance with its number only if the clone is unique.
             if baseline.cib.monitor_interval(node, resource.id) or baseline.cib.monitor_interval(node, name):
                 continue
             is_promoted = node in baseline.side.nodes(name, promoted=True)
@@ -59,8 +60,10 @@ def _new_monitors(baseline: Baseline, name: str, roles: set[MonitoredRole]) -> t
     for element in baseline.cluster.configuration.definitions(baseline.cluster.elements[name]):
         present += element.iterfind("operations/op[@name='monitor']")
     used_intervals = {seconds(op.get("interval")) for op in present}
-    if 0 in used_intervals or any(not is_true(op.get("enabled", "true")) for op in present):
+    is_turned_off = 0 in used_intervals or any(not is_true(op.get("enabled", "true")) for op in present)
+    if is_turned_off:
         return ()
+    # No monitor has the interval 0 here, so that yields the default timeout.
     configured_timeouts = [
         baseline.side.timeout(name, "monitor", int(1000 * interval)) for interval in (0, *used_intervals)
     ]

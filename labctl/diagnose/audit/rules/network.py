@@ -45,7 +45,9 @@ def _without_watcher(baseline: Baseline, service: AuditedService) -> Iterator[Ru
     sharing = {_sharing_with_corosync(baseline, address) for address in _addresses(baseline, service)}
     if sharing == {"shared"}:  # a split has its own scenario
         return
-    if sharing == {"unknown"} and baseline.quorum.conf.nodelist:
+    # With a second link it would be "separate"; without a nodelist, the links are not known.
+    may_share_only_link = sharing == {"unknown"} and baseline.quorum.conf.nodelist
+    if may_share_only_link:
         text = Text(
             "Corosync has one link, and nothing watches the network of {subjects}. A network fault either"
             " splits the cluster or goes unnoticed.",
@@ -76,6 +78,7 @@ def _sharing_with_corosync(baseline: Baseline, address: str) -> NetworkSharing:
         return "unknown"
     if any(node_address in network for node_address in node_addresses):
         return "shared"
+    # A guessed netmask, or one for a single host, does not prove that the nodes are on another network.
     has_real_netmask = "cidr_netmask" in options and network.num_addresses > 1
     return "separate" if node_addresses and has_real_netmask else "unknown"
 

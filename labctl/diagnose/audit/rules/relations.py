@@ -65,6 +65,7 @@ def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Nei
                 continue
             members = set(cluster.members(step.target))
             neighbors.running.update(members)
+            # The role of the step's target: forward, that is the link's primary; backward, its dependent.
             is_promoted = step.link.promoted if step.forward else step.link.to_promote
             if is_promoted:
                 neighbors.promoted.update(members)
@@ -79,10 +80,9 @@ def has_order(baseline: Baseline, first: str, then: str, action: str) -> bool:
     """Tell whether an ordering of any kind has this action of `then` wait for the start of `first`."""
     cluster = baseline.cluster
     for order in cluster.configuration.constraints("rsc_order"):
-        connects_them = order.get("first") in cluster.names(first) and order.get("then") in cluster.names(
-            then
-        )
+        names_first = order.get("first") in cluster.names(first)
+        names_then = order.get("then") in cluster.names(then)
         actions = (order.get("first-action", "start"), order.get("then-action", "start"))
-        if connects_them and actions == ("start", action):
+        if names_first and names_then and actions == ("start", action):
             return True
     return False

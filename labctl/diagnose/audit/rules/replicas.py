@@ -27,7 +27,10 @@ def _unprotected(run: AuditRun) -> Iterator[RuleBreach]:
 
 
 def _missing_protections(baseline: Baseline, replica: str, servers: Sequence[str]) -> Iterator[RuleBreach]:
-    """Report that a replica is not kept apart from its server, or may stop before that has started."""
+    """Report that a replica is not kept apart from its server, or may stop before that has started.
+
+    servers: the primitives that hold the data of which the replica keeps a copy.
+    """
     cluster = baseline.cluster
     avoided_tops = {cluster.top(step.target) for step in baseline.steps_from(replica) if step.link.score < 0}
     avoided_servers = [name for name in servers if cluster.top(name) in avoided_tops]

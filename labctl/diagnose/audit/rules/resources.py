@@ -27,6 +27,7 @@ def _failback(run: AuditRun) -> Iterator[RuleBreach]:
             continue
         best, second_best = sorted(allowed_scores, reverse=True)[:2]
         linked = baseline.linked([service.id])
+        # The linked resources move together, so their stickiness adds up.
         stickiness = sum(cluster.number(name, "resource-stickiness", default=0) for name in linked)
         if best - second_best > stickiness:
             text = Text(
@@ -56,7 +57,7 @@ def _is_permanent(baseline: Baseline, location: LocationScores) -> bool:
     if not location.is_certain or location.id.startswith(BY_COMMAND):
         return False
     for attribute in location.attributes:
-        if attribute in baseline.agents.setters or baseline.is_undescribed(attribute):
+        if attribute in baseline.agents.setters or baseline.unknown_agent_may_set(attribute):
             return False
     return True
 

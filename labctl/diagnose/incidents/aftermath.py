@@ -41,8 +41,8 @@ class Aftermath:
         """Whether an operation has succeeded, or the DC has completed a transition, after this time."""
         return self._last_work > at + LATE_SECONDS
 
-    def has_gone_on(self, at: float) -> bool:
-        """Whether the cluster was still working when the effects of a fault at this time would have shown."""
+    def has_outlasted_fault(self, at: float) -> bool:
+        """Whether the cluster still worked two minutes later, by when a fault's effects would have shown."""
         return self._last_work > at + LOOKBACK_SECONDS
 
     def has_run_after(self, resource: str, at: float) -> bool:
@@ -70,14 +70,14 @@ class Aftermath:
 
     def is_settled(self, host: str, at: float) -> bool:
         """Whether a host's warning has had no lasting effect: the cluster has gone on, or has started up."""
-        return self.has_gone_on(at) or self.has_started_up(host, at)
+        return self.has_outlasted_fault(at) or self.has_started_up(host, at)
 
     def incidents_near(self, at: float) -> list[IncidentDraft]:
         """List the incidents that last until this time, or begin or end within two minutes of it."""
         near = []
         for position in reversed(range(bisect_right(self._starts, at))):
             if self._latest_ends[position] < at:
-                break
+                break  # this incident and all earlier ones have ended before
             if self._drafts[position].last + LOOKBACK_SECONDS >= at:
                 near.append(self._drafts[position])
         return near[::-1]

@@ -28,20 +28,21 @@ PLAIN_CODES: dict[type[events.LoggedEvent], str] = {
 # a failed operation.
 VANISHED = "peer is no longer part of the cluster"
 FAILED_THERE = re.compile(r"(?P<resource>[^\s:]+)(?::\d+)? failed there")
+MIN_FENCING_SECONDS = 1.5  # from a loss to the result of a fencing that reacts to it
 
 
 @dataclass(frozen=True)
 class CauseReader:
     """Reads an incident's first cause from the logs.
 
-    reasons: those of the first cause.  warned: the nodes that have logged any warning before it.
+    reasons: those of the first cause.  nodes_with_warnings: those that have logged any warning before it.
     """
 
     draft: IncidentDraft
     index: RecordIndex
     devices: Collection[str]
     reasons: Sequence[StepReason]
-    warned: frozenset[str]
+    nodes_with_warnings: frozenset[str]
 
     def cause(self) -> LoggedCause:
         """Name the cause, by the kind of the incident's first step."""
@@ -128,7 +129,8 @@ class CauseReader:
 
     def _of_loss(self, loss: NodeLoss) -> LoggedCause:
         """Describe the loss of nodes, by its kind."""
-        lost_nodes, node = names(loss.nodes), _single(loss.affected)
+        lost_nodes = names(loss.nodes)
+        node = _single(loss.affected)  # empty if several nodes are affected
         lost_contact = Text("{node} lost contact with {nodes}", node=names(loss.observers), nodes=lost_nodes)
         if loss.pause:
             question = Text(
@@ -144,19 +146,22 @@ class CauseReader:
                 "The logs of {nodes} would tell whether they failed or the network did.", nodes=lost_nodes
             )
             return LoggedCause("isolated", lost_contact, node, unknown=[question])
-        if node:
+        if node:  # a node also leaves when its corosync is stopped in order
             stops = self.index.between(loss.at - 30, loss.at + 2, events.CorosyncStopped, node)
             if stops:
                 return LoggedCause("shutdown", clause(stops[0]), node, proof=stops[:1])
-        if cause := self._of_undecided_fencing(loss):
+        if cause := self._of_fencing_without_request(loss):
             return cause
         if loss.kind == "node-left":
             return self._of_leave(loss)
-        questions = [self._about_silence(loss, name) for name in loss.nodes]
+        questions = [self._question_about_silence(loss, name) for name in loss.nodes]
         return LoggedCause("node-lost", lost_contact, node, unknown=self._unless_explained(*questions))
 
     def _of_leave(self, loss: NodeLoss) -> LoggedCause:
-        """Describe a loss without any report of a timeout. The scheduler may still tell that it was one."""
+        """Describe a node's leaving for which no log reports a token timeout.
+
+        It still counts as lost if the scheduler's reason to fence it says that it left without a shutdown.
+        """
         lost_nodes, node = names(loss.nodes), _single(loss.affected)
         text = Text("{node} left the cluster", node=lost_nodes)
         question = Text("The logs of corosync on {nodes} would tell why.", nodes=lost_nodes)
@@ -168,8 +173,11 @@ class CauseReader:
                 return LoggedCause(code, with_decision, node, unknown=[question], proof=[step.record])
         return LoggedCause("node-left", text, node, unknown=[question])
 
-    def _of_undecided_fencing(self, loss: NodeLoss) -> LoggedCause | None:
-        """Describe a fencing that may itself have caused the loss, if no log has its decision."""
+    def _of_fencing_without_request(self, loss: NodeLoss) -> LoggedCause | None:
+        """Describe a fencing of the lost node as the cause of its loss; None if it was a reaction to that.
+
+        This applies only if no log has an earlier decision or request, which would show what came first.
+        """
         fencings = [record for record in self.draft.fencings if loss.nodes == [record.event.target]]
         if not fencings:
             return None
@@ -180,18 +188,21 @@ class CauseReader:
         ]
         if any(request.at <= fencing.at for request in requests):
             return None
-        if fencing.at - loss.at < 1.5:  # too soon to be a reaction to the loss
+        # The difference is negative if the result was logged before the loss.
+        is_too_early_for_reaction = fencing.at - loss.at < MIN_FENCING_SECONDS
+        if is_too_early_for_reaction:  # the fencing came first, so its client is the cause
             cause = _of_fencing(fencing)
         elif events.outside_program(fencing.event.client):
+            # A program outside Pacemaker may have caused the loss or reacted to it, so it is not blamed.
             cause = _of_unexplained_fencing(fencing)
         else:
-            return None
+            return None  # Pacemaker's own fencing after a loss is the usual reaction
         cause.unknown.append(
             Text("The logs do not show whether {node} failed before that.", node=names(loss.nodes))
         )
         return cause
 
-    def _about_silence(self, loss: NodeLoss, node: str) -> str:
+    def _question_about_silence(self, loss: NodeLoss, node: str) -> str:
         """Say what would tell why a node went silent, given what its own log has."""
         name = node_name(node)
         if not self.index.has_any_log(node, loss.at):
@@ -203,13 +214,13 @@ class CauseReader:
         fencing_times = [
             record.at for record in self.draft.of(events.FencingEvent) if record.event.target == node
         ]
-        unfenced_until = min(fencing_times, default=self.draft.last)
-        if self.index.between(loss.since, unfenced_until, events.KernelBooted, node):
+        fencing_began = min(fencing_times, default=self.draft.last)
+        if self.index.between(loss.since, fencing_began, events.KernelBooted, node):
             return Text(
                 "{node} rebooted without being fenced. Its console, crash dump or BMC would tell why.",
                 node=name,
             )
-        if node in self.warned:
+        if node in self.nodes_with_warnings:
             return Text(
                 "The last warnings of {node} may tell why; otherwise its console, crash dump or BMC.",
                 node=name,
@@ -222,9 +233,12 @@ class CauseReader:
         )
 
     def _of_split(self, loss: NodeLoss) -> LoggedCause:
-        """Describe a split from the side of its first observer. Its node is the loser, if any."""
+        """Describe a network split, as seen from the node that has reported it first.
+
+        The cause names a node if only one has lost: by losing quorum, or else by being fenced first.
+        """
         observer = self.draft.origin.record.host
-        far_side = [node for node in loss.nodes if loss.saw(observer, node)]
+        far_side = [node for node in loss.nodes if loss.has_reported_loss(observer, node)]
         near_side = sorted({*loss.nodes, *loss.observers}.difference(far_side))
         text = Text(
             "the network between {side} and {others} failed while both sides were running",

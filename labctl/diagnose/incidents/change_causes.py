@@ -28,7 +28,7 @@ def cause_of_change(
         return LoggedCause("unfencing", text)
     for record, _, is_proven in reasons:
         symptom = record.event
-        # The scheduler repeats an old ban, which cannot be that of a node on which the resource runs.
+        # The scheduler repeats old bans in every run; only a proven one concerns this plan's resources.
         if is_proven and symptom.code in CHANGE_CODES:
             return LoggedCause(CHANGE_CODES[symptom.code], clause(record), symptom.node, symptom.resource)
     origin = draft.origin
@@ -78,7 +78,10 @@ def _of_recovery(action: LogRecord) -> LoggedCause:
 
 
 def _of_stated_reason(action: LogRecord, index: RecordIndex, *, has_other_reasons: bool) -> LoggedCause:
-    """Describe a stop or move by its "due to", and by the scheduler's remark on the resource in that run."""
+    """Describe a stop or move by its "due to", and by the scheduler's remark on the resource in that run.
+
+    has_other_reasons: symptoms may explain it, so the message does not call the cause unknown.
+    """
     resource, node = resource_of(action), node_of(action)
     due_to = action.event.reason if isinstance(action.event, events.ActionPlanned) else ""
     remarks = scheduler_remarks(index, resource, action.at - 2, action.at + 2)[:1]

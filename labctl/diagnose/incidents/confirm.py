@@ -44,13 +44,14 @@ def confirm(draft: IncidentDraft, open_plan: OpenPlan) -> SchedulerVerdict:
     Raises LabError if the scheduler cannot be run.
     """
     verdict, origin = SchedulerVerdict(), draft.origin
+    # One second of tolerance, for logs with whole seconds.
     later_plans = [plan for plan in draft.plans if plan.at >= origin.at - 1]
     if _begins_with_planned_change(draft):
         _explain_change(verdict, draft.plans[0], open_plan, is_cause=draft.is_intended)
-    if not isinstance(origin.event, CHANGES):
+    if not isinstance(origin.event, CHANGES):  # a fault or a shutdown: test the reactions without it
         for plan in _reactions(draft, later_plans)[:MOST_INPUTS]:
             if not verdict.is_confirmed and (saved := open_plan(plan)):
-                _test_cause(verdict, draft, plan, saved)
+                _confirm_fault(verdict, draft, plan, saved)
     if later_plans and not draft.is_intended:
         last_plan = later_plans[-1]
         held_back = _still_down_after(draft, last_plan)
@@ -97,7 +98,7 @@ def _number(plan: LoggedPlan) -> str:
     return str(plan.saved.event.number) if plan.saved else ""
 
 
-def _test_cause(
+def _confirm_fault(
     verdict: SchedulerVerdict, draft: IncidentDraft, plan: LoggedPlan, saved: SavedCluster
 ) -> None:
     """Confirm the logged fault in the verdict, if the scheduler would disrupt less without it."""
@@ -109,11 +110,15 @@ def _test_cause(
         suspects, contrast = _suspects_of_absence(saved, nodes)
     if not suspects:
         return
-    remaining = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
+    changes_without_fault = {(change.subject, change.action) for change in inquiry.changes_without(suspects)}
     disruptions = [
         (change.subject, change.action) for change in inquiry.changes if change.action in DISRUPTIVE
     ]
-    caused = [f"{action} {subject}" for subject, action in disruptions if (subject, action) not in remaining]
+    caused = [
+        f"{action} {subject}"
+        for subject, action in disruptions
+        if (subject, action) not in changes_without_fault
+    ]
     if caused:
         verdict.is_confirmed = True
         verdict.findings.append(
@@ -175,7 +180,7 @@ def _explain_change(
     if saved is None or cause is None:
         return
     if not is_cause:
-        verdict.remedies.clear()
+        verdict.remedies.clear()  # undoing the change would not repair the failure
         verdict.findings.append(
             Text("The operation was part of a planned change: {cause}.", cause=cause.message)
         )
@@ -205,11 +210,14 @@ def _last_change(saved: SavedCluster) -> str:
 
 
 def _cause_of_plan(plan: LoggedPlan, saved: SavedCluster, verdict: SchedulerVerdict) -> IncidentCause | None:
-    """Combine the causes of a plan's first stops and moves: one change can have several parts."""
+    """Combine the causes of a plan's first stops and moves: one change can have several parts.
+
+    The commands that would undo them are added to the verdict.
+    """
     resources = saved.inquiry.cluster.view.resources
     devices = {primitive_of(resource.id) for resource in resources if resource.fences}
     actions = [action for action in plan.disruptions if action.resource not in devices]
-    actions.sort(key=lambda action: action.is_dependent)
+    actions.sort(key=lambda action: action.is_dependent)  # those that follow another resource come last
     by_message: dict[str, IncidentCause] = {}
     for action in actions[:MOST_RESOURCES]:
         if by_message and action.is_dependent:
@@ -229,8 +237,9 @@ def _cause_of_action(
     resource, cluster = action.resource, saved.inquiry.cluster
     reasons = [change.reason for change in saved.inquiry.changes if change.subject == resource]
     if not reasons:
-        return None  # this Pacemaker decides differently
-    if cluster.top(resource) not in {*cluster.elements, *cluster.guests}:
+        return None  # the scheduler that runs here does not reproduce the logged action
+    is_configured = cluster.top(resource) in {*cluster.elements, *cluster.guests}
+    if not is_configured:
         text = Text("{resource} was removed from the configuration", resource=resource)
         return IncidentCause(code="removed", message=text, resource=resource, node="")
     if any("definition change" in reason for reason in reasons):

@@ -38,7 +38,10 @@ class _Occurrence(NamedTuple):
 
 
 def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedStep]:
-    """List an incident's consequences, without its cause, and with copies and repeats combined."""
+    """List an incident's consequences, without its cause.
+
+    Steps that report the same are combined into the first of them, their original.
+    """
     originals = _originals(draft, devices)
     listed: dict[IncidentStep, ListedStep] = {}
     for step, original in originals.items():
@@ -56,7 +59,9 @@ def listed_steps(draft: IncidentDraft, devices: Collection[str]) -> list[ListedS
     positions = {entry.step: position for position, entry in enumerate(entries)}
     for entry in entries:
         if link := entry.step.link:
-            entry.caused_by = positions.get(originals.get(link.cause, origin))
+            # A cause that is only evidence has no original; the incident's first cause stands in for it.
+            listed_cause = originals.get(link.cause, origin)
+            entry.caused_by = positions.get(listed_cause)
     return entries
 
 

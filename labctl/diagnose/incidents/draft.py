@@ -57,12 +57,12 @@ class IncidentStep:
         return self.record.event
 
 
-def by(basis: LinkBasis, cause: IncidentStep | None) -> CauseLink | None:
+def link_by(basis: LinkBasis, cause: IncidentStep | None) -> CauseLink | None:
     """Link to a cause on this basis; None if there is no such cause."""
     return CauseLink(cause, basis) if cause else None
 
 
-def by_time(cause: IncidentStep | None, at: float, seconds: float) -> CauseLink | None:
+def link_by_time(cause: IncidentStep | None, at: float, seconds: float) -> CauseLink | None:
     """Link to a cause only because it was at most `seconds` before `at`.
 
     This is the last resort, for steps that the logs do not connect.
@@ -109,7 +109,7 @@ class IncidentDraft:
         return [record for record in self.of(events.FenceResult) if not record.event.error]
 
     @property
-    def unfenced(self) -> list[str]:
+    def failed_fence_targets(self) -> list[str]:
         """The nodes whose fencing has failed at least once."""
         nodes = [record.event.target for record in self.of(events.FenceResult) if record.event.error]
         if not self.of(events.UnfencingFailed):  # the controller gives up an unfencing in the same words

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 from bisect import bisect, insort
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import get_args
 
@@ -44,21 +45,26 @@ def find_failures(index: RecordIndex) -> list[FailureRecord]:
         key = operation_key(record)
         delay = _report_delay(index, record)
         if delay is None:
-            continue
-        if record.event.operation == UNNAMED_OPERATION and any(
-            known[:2] == key[:2] for known in report_times
-        ):
+            continue  # it only repeats an old failure
+        if record.event.operation == UNNAMED_OPERATION and _has_same_resource_and_node(key, report_times):
             continue  # another report names the operation that has failed there
         times = report_times.setdefault(key, [])
+        # It is a copy if another report of the operation lies in the period in which it can have failed.
         is_copy = bisect(times, record.at - delay) < bisect(times, record.at + SAME_FAILURE_SECONDS)
         insort(times, record.at)
         if is_copy and record.event.source != "node":
-            continue
-        failure = _completed(index, record)
+            continue  # the node itself reports each failure once, so its repeats are new failures
+        failure = _with_details(index, record)
         if not is_copy:
             failure.position = _position_before_reaction(index, record)
         failures.append(failure)
     return sorted(failures, key=ORDER)
+
+
+def _has_same_resource_and_node(key: tuple[str, str, str], others: Iterable[tuple[str, str, str]]) -> bool:
+    """Whether any of the other operation keys differs from this one at most in its action."""
+    resource, node, _ = key
+    return any((resource, node) == (other_resource, other_node) for other_resource, other_node, _ in others)
 
 
 def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int:
@@ -71,7 +77,10 @@ def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int
 
 
 def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
-    """Estimate how long before this report the failure can have happened; None if it is an old one."""
+    """Estimate how many seconds before this report its failure can have happened.
+
+    None: the report only repeats an old failure.  Infinity: any earlier report can be of the same failure.
+    """
     event, at = record.event, record.at
     if event.epoch is not None:  # a node that joins learns the old failures, too
         return SAME_FAILURE_SECONDS if _is_logged_at(record, event.epoch) else None
@@ -81,6 +90,7 @@ def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
     # The scheduler repeats a failure in every run, until it is cleared.
     if _is_acted_on(record, _decisions(index, at, at + 2)):
         return RECOVERY_SECONDS
+    # It did not act, so the failure is new only if its stated time of day is about that of the report.
     if clock := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
         hours, minutes, seconds = map(int, clock.groups())
         wall_clock = at + record.skew + (record.zone or 0)
@@ -121,7 +131,7 @@ def _is_acted_on(failure: FailureRecord, decisions: list[LogRecord]) -> bool:
     return False
 
 
-def _completed(index: RecordIndex, report: FailureRecord) -> FailureRecord:
+def _with_details(index: RecordIndex, report: FailureRecord) -> FailureRecord:
     """Copy a failure's record, and add the details that only the scheduler's report or a status has."""
     event = replace(report.event, resource=resource_of(report))
     if event.exit_reason:
@@ -131,7 +141,7 @@ def _completed(index: RecordIndex, report: FailureRecord) -> FailureRecord:
         if other.event.source not in ("scheduler", "status") or operation_key(other) != operation_key(report):
             continue
         if other.event.source == "scheduler" and other.at < report.at:
-            continue
+            continue  # that is about an earlier failure
         result = event.result if event.source == "node" else other.event.result
         completed = with_event(report, replace(event, result=result, exit_reason=other.event.exit_reason))
         if completed.event != event:

@@ -73,13 +73,15 @@ class IncidentFormatter:
         findings = [*verdict.findings, *map(_stayed_down, obstacles)]
         proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
+        # A symptom or an earlier failure shows that nobody has asked for the change.
+        is_intended = draft.is_intended and not reasons and cause.code != "failed"
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=stamp(draft.origin.since, zone),
             nodes=_affected_nodes(draft, cause.node, consequences),
             resources=_affected_resources(draft, cause.resource, consequences),
             summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),
-            intended=draft.is_intended and not reasons and cause.code != "failed",
+            intended=is_intended,
             cause=IncidentCause(
                 code=cause.code, message=self.mask(message), resource=cause.resource, node=cause.node
             ),

@@ -106,14 +106,14 @@ class RecordIndex:
         """Whether a log of the node reaches back to this time, even if it is only e.g. the kernel's."""
         return node in self.logs.spans and self.logs.spans[node][0] <= at
 
-    def has_log(self, node: str, at: float) -> bool:
+    def has_cluster_log(self, node: str, at: float) -> bool:
         """Whether a log of the node has messages of the cluster, and reaches back to this time."""
         return node in self._cluster_writers and self.has_any_log(node, at)
 
     def covers(self, node: str, at: float) -> bool:
         """Whether the node's log of the cluster reaches back to this time, and has not ended before it."""
-        return self.has_log(node, at) and at <= self.logs.spans[node][1]
+        return self.has_cluster_log(node, at) and at <= self.logs.spans[node][1]
 
     def without_log(self, at: float) -> list[str]:
         """List the members that have no log of this time."""
-        return [node for node in self.nodes if not self.has_log(node, at)]
+        return [node for node in self.nodes if not self.has_cluster_log(node, at)]

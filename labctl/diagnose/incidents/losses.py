@@ -60,7 +60,7 @@ class NodeLoss:
         """Whether the affected nodes keep running."""
         return self.kind in ("split", "isolated")
 
-    def saw(self, observer: str, node: str) -> bool:
+    def has_reported_loss(self, observer: str, node: str) -> bool:
         """Whether `observer` has reported the loss of `node`."""
         return any((record.host, record.event.node) == (observer, node) for record in self.sightings)
 
@@ -71,7 +71,7 @@ def find_losses(index: RecordIndex, changes: list[LogRecord]) -> list[NodeLoss]:
     losses: list[NodeLoss] = []
     for batch in _batches(sightings):
         for loss in reversed(losses[-MOST_RECENT:]):
-            if _belongs(index, loss, batch):
+            if _is_same_loss(index, loss, batch):
                 loss.sightings += batch
                 break
         else:
@@ -87,7 +87,7 @@ def _batches(sightings: LossReports) -> list[LossReports]:
     latest: dict[str, LossReports] = {}
     for record in sightings:
         if record.event.node == record.host:
-            continue
+            continue  # a node's report of its own leaving observes no other node
         batch = latest.get(record.host)
         if batch is None or record.at - batch[0].at > SAME_RING_SECONDS:
             batch = latest[record.host] = []
@@ -97,21 +97,21 @@ def _batches(sightings: LossReports) -> list[LossReports]:
     return batches
 
 
-def _belongs(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> bool:
-    """Whether a later batch of reports describes the same loss.
+def _is_same_loss(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> bool:
+    """Whether one observer's later reports of lost nodes (`batch`) describe this same loss.
 
-    It may name the same nodes, or be the view of the other side, which can come much later.
+    They may name the same nodes, or be the view of the other side, which can come much later.
     """
     observer, at, ring = batch[0].host, batch[0].at, batch[0].event.ring
     if at - loss.at > LONGEST_PAUSE_SECONDS:
         return False
     if index.between(loss.at, at, events.CorosyncStarted, observer):
-        return False
+        return False  # the observer has restarted since
     if ring and ring == loss.sightings[0].event.ring:
         return True
     rings_between = index.between(loss.at + 1, at - SAME_RING_SECONDS, events.RingFormed, observer)
     if any(record.event.joined for record in rings_between):
-        return False
+        return False  # a node has joined since, so this is a later change of membership
 
     lost = {record.event.node for record in batch}
     rejoined = {record.event.node for record in index.between(loss.at, at - 1, PeerJoined, observer)}
@@ -119,8 +119,9 @@ def _belongs(index: RecordIndex, loss: NodeLoss, batch: LossReports) -> bool:
     if names_same_node and at - loss.at <= QUORUM_SECONDS:
         return rejoined.isdisjoint(lost)
 
+    # Otherwise it must be the first report of a lost node, which has lost its observers in turn.
     is_other_side = observer in loss.nodes and observer not in loss.observers
-    is_mutual = any(loss.saw(node, observer) or node.startswith(UNNAMED) for node in lost)
+    is_mutual = any(loss.has_reported_loss(node, observer) or node.startswith(UNNAMED) for node in lost)
     return is_other_side and is_mutual and rejoined.isdisjoint(loss.observers)
 
 
@@ -146,9 +147,10 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
     loss.proof = [*tokens[:1], *unannounced[:1]]
     loss.affected = nodes
 
-    pause = _longest_pause(index, loss) if loss.proof else None
+    has_timed_out = bool(loss.proof)
+    pause = _longest_pause(index, loss) if has_timed_out else None
     # A lost node that has missed the token itself was still running.
-    with_log = [node for node in nodes if index.has_log(node, at)]
+    with_log = [node for node in nodes if index.has_cluster_log(node, at)]
     signs_of_life = _first_lost_tokens(index, with_log, at + SAME_RING_SECONDS)
     were_all_running = bool(with_log) and len(signs_of_life) == len(with_log)
     is_mutual = not set(nodes).isdisjoint(observers)
@@ -163,9 +165,10 @@ def _classify(index: RecordIndex, loss: NodeLoss) -> None:
         loss.kind = "split"
         loss.proof = list(dict.fromkeys([*loss.proof, *signs_of_life]))
         loss.affected = _losing_side(nodes, observers, inquorate)
-    elif not loss.proof:
+    elif not has_timed_out:
         loss.kind = "node-left"
     elif not with_log and len(nodes) > 1 and inquorate.issuperset(observers):
+        # Only the side without quorum has logs, and it has lost several nodes at once: it was cut off.
         loss.kind = "isolated"
         loss.affected = observers
 

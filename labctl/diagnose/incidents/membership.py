@@ -28,8 +28,8 @@ def membership_changes(index: RecordIndex, configured: Mapping[int, str]) -> lis
     configured: the names of node ids in the CIB or corosync.conf.
     """
     names = _names_from_pacemaker(index) | dict(configured)
-    _add_writers(index, names)
-    _add_fence_targets(index, names)
+    _name_ids_by_log_hosts(index, names)
+    _name_ids_by_fence_targets(index, names)
     records: list[LogRecord] = []
     for ring in index.all(RingFormed):
         lost = _node_names(index, ring, ring.event.left, PeerLost, names)
@@ -84,7 +84,7 @@ def _names_from_pacemaker(index: RecordIndex) -> dict[int, str]:
     return names
 
 
-def _add_fence_targets(index: RecordIndex, names: dict[int, str]) -> None:
+def _name_ids_by_fence_targets(index: RecordIndex, names: dict[int, str]) -> None:
     """Name a lost id after the only unknown node that was to be fenced at that time.
 
     An excerpt may lack the controller's report of a loss, but have a part of the fencing.
@@ -102,8 +102,8 @@ def _add_fence_targets(index: RecordIndex, names: dict[int, str]) -> None:
             names[unnamed_ids.pop()] = unknown_targets.pop()
 
 
-def _add_writers(index: RecordIndex, names: dict[int, str]) -> None:
-    """Name an id after the host that has written a log, if no other id can be that host's."""
+def _name_ids_by_log_hosts(index: RecordIndex, names: dict[int, str]) -> None:
+    """Add to `names` the node id of each host that has written a log, if only one id can be that host's."""
     possible_ids = _possible_ids(index)
     for _ in possible_ids:  # each result may settle another host in the next round
         for host, ids in possible_ids.items():

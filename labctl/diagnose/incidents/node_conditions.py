@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from labctl.diagnose.incidents.draft import CauseLink, IncidentStep, by, by_time
+from labctl.diagnose.incidents.draft import CauseLink, IncidentStep, link_by, link_by_time
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import LogRecord
@@ -30,7 +30,7 @@ class NodeConditions:
 
     loss, shutdown: until it rejoins; the loss is then `former_loss` until the DC is idle.
     crash: until it restarts or rejoins.  failure: its latest failed operation, until the DC is idle.
-    requests: its unfinished fencings by client, or CLUSTER.  result: that of its last fencing.
+    fence_requests: its unfinished fencings by client, or CLUSTER.  fence_result: that of its last fencing.
     fenced: until it rejoins.  unfencing: its last failed one.  start: its last one.
     is_running: its cluster software has not stopped in order.
     """
@@ -40,46 +40,47 @@ class NodeConditions:
     shutdown: IncidentStep | None = None
     crash: IncidentStep | None = None
     failure: IncidentStep | None = None
-    requests: dict[str, IncidentStep] = field(default_factory=dict)
-    result: IncidentStep | None = None
+    fence_requests: dict[str, IncidentStep] = field(default_factory=dict)
+    fence_result: IncidentStep | None = None
     fenced: IncidentStep | None = None
     unfencing: IncidentStep | None = None
     start: LogRecord | None = None
     is_running: bool = False
 
-    def absence(self, at: float) -> CauseLink | None:
+    def link_to_absence(self, at: float) -> CauseLink | None:
         """Link to why the node is out of the cluster, or about to be: a fencing, a loss or a shutdown."""
-        if link := self.fencing(at):
+        if link := self.link_to_fencing(at):
             return link
         if self.loss:
+            # A loss does not expire while resources wait for the node's fencing.
             still_blocks_recovery = self.loss.incident.is_unrecovered and not self.fenced
             if still_blocks_recovery or if_recent(self.loss, at):
                 return CauseLink(self.loss, "membership")
-        return self.leaving(at)
+        return self.link_to_shutdown(at)
 
-    def fencing(self, at: float) -> CauseLink | None:
+    def link_to_fencing(self, at: float) -> CauseLink | None:
         """Link to the node's unfinished fencing, or else to the one from which it has not returned."""
-        return self.requested(at) or by("fencing", if_recent(self.fenced, at))
+        return self.link_to_fence_request(at) or link_by("fencing", if_recent(self.fenced, at))
 
-    def requested(self, at: float) -> CauseLink | None:
+    def link_to_fence_request(self, at: float) -> CauseLink | None:
         """Link to the first request to fence the node that may still be in progress."""
-        for client, step in self.requests.items():
+        for client, step in self.fence_requests.items():
             limit = STALE_SECONDS if client == CLUSTER else REQUEST_SECONDS
             if if_recent(step, at, limit):
                 return CauseLink(step, "fencing")
         return None
 
-    def leaving(self, at: float) -> CauseLink | None:
+    def link_to_shutdown(self, at: float) -> CauseLink | None:
         """Link to the node's shutdown, if that may still be in progress."""
-        return by("membership", if_recent(self.shutdown, at, SHUTDOWN_SECONDS))
+        return link_by("membership", if_recent(self.shutdown, at, SHUTDOWN_SECONDS))
 
-    def crashed(self, at: float) -> CauseLink | None:
+    def link_to_crash(self, at: float) -> CauseLink | None:
         """Link to a recent crash on the node. That of a daemon that is respawned counts only briefly."""
         if self.crash and is_respawned(self.crash.event):
-            return by_time(self.crash, at, CRASH_SECONDS)
-        return by("membership", if_recent(self.crash, at, NOTICE_SECONDS))
+            return link_by_time(self.crash, at, CRASH_SECONDS)
+        return link_by("membership", if_recent(self.crash, at, NOTICE_SECONDS))
 
-    def failed_stop(self, at: float) -> CauseLink | None:
+    def link_to_failed_stop(self, at: float) -> CauseLink | None:
         """Link to a recent failed stop on the node, for which Pacemaker fences it by default.
 
         This stands in for a fence decision that no log has.
@@ -88,16 +89,16 @@ class NodeConditions:
             return None
         event = self.failure.event
         if isinstance(event, events.OperationFailed) and event.operation == "stop":
-            return by_time(self.failure, at, NOTICE_SECONDS)
+            return link_by_time(self.failure, at, NOTICE_SECONDS)
         return None
 
-    def own_fault(self, at: float) -> CauseLink | None:
+    def link_to_local_fault(self, at: float) -> CauseLink | None:
         """Link to a recent fault on the node that can take it down: a crash or a failed stop."""
-        return self.crashed(at) or self.failed_stop(at)
+        return self.link_to_crash(at) or self.link_to_failed_stop(at)
 
-    def just_returned(self, at: float) -> CauseLink | None:
+    def link_to_former_loss(self, at: float) -> CauseLink | None:
         """Link to a loss from which the node has only just returned; the DC may still react to it."""
-        return by("membership", if_recent(self.former_loss, at, NOTICE_SECONDS))
+        return link_by("membership", if_recent(self.former_loss, at, NOTICE_SECONDS))
 
     @property
     def loss_reports(self) -> NodeLoss | None:
@@ -113,9 +114,9 @@ class NodeConditions:
 
     def drop_decision_of(self, dc: str) -> None:
         """Forget the cluster's unfinished fencing of this node, if that DC has decided it."""
-        decision = self.requests.get(CLUSTER)
+        decision = self.fence_requests.get(CLUSTER)
         if decision and decision.record.host == dc:
-            del self.requests[CLUSTER]
+            del self.fence_requests[CLUSTER]
 
 
 def is_respawned(event: events.LoggedEvent) -> bool:

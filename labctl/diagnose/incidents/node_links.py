@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, by, by_time
+from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, link_by, link_by_time
 from labctl.diagnose.incidents.index import node_of, with_event
 from labctl.diagnose.incidents.losses import QUORUM_SECONDS, SAME_LOSS_SECONDS, NodeLoss
 from labctl.diagnose.incidents.node_conditions import (
@@ -35,6 +35,7 @@ class NodeLinker:
     def on_loss(self, loss: NodeLoss) -> None:
         """Add the loss of nodes. Their resources end with it, unless it is a partition."""
         link = self._cause_of_loss(loss)
+        # An orderly leave is the end of a known shutdown or fault, and no new event to react to.
         is_orderly = loss.kind == "node-left" and link is not None
         step = self._graph.add(_report_of_affected_node(loss), link, is_trigger=not is_orderly)
         step.loss = loss
@@ -51,7 +52,8 @@ class NodeLinker:
                 if link := _reason_to_leave(self._nodes[name], loss):
                     return link
         if self._last_loss and isinstance(self._last_loss.event, events.QuorumLost):
-            return by_time(self._last_loss, loss.at, 1)  # corosync logs the loss of quorum before Pacemaker
+            # Corosync logs the loss of quorum before Pacemaker.
+            return link_by_time(self._last_loss, loss.at, 1)
         return None
 
     def on_join(self, record: LogRecord) -> None:
@@ -64,6 +66,7 @@ class NodeLinker:
         absence = node.fenced or node.loss or node.shutdown
         if absence:
             self._graph.add(record, CauseLink(absence, "membership"))
+            # The DC may still react to a loss that was neither a fencing nor a shutdown.
             node.former_loss = None if node.fenced or node.shutdown else node.loss
             node.loss = node.shutdown = node.fenced = node.crash = None
 
@@ -73,7 +76,10 @@ class NodeLinker:
             writer.former_loss, writer.loss = writer.loss, None
 
     def on_start(self, record: LogRecord) -> None:
-        """Add the start of a node's kernel or corosync, if it follows a fault or lacks a shutdown."""
+        """Handle the start of a node's kernel or corosync.
+
+        It joins the incident that took the node down, or begins one if the node had not stopped in order.
+        """
         name, at = record.host, record.at
         node = self._nodes[name]
         previous_start, node.start = node.start, record
@@ -81,18 +87,19 @@ class NodeLinker:
             return  # the journal has corosync's lines twice if it also logs to standard error
         was_running = node.is_running
         node.is_running = isinstance(record.event, events.CorosyncStarted)
-        for other in self._nodes.values():
+        for other in self._nodes.values():  # a restarted DC has forgotten its fence decisions
             other.drop_decision_of(name)
 
         if link := _reason_to_restart(node, at):
+            # If an incident begins with a restart, nothing shows when the node's resources ended.
             if not isinstance(link.cause.incident.origin.event, events.NodeStarted):
                 self._tracker.node_died(name, at, link.cause)  # no resource outlasts a restart
             self._graph.add(record, link)
-        elif was_running and not node.leaving(at):
+        elif was_running and not node.link_to_shutdown(at):
             # Nodes that restart together are one incident.
-            node.crash = self._graph.add(record, by_time(self._last_restart, at, NOTICE_SECONDS))
+            node.crash = self._graph.add(record, link_by_time(self._last_restart, at, NOTICE_SECONDS))
             self._last_restart = node.crash
-            self._tracker.forget(name)
+            self._tracker.forget_roles(name)
 
     def on_resource_start(self, record: LogRecord) -> None:
         """End the absence of a node that starts a resource: it is back, although no log may say so."""
@@ -101,10 +108,11 @@ class NodeLinker:
         absence = node.fenced
         if absence is None and node.loss_reports and not node.loss_reports.is_partition:
             absence = node.loss
+        # A start just after the loss or fencing may be another node's late report of an earlier one.
         if absence and record.at - absence.at > COPY_SECONDS:
             node.loss = node.fenced = node.crash = None
         elif node.crash and isinstance(node.crash.event, events.NodeStarted | events.SelfReset):
-            node.crash = None
+            node.crash = None  # the node has recovered from its restart
 
     def on_corosync_stop(self, record: LogRecord) -> None:
         """Note an orderly stop, after which the node's next start is no fault."""
@@ -113,17 +121,19 @@ class NodeLinker:
     def on_crash(self, record: LogRecord) -> None:
         """Add the crash of a daemon, a node's reset of itself, or its news of its own fencing."""
         node, at, event = self._nodes[record.host], record.at, record.event
-        if isinstance(event, events.DaemonFailed) and node.leaving(at):
-            return
+        if isinstance(event, events.DaemonFailed) and node.link_to_shutdown(at):
+            return  # daemons are expected to exit during a shutdown
         is_reset = isinstance(event, events.SelfReset)
-        link = node.absence(at) or node.own_fault(at) or node.just_returned(at)
+        link = node.link_to_absence(at) or node.link_to_local_fault(at) or node.link_to_former_loss(at)
         has_seen_last_loss = self._last_loss and self._last_loss.record.host == record.host
+        # A node may reset itself because it has lost its peers or quorum, as with sbd.
         if link is None and is_reset and has_seen_last_loss:
-            link = by_time(self._last_loss, at, QUORUM_SECONDS)
+            link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
         step = self._graph.add(record, link, is_trigger=True)
 
         # A crash of corosync has effects for longer, so that of a respawned daemon does not replace it.
-        has_longer_lasting_crash = is_respawned(event) and node.crashed(at + CRASH_SECONDS)
+        effects_end = at + CRASH_SECONDS
+        has_longer_lasting_crash = is_respawned(event) and node.link_to_crash(effects_end)
         if not has_longer_lasting_crash:
             node.crash = step
         if is_reset:
@@ -133,19 +143,19 @@ class NodeLinker:
         """Add a request to shut down, unless the node is already leaving for any reason."""
         node, at = self._nodes[node_of(record)], record.at
         node.is_running = False
-        if node.absence(at) or node.crashed(at):
+        if node.link_to_absence(at) or node.link_to_crash(at):
             return
-        link = by_time(self._last_shutdown, at, SAME_LOSS_SECONDS)  # as by `pcs cluster stop --all`
+        link = link_by_time(self._last_shutdown, at, SAME_LOSS_SECONDS)  # as by `pcs cluster stop --all`
         node.shutdown = self._last_shutdown = self._graph.add(record, link, is_trigger=True)
 
     def on_quorum_lost(self, record: LogRecord) -> None:
         """Add a loss of quorum to the loss of nodes before it. A node that shuts down is ignored."""
         node, at = self._nodes[record.host], record.at
-        if node.leaving(at):
+        if node.link_to_shutdown(at):
             return
-        link = by("membership", if_recent(node.loss, at, QUORUM_SECONDS))
+        link = link_by("membership", if_recent(node.loss, at, QUORUM_SECONDS))
         if link is None:
-            link = by_time(self._last_loss, at, QUORUM_SECONDS)
+            link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
         self._last_loss = self._graph.add(record, link, is_trigger=True)
 
     def on_idle(self, record: LogRecord) -> None:
@@ -155,7 +165,8 @@ class NodeLinker:
             node.drop_decision_of(record.host)
             # The DC may not yet know of the last second.
             node.former_loss = if_recent(node.former_loss, at, 1)
-            if node.failure and at - node.failure.at > 1 and not node.failed_stop(at):
+            # A failed stop is kept, because it explains the fencing that follows.
+            if node.failure and at - node.failure.at > 1 and not node.link_to_failed_stop(at):
                 node.failure = None
 
 
@@ -170,25 +181,25 @@ def _report_of_affected_node(loss: NodeLoss) -> LogRecord:
 def _reason_to_leave(node: NodeConditions, loss: NodeLoss) -> CauseLink | None:
     """Link the loss of a node to its fencing, to a fault of its own, or to its shutdown."""
     at = loss.since
-    if link := node.requested(at):
+    if link := node.link_to_fence_request(at):
         return link
     if fenced := if_recent(node.fenced, at, NOTICE_SECONDS):
         return CauseLink(fenced, "fencing")
-    if link := node.own_fault(at):
+    if link := node.link_to_local_fault(at):
         return link
     # A slow shutdown explains an orderly leave, but not a silence.
     limit = SHUTDOWN_SECONDS if loss.kind == "node-left" else NOTICE_SECONDS
-    return by("membership", if_recent(node.shutdown, at, limit))
+    return link_by("membership", if_recent(node.shutdown, at, limit))
 
 
 def _reason_to_restart(node: NodeConditions, at: float) -> CauseLink | None:
     """Link the start of a node to the fencing, loss or fault that has taken it down."""
-    if link := node.fencing(at):
+    if link := node.link_to_fencing(at):
         return link
     if node.loss:
         return CauseLink(node.loss, "membership")
-    if link := node.own_fault(at):
+    if link := node.link_to_local_fault(at):
         return link
     if node.crash and isinstance(node.crash.event, events.SelfReset):  # however long the boot takes
         return CauseLink(node.crash, "membership")
-    return by_time(node.former_loss, at, NOTICE_SECONDS)
+    return link_by_time(node.former_loss, at, NOTICE_SECONDS)

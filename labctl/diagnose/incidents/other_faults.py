@@ -11,7 +11,7 @@ from labctl.diagnose.incidents.failures import has_failed_probe, operation_key
 from labctl.diagnose.incidents.index import RecordIndex, node_of, reports
 from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_SECONDS
 from labctl.diagnose.incidents.plans import find_plans
-from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, depth, symptom_key
+from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, root_cause_order, symptom_key
 from labctl.diagnose.incidents.symptoms import BANS, MEANINGS, PEER_EFFECTS
 from labctl.diagnose.incidents.windows import LOOKBACK_SECONDS
 from labctl.pacemaker.logs import events
@@ -54,10 +54,10 @@ def other_faults(
     """List the faults that no incident tells, oldest first; each as its records, with all repeats."""
     steps = [step for draft in drafts for step in draft.steps]
     left_out = _told_by_incidents(steps, finder)
-    left_out.update(_finished_requests(index, steps, aftermath))
+    left_out.update(_unlisted_requests(index, steps, aftermath))
     left_out.update(_harmless_standbys(index))
     left_out.update(_superseded_actions(index))
-    lasting = _lasting_faults(steps, finder)
+    keys_of_incidents = _lasting_faults(steps, finder)
     lost_nodes = _lost_or_fenced(steps)
     notability = _Notability(index, drafts, aftermath)
 
@@ -69,8 +69,8 @@ def other_faults(
             is_listed = notability.is_notable(record)
         else:
             is_listed = not _is_part_of_loss(index, record, lost_nodes)
-        if is_listed and _key(record) not in lasting:
-            faults.setdefault(_key(record), []).append(record)
+        if is_listed and _fault_key(record) not in keys_of_incidents:
+            faults.setdefault(_fault_key(record), []).append(record)
     return sorted(faults.values(), key=lambda repeats: (repeats[0].at, repeats[0].line))
 
 
@@ -84,31 +84,48 @@ class _Notability:
             self._left_down.update(outage.resource for outage in draft.outages if outage.end is None)
 
     def is_notable(self, record: SymptomRecord) -> bool:
-        """Whether a symptom is listed. One that healthy clusters log, too, is not if the cluster went on."""
-        code, at = record.event.code, record.at
-        if code == "cluster-notice" and record.event.resource:
-            return self._is_resource_held_back(record)
-        if code == "multiple-active":
+        """Whether a symptom that belongs to no incident is worth listing as a fault."""
+        code = record.event.code
+        if code == "cluster-notice":
+            return self._is_notice_notable(record)
+        if code == "multiple-active":  # after a failed probe, the resource only counts as active there
             return not has_failed_probe(self._index, record)
         if self._is_side_effect(record):
             return False
-        if code in PEER_EFFECTS or not MEANINGS[code].is_minor:
+        if code in PEER_EFFECTS:  # no node has left, so the connection itself has failed
             return True
-        if self._aftermath.has_gone_on(at):
+        if MEANINGS[code].is_minor:
+            return not self._was_harmless(record)
+        return True
+
+    def _is_notice_notable(self, record: SymptomRecord) -> bool:
+        """Whether a notice of the cluster, about one resource or about all, still matters."""
+        if record.event.resource:
+            return self._is_resource_held_back(record)
+        if self._aftermath.has_outlasted_fault(record.at):
             return False
-        is_during_startup = self._aftermath.is_during_startup(record.host, record.at)
-        is_near_incident = bool(self._aftermath.incidents_near(at))
-        if code == "cluster-notice":  # an incident says more, and a node starts without quorum
-            return not (is_near_incident or is_during_startup)
-        return not (self._aftermath.has_worked_after(at) and (is_near_incident or is_during_startup))
+        return not self._is_in_noisy_period(record)
+
+    def _was_harmless(self, record: SymptomRecord) -> bool:
+        """Whether the cluster's later work shows that a minor symptom has had no effect."""
+        if self._aftermath.has_outlasted_fault(record.at):
+            return True
+        # Where such messages are expected, any later sign of work is enough.
+        return self._is_in_noisy_period(record) and self._aftermath.has_worked_after(record.at)
+
+    def _is_in_noisy_period(self, record: SymptomRecord) -> bool:
+        """Whether a symptom was logged near an incident, which says more, or while its host was starting."""
+        is_near_incident = bool(self._aftermath.incidents_near(record.at))
+        return is_near_incident or self._aftermath.is_during_startup(record.host, record.at)
 
     def _is_resource_held_back(self, record: SymptomRecord) -> bool:
-        """Whether the scheduler's reason against a resource has lasted, and no incident tells it."""
+        """Whether a scheduler's notice against a resource still applies, and no incident reports it."""
         resource = record.event.resource
         if resource in self._left_down or self._aftermath.has_run_after(resource, record.at):
             return False
         is_clone_instance = f"{resource}:" in record.event.words
-        if is_clone_instance and self._aftermath.has_run_after(resource, 0):
+        has_ever_run = self._aftermath.has_run_after(resource, 0)
+        if is_clone_instance and has_ever_run:
             return False  # a clone has a spare instance for each absent node
         return not any(_accounts_for(draft, record) for draft in self._aftermath.incidents_near(record.at))
 
@@ -120,6 +137,7 @@ class _Notability:
         code, at = record.event.code, record.at
         has_recovered = self._aftermath.has_worked_after(at)
         if code in PEER_EFFECTS:
+            # A later loss hides the symptom only if the cluster has recovered from it.
             end = at + QUORUM_SECONDS if has_recovered else at
             return _has_lost_peer(self._index, at - QUORUM_SECONDS, end)
         if code == "sbd-message" and has_recovered:
@@ -151,10 +169,10 @@ def _lasting_faults(steps: Sequence[IncidentStep], finder: ReasonFinder) -> set[
     keys = set()
     for step in steps:
         if isinstance(step.event, events.OperationFailed | events.FenceDeviceFailed):
-            keys.add(_key(step.record))
+            keys.add(_fault_key(step.record))
     for record in finder.explained:
         if record.event.code in BANS:
-            keys.add(_key(record))
+            keys.add(_fault_key(record))
     return keys
 
 
@@ -187,26 +205,26 @@ def fault_ranks(faults: Sequence[Sequence[LogRecord]]) -> list[int]:
 def _fault_depth(event: events.LoggedEvent) -> tuple[int, int, bool]:
     """Give the key that sorts the more basic faults first. Other events are rated as a comparable symptom."""
     if isinstance(event, events.Symptom):
-        return depth(event)
-    return depth(events.Symptom(AS_DEEP_AS.get(fault_code(event), "kernel-trace")))
+        return root_cause_order(event)
+    return root_cause_order(events.Symptom(AS_DEEP_AS.get(fault_code(event), "kernel-trace")))
 
 
-def _finished_requests(
+def _unlisted_requests(
     index: RecordIndex, steps: Sequence[IncidentStep], aftermath: Aftermath
 ) -> set[LogRecord]:
-    """Collect the shutdowns and standbys that are not listed.
+    """Collect the shutdown and standby requests that are not to be listed as faults.
 
-    Only a node's first request that has lasted is listed, and only if no incident of the node says more.
+    Those have been undone, are covered by an incident of their node, or repeat a request that still holds.
     """
-    last_step: dict[str, float] = {}  # by node
+    last_step_at: dict[str, float] = {}  # by node; a resource's failure says nothing about the node's state
     for step in steps:
         if not isinstance(step.event, events.OperationFailed):
             node = node_of(step.record)
-            last_step[node] = max(step.at, last_step.get(node, step.at))
+            last_step_at[node] = max(step.at, last_step_at.get(node, step.at))
     standby_ended = {node_of(record): record.at for record in index.all(events.StandbyEnded)}
 
-    finished: set[LogRecord] = set()
-    handled_nodes = set()
+    unlisted: set[LogRecord] = set()
+    nodes_with_open_request = set()
     for kind in REQUESTS:
         for record in index.all(kind):
             node = node_of(record)
@@ -214,12 +232,12 @@ def _finished_requests(
                 has_ended = standby_ended.get(node, -math.inf) > record.at
             else:
                 has_ended = aftermath.has_joined_after(node, record.at)
-            is_in_incident = last_step.get(node, -math.inf) >= record.at - LOOKBACK_SECONDS
-            if has_ended or is_in_incident or node in handled_nodes:
-                finished.add(record)
+            is_in_incident = last_step_at.get(node, -math.inf) >= record.at - LOOKBACK_SECONDS
+            if has_ended or is_in_incident or node in nodes_with_open_request:
+                unlisted.add(record)
             if not has_ended:
-                handled_nodes.add(node)
-    return finished
+                nodes_with_open_request.add(node)
+    return unlisted
 
 
 def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
@@ -230,7 +248,7 @@ def _harmless_standbys(index: RecordIndex) -> list[LogRecord]:
     return [record for record in states if record.event.state == "standby"]
 
 
-def _key(record: LogRecord) -> Hashable:
+def _fault_key(record: LogRecord) -> Hashable:
     """Identify a fault, so that its repeats have the same key."""
     if reports(record, events.Symptom):
         return symptom_key(record)

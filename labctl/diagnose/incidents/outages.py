@@ -22,14 +22,15 @@ class OutageTracker:
         self._index, self._devices, self._clones = index, devices, clones
         self._active: dict[Role, dict[str, bool]] = {}  # by node, which is missing while its state is unknown
         self._dead: dict[str, tuple[float, IncidentStep]] = {}  # by node: since when, and why
-        self.open: dict[Role, Outage] = {}
+        self.open_outages: dict[Role, Outage] = {}
         self._intended: dict[Role, Outage] = {}  # those that go on beside the open ones of a fault
 
-    def up(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
+    def mark_active(self, role: Role, node: str, at: float, *, is_exact: bool = True) -> Outage | None:
         """Note that a role is active on a node. Returns the outage that this ends, if any."""
         self._active.setdefault(role, {})[node] = True
         self._dead.pop(node, None)
-        outage = self.open.pop(role, None)
+        outage = self.open_outages.pop(role, None)
+        # An intended stop that start_failed() has set aside ends now, too.
         for ended in (outage, self._intended.pop(role, None)):
             if ended:
                 ended.end = max(at, ended.start)
@@ -39,48 +40,50 @@ class OutageTracker:
     def start_failed(self, resource: str) -> None:
         """Set an intended stop of the resource aside, so that its failed start begins a new outage."""
         role = resource, STARTED
-        if role in self.open and self.open[role].cause.incident.is_intended:
-            self._intended[role] = self.open.pop(role)
+        if role in self.open_outages and self.open_outages[role].cause.incident.is_intended:
+            self._intended[role] = self.open_outages.pop(role)
 
-    def down(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
+    def mark_inactive(self, role: Role, node: str, at: float, cause: IncidentStep) -> None:
         """Note that a role has ended on a node, and open an outage if it is now active nowhere."""
         resource, is_promoted_role = role
         states = self._active.setdefault(role, {})
         was_known_inactive = states.get(node) is False
         states[node] = False
+        # A stopped instance is no longer promoted either.
         if not is_promoted_role and self._active.get((resource, PROMOTED), {}).get(node):
-            self.down((resource, PROMOTED), node, at, cause)
+            self.mark_inactive((resource, PROMOTED), node, at, cause)
 
-        if resource in self._devices or role in self.open or any(states.values()):
+        if resource in self._devices or role in self.open_outages or any(states.values()):
             return
         if is_promoted_role and was_known_inactive:
-            return
+            return  # this instance was not promoted, so no promoted role is lost
         unknown_nodes = set(self._index.nodes).difference(states, self._dead)
         if not is_promoted_role and resource in self._clones and unknown_nodes:
             return  # another instance may run there
-        outage = Outage(resource, is_promoted_role, at, cause, is_exact=not self._index.without_log(at))
-        self.open[role] = outage
+        has_all_logs = not self._index.without_log(at)
+        outage = Outage(resource, is_promoted_role, at, cause, is_exact=has_all_logs)
+        self.open_outages[role] = outage
         cause.incident.outages.append(outage)
 
-    def assume(self, role: Role, node: str) -> None:
+    def assume_active(self, role: Role, node: str) -> None:
         """Accept the scheduler's view that a role is active on a node, unless its log knows better."""
         states = self._active.setdefault(role, {})
-        is_known_from_log = node in states and self._index.has_log(node, math.inf)
-        if role in self.open or is_known_from_log:
+        is_known_from_log = node in states and self._index.has_cluster_log(node, math.inf)
+        if role in self.open_outages or is_known_from_log:
             return
         states[node] = True
-        if node in self._dead:
+        if node in self._dead:  # the role was active until the node died, so its outage began then
             died_at, cause = self._dead[node]
-            self.down(role, node, died_at, cause)
+            self.mark_inactive(role, node, died_at, cause)
 
     def node_died(self, node: str, at: float, cause: IncidentStep) -> None:
         """End all roles that are active on a node."""
         self._dead.setdefault(node, (at, cause))
         for role, states in list(self._active.items()):
             if states.get(node):
-                self.down(role, node, at, cause)
+                self.mark_inactive(role, node, at, cause)
 
-    def forget(self, node: str) -> None:
+    def forget_roles(self, node: str) -> None:
         """Mark a node's roles as unknown: it has restarted, and nothing shows when they ended."""
         for states in self._active.values():
             states.pop(node, None)

@@ -59,6 +59,7 @@ def find_plans(index: RecordIndex) -> list[LoggedPlan]:
         if reports(record, ActionPlanned):
             plan.actions.append(record)
         elif reports(record, TransitionSaved):
+            # An unchanged input keeps its file and its time. Transition 0 is a new controller's first.
             is_new_input = input_path.get(host) != record.event.path or record.event.number == 0
             if is_new_input:
                 input_path[host] = record.event.path

@@ -76,6 +76,7 @@ def prevention(
     General advice is given only if the logs have no better reason.
     """
     advised = [reason for reason in reasons if _needs_advice(reason, draft, devices)]
+    # A ban only follows from a failure, and does not explain it.
     is_explained = any(reason.code not in BANS for reason in advised)
     yield from _advice_for_failures(draft, is_explained=is_explained)
     if code in BY_CAUSE and not is_explained:
@@ -117,7 +118,7 @@ def _advice_for_links(corosync: CorosyncConf | None) -> str:
 
 def _advice_for_fencing(draft: IncidentDraft) -> Iterator[str]:
     """Advise against the incident's failed fencing, fence race or fence loop."""
-    if draft.unfenced:
+    if draft.failed_fence_targets:
         yield Text("Test the fence device of every node, and add a second fencing level.")
     if is_race(draft) and not draft.of(events.FenceDelayed):
         yield Text("Set priority-fencing-delay or pcmk_delay_base, so that one side wins the race.")

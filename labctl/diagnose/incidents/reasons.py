@@ -63,7 +63,7 @@ def symptom_key(record: SymptomRecord) -> tuple[str, ...]:
     return node_of(record), event.code, event.resource, event.subject, words
 
 
-def depth(symptom: Symptom) -> tuple[int, int, bool]:
+def root_cause_order(symptom: Symptom) -> tuple[int, int, bool]:
     """Give the key that sorts the more basic symptoms first, and of one kind those that say most."""
     if symptom.code in ("agent-output", *UNKNOWN_ERRORS):  # these can have any severity
         strength = weight(symptom.words)
@@ -126,7 +126,7 @@ class ReasonFinder:
     def reasons(self, draft: IncidentDraft) -> list[StepReason]:
         """Select an incident's reasons, the more basic ones first, without those that say nothing new."""
         most_basic_first = sorted(
-            self._distinct_candidates(draft), key=lambda reason: depth(reason.record.event)
+            self._distinct_candidates(draft), key=lambda reason: root_cause_order(reason.record.event)
         )
         kept: list[StepReason] = []
         for reason in most_basic_first:
@@ -150,7 +150,10 @@ class ReasonFinder:
         return list(distinct.values())
 
     def _symptoms_in(self, window: FaultWindow) -> Iterator[StepReason]:
-        """Find the symptoms in a window that can explain its step."""
+        """Find the symptoms in a window's period that can explain its step.
+
+        A ban (the scheduler bars the resource from a node) also counts shortly after that period.
+        """
         step = window.step
         for record in self._index.between(window.start, window.end + DIRECT_SECONDS, Symptom):
             code = record.event.code
@@ -168,19 +171,22 @@ class ReasonFinder:
                 yield StepReason(record, step, is_proven=False)
 
     def _is_proven(self, record: SymptomRecord, window: FaultWindow) -> bool:
-        """Whether a symptom names what has failed in the window's step, or comes from the acting program."""
+        """Whether the logs tie a symptom to the window's step by more than its time.
+
+        They do if it names what has failed, or comes from the program that has acted.
+        """
         symptom, step, event = record.event, window.step, window.step.event
-        is_there = _is_on_its_nodes(record, window)
+        is_on_step_node = _is_on_window_nodes(record, window)
         age = step.since - record.at
         is_just_before = age <= DIRECT_SECONDS
         if isinstance(event, events.OperationFailed):
             return self._proves_failure(record, window, event)
         if isinstance(event, events.DaemonFailed):
             names_daemon = symptom.subject == event.daemon[:15]  # the kernel keeps 15 characters of a name
-            return is_there and is_just_before and (names_daemon or symptom.code == "corosync-killed")
+            return is_on_step_node and is_just_before and (names_daemon or symptom.code == "corosync-killed")
         if isinstance(event, events.SelfReset):
             is_of_same_program = symptom.code.startswith(RESET_REASONS.get(event.program, ()))
-            return is_there and is_just_before and is_of_same_program
+            return is_on_step_node and is_just_before and is_of_same_program
         if isinstance(event, events.FencingEvent) and window.kind is StepKind.FENCING:
             if symptom.node == event.target:
                 return True
@@ -189,7 +195,7 @@ class ReasonFinder:
         if isinstance(event, events.ActionPlanned):
             planned = {action.resource for action in step.incident.plans[0].disruptions}
             is_of_this_plan = abs(age) <= LATE_SECONDS and symptom.resource in planned
-            return is_of_this_plan and (is_there or symptom.code == "multiple-active")
+            return is_of_this_plan and (is_on_step_node or symptom.code == "multiple-active")
         return False
 
     def _proves_failure(
@@ -200,32 +206,38 @@ class ReasonFinder:
         longest_duration = max(DIRECT_SECONDS, stated_timeout(failure) + 1)
         if step.since - record.at > longest_duration or self._has_recovered(record, step):
             return False
-        is_there = _is_on_its_nodes(record, window)
+        is_on_step_node = _is_on_window_nodes(record, window)
         if symptom.code == "fence-agent-error":
-            return is_there and failure.resource in self._devices
+            return is_on_step_node and failure.resource in self._devices
         is_of_all_nodes = symptom.code in ("fatal-failure", "multiple-active")
-        return symptom.resource == failure.resource and (is_there or is_of_all_nodes)
+        return symptom.resource == failure.resource and (is_on_step_node or is_of_all_nodes)
 
     def _is_nearby(self, record: SymptomRecord, window: FaultWindow) -> bool:
-        """Whether an unproven symptom fits the window's step by its node, its resource and its time."""
+        """Whether a symptom that does not name the window's step may still be related to it.
+
+        It must fit by its node, its resource and its time.
+        """
         symptom, step = record.event, window.step
         resource = resource_of(step.record)
         if symptom.code in BANS:
             return _is_ban_of_step(record, window)
-        if not _is_on_its_nodes(record, window) or symptom.code == "no-fence-device":
+        if not _is_on_window_nodes(record, window):
             return False
+        if symptom.code == "no-fence-device":
+            return False  # it names its target, so it is either proven or about another fencing
+        # A connectivity check is a resource of its own, but moves other resources.
         is_of_other_resource = symptom.resource not in ("", resource)
         if is_of_other_resource and symptom.code != "connectivity":
             return False
         if symptom.code == "fence-agent-error" and resource and self._devices:
-            return resource in self._devices
+            return resource in self._devices  # a fence agent cannot make a service fail
         is_on_observer = step.loss and node_of(record) not in step.loss.affected
         if is_on_observer and symptom.code not in NETWORK_SYMPTOMS:
-            return False
-        if symptom.code in SCHEDULER_STATES:
+            return False  # of a surviving node, only the network can explain the loss of another
+        if symptom.code in SCHEDULER_STATES:  # logged in every run, so only the step's own run counts
             return abs(step.at - record.at) <= LATE_SECONDS
         if symptom.code in PEER_EFFECTS and step.since - record.at > DIRECT_SECONDS:
-            return False
+            return False  # a failed link has its effect at once, or not at all
         return not self._has_recovered(record, step)
 
     def _has_recovered(self, record: SymptomRecord, step: IncidentStep) -> bool:
@@ -266,8 +278,10 @@ def last_agent_lines(
     """List what an agent has logged last before its operation failed, unless a better reason is known."""
     origin = draft.origin
     failure = origin.event
-    if not isinstance(failure, events.OperationFailed) or (failure.exit_reason and not failure.is_timeout):
+    if not isinstance(failure, events.OperationFailed):
         return []
+    if failure.exit_reason and not failure.is_timeout:
+        return []  # the agent has stated why it failed
     if any(reason.is_proven and reason.step is origin and reason.code in AGENT_WORDS for reason in reasons):
         return []
     start = origin.at - max(DIRECT_SECONDS, stated_timeout(failure) + 1)
@@ -276,7 +290,7 @@ def last_agent_lines(
     return [remark for remark in of_resource if remark.host in (failure.node, "")][-MOST_ALIKE:]
 
 
-def _is_on_its_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
+def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
     """Whether a symptom is about one of the window's nodes. A line without a host may be any node's."""
     node = node_of(record)
     return not node or node in window.nodes
@@ -289,7 +303,7 @@ def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow) -> bool:
         actions = step.incident.plans[0].disruptions
         return any(action.resource in banned and action.node == node_of(ban) for action in actions)
     resource = resource_of(step.record)
-    return _is_on_its_nodes(ban, window) and bool(resource) and resource in banned
+    return _is_on_window_nodes(ban, window) and bool(resource) and resource in banned
 
 
 def _quotes_any(reason: StepReason, others: Sequence[StepReason]) -> bool:
@@ -305,5 +319,5 @@ def _adds_nothing(reason: StepReason) -> bool:
         is_its_timeout = symptom.code == "operation-timeout" and step.event.is_timeout
         return is_its_timeout or symptom.words in step.event.outcome
     if step.loss and step.loss.pause and symptom.code in PEER_EFFECTS:
-        return True
+        return True  # the pause itself has interrupted the links
     return symptom.words.startswith("Token has not")  # it precedes every loss

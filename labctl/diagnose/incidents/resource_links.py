@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, Outage, by, by_time
+from labctl.diagnose.incidents.draft import (
+    CauseLink,
+    IncidentDraft,
+    IncidentGraph,
+    IncidentStep,
+    Outage,
+    link_by,
+    link_by_time,
+)
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, FailureRecord
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.node_conditions import STALE_SECONDS, NodeConditions
@@ -35,38 +43,41 @@ class ResourceLinker:
     ) -> None:
         self._graph, self._tracker, self._index = graph, tracker, index
         self._nodes, self._devices = nodes, devices
-        self._pending: dict[str, CauseLink] = {}  # why each resource stops or moves, until the DC is idle
-        self._completed: dict[str, CauseLink] = {}  # the same for the last completed transition
+        # Why each resource stops or moves, until the DC is idle.
+        self._pending_causes: dict[str, CauseLink] = {}
+        self._completed_causes: dict[str, CauseLink] = {}  # the same for the last completed transition
         self._completed_at = 0.0
-        self._unobserved: dict[Role, str] = {}  # planned starts on nodes without a log
-        self._unfencing: IncidentStep | None = None  # the last failed one
+        self._unlogged_starts: dict[Role, str] = {}  # planned on these nodes, which have no log
+        self._failed_unfencing: IncidentStep | None = None  # the last failed one
 
-    def _recovery(self, resource: str, at: float, *, was_running: bool = False) -> CauseLink | None:
-        """Link to the step that the resource has not yet recovered from, if any.
+    def _link_to_recovery(self, resource: str, at: float, *, was_running: bool = False) -> CauseLink | None:
+        """Link to the step that the resource has not yet recovered from; None if there is no recent one.
 
         was_running: it has just been found running, so its recovery may have ended unseen.
         """
         outage = self._unintended_outage(resource)
-        link = self._pending.get(resource)
+        link = self._pending_causes.get(resource)
         if link is None and outage:
             link = CauseLink(outage.cause, "resource")
         if link is None:
             return None
-        would_show_end = outage and outage.is_exact and self._index.all(events.ControllerIdle)
-        if would_show_end and not was_running:
-            return link  # the recovery can take any time
+        has_dc_log = bool(self._index.all(events.ControllerIdle))
+        logs_would_show_end = outage and outage.is_exact and has_dc_log
+        if logs_would_show_end and not was_running:
+            return link  # the recovery is still open, however long it takes
+        # Its end may be missing from the logs, so it expires when its incident makes no progress.
         limit = RECOVERY_SECONDS if was_running else STALE_SECONDS
         return link if at - link.cause.incident.last <= limit else None
 
     def _unintended_outage(self, resource: str) -> Outage | None:
         """Find the resource's open outage, in either role, that a fault has caused."""
         for role in (STARTED, PROMOTED):
-            outage = self._tracker.open.get((resource, role))
+            outage = self._tracker.open_outages.get((resource, role))
             if outage and not outage.cause.incident.is_intended:
                 return outage
         return None
 
-    def _trigger(self, at: float) -> IncidentStep | None:
+    def _current_trigger(self, at: float) -> IncidentStep | None:
         """Return the fault or request that the cluster is still reacting to, if any."""
         trigger = self._graph.trigger
         return trigger if trigger and at - trigger.incident.last <= REACTION_SECONDS else None
@@ -78,26 +89,27 @@ class ResourceLinker:
         failure, at = record.event, record.at
         resource, operation = failure.resource, failure.operation
         node = self._nodes[failure.node]
-        link = self._recovery(resource, at, was_running=operation == "monitor")
+        link = self._link_to_recovery(resource, at, was_running=operation == "monitor")
         # After a shutdown or a fencing, a node is only asked to stop; any other failure there is a new fault.
         may_follow_node_fault = operation in ("stop", "demote") or not (node.shutdown or node.fenced)
         if link is None and may_follow_node_fault:
-            link = node.absence(at) or node.crashed(at)
+            link = node.link_to_absence(at) or node.link_to_crash(at)
         step = self._graph.add(record, link, is_trigger=True)
 
         node.failure = step
         self._nodes[resource].crash = step  # a remote node has the name of its connection
-        self._pending[resource] = CauseLink(step, "resource")
-        self._unobserved.pop((resource, STARTED), None)
-        self._unobserved.pop((resource, PROMOTED), None)
+        self._pending_causes[resource] = CauseLink(step, "resource")
+        # After this failure, a start that was planned earlier must not be assumed to have succeeded.
+        self._unlogged_starts.pop((resource, STARTED), None)
+        self._unlogged_starts.pop((resource, PROMOTED), None)
         if operation == "start":
             self._tracker.start_failed(resource)
         if failure.source == "status":
-            return  # it lists past failures, but not their recoveries
+            return  # a status lists past failures without their recoveries, so it shows no outage
         if operation in ("start", "monitor", "stop"):
-            self._tracker.down((resource, STARTED), failure.node, at, step)
+            self._tracker.mark_inactive((resource, STARTED), failure.node, at, step)
         elif operation in ("promote", "demote"):
-            self._tracker.down((resource, PROMOTED), failure.node, at, step)
+            self._tracker.mark_inactive((resource, PROMOTED), failure.node, at, step)
 
     def on_success(self, record: SuccessRecord) -> None:
         """Handle a successful operation. The stop of a fence device is ignored."""
@@ -107,44 +119,54 @@ class ResourceLinker:
             self._on_stop(record)
 
     def _on_active(self, record: SuccessRecord) -> None:
-        """End the outage of a resource that is active, and add the operation to the incident that it ends."""
+        """Handle a successful start, promotion or monitor: end the resource's outage, if it has one.
+
+        The operation becomes a step of the incident that has caused the outage or the recovery.
+        """
         event, resource, at = record.event, resource_of(record), record.at
-        is_change = event.operation in ("start", "promote")
-        if not is_change and self._may_be_outdated(record):
+        is_start_or_promotion = event.operation in ("start", "promote")
+        if not is_start_or_promotion and self._may_be_outdated(record):
             return
-        outage = self._tracker.up((resource, STARTED), event.node, at)
-        if is_change:
-            self._unobserved.pop((resource, event.is_promoted), None)
+        outage = self._tracker.mark_active((resource, STARTED), event.node, at)
+        # The planned start or promotion is logged after all, and need not be inferred.
+        if is_start_or_promotion:
+            role = PROMOTED if event.is_promoted else STARTED
+            self._unlogged_starts.pop((resource, role), None)
         if event.is_promoted:
-            promotion_outage = self._tracker.up((resource, PROMOTED), event.node, at)
+            promotion_outage = self._tracker.mark_active((resource, PROMOTED), event.node, at)
             outage = outage or promotion_outage
 
         link = None
         if outage:
-            link = CauseLink(self._awaited(outage.cause), "resource")
-        elif is_change:
-            link = self._recovery(resource, at)
+            link = CauseLink(self._fencing_or_cause(outage.cause), "resource")
+        elif is_start_or_promotion:
+            link = self._link_to_recovery(resource, at)
         if link:
             self._graph.add(record, link)
 
+        # The cause stays pending for the rest of a running transition, and on_idle() then removes it.
+        # Without such a transition, remove it now, or later operations would be linked to it.
         plan = self._graph.last_plan
-        will_dc_report_idle = is_change and plan and at - plan.at <= RECOVERY_SECONDS
-        if not will_dc_report_idle:
-            self._pending.pop(resource, None)
+        is_part_of_transition = is_start_or_promotion and plan and at - plan.at <= RECOVERY_SECONDS
+        if not is_part_of_transition:
+            self._pending_causes.pop(resource, None)
 
-    def _awaited(self, cause: IncidentStep) -> IncidentStep:
+    def _fencing_or_cause(self, cause: IncidentStep) -> IncidentStep:
         """Find the step that a start has waited for: the fencing of the cause's node, or else the cause."""
         fenced = self._nodes[node_of(cause.record)].fenced
         return fenced if fenced and fenced.incident is cause.incident else cause
 
     def _may_be_outdated(self, monitor: SuccessRecord) -> bool:
-        """Whether the resource also changes its state in that second, in which the order is not reliable."""
+        """Whether a successful monitor may be stale: the resource changes its state there within a second.
+
+        The order of lines within a second is not reliable.
+        """
         for other in self._index.between(monitor.at, monitor.at + 1, events.OperationEvent):
             event = other.event
             if event.resource != monitor.event.resource or event.node != monitor.event.node:
                 continue
             if isinstance(event, events.OperationFailed):
-                if event.source == "node":
+                if event.source == "node":  # other daemons may only repeat an earlier failure
                     return True
             elif event.operation in ("start", "promote", "stop"):
                 return True
@@ -155,34 +177,34 @@ class ResourceLinker:
         link = self._cause_of_stop(record)
         step = self._graph.add(record, link, is_trigger=not link)
         role = PROMOTED if record.event.operation == "demote" else STARTED
-        self._tracker.down((resource_of(record), role), record.event.node, record.at, step)
+        self._tracker.mark_inactive((resource_of(record), role), record.event.node, record.at, step)
 
     def _cause_of_stop(self, record: SuccessRecord) -> CauseLink | None:
         """Find why a resource was stopped: for its recovery, with its node, or in any reaction to a fault."""
         resource, at = resource_of(record), record.at
-        if link := self._recovery(resource, at):
+        if link := self._link_to_recovery(resource, at):
             return link
         # By another node's clock, a stop can follow the end of its transition.
-        if resource in self._completed and at - self._completed_at <= SKEW_SECONDS:
-            return self._completed[resource]
-        if link := self._nodes[record.event.node].absence(at):
+        if resource in self._completed_causes and at - self._completed_at <= SKEW_SECONDS:
+            return self._completed_causes[resource]
+        if link := self._nodes[record.event.node].link_to_absence(at):
             return link
-        trigger = self._trigger(at)
+        trigger = self._current_trigger(at)
         if trigger and isinstance(trigger.event, events.DaemonFailed):
             return None  # the daemon may have been respawned without any effect
-        return by("time", trigger)
+        return link_by("time", trigger)
 
     def on_unfencing_failure(self, record: LogRecord) -> None:
         """Add a failed unfencing: to the change that needs it, to the last failed one, or on its own."""
-        link = by("transition", self._change_awaiting_unfencing())
+        link = link_by("transition", self._change_awaiting_unfencing())
         if link is None:
-            link = by_time(self._unfencing, record.at, RECOVERY_SECONDS)
-        self._unfencing = self._graph.add(record, link, is_trigger=True)
-        self._nodes[node_of(record)].unfencing = self._unfencing
+            link = link_by_time(self._failed_unfencing, record.at, RECOVERY_SECONDS)
+        self._failed_unfencing = self._graph.add(record, link, is_trigger=True)
+        self._nodes[node_of(record)].unfencing = self._failed_unfencing
 
     def _change_awaiting_unfencing(self) -> IncidentStep | None:
         """Find an unfinished, intended change whose last plan restarts resources around an unfencing."""
-        for link in self._pending.values():
+        for link in self._pending_causes.values():
             incident = link.cause.incident
             if incident.is_intended and incident.plans and incident.plans[-1].awaits_unfencing:
                 return link.cause
@@ -193,25 +215,23 @@ class ResourceLinker:
     def on_plan(self, plan: LoggedPlan) -> None:
         """Add a plan to the incidents that it reacts to. A disruption without any cause begins a new one."""
         records = plan.actions
-        if self._nodes[plan.host].is_cut_off:  # this DC's view of the other side is not reliable
+        if self._nodes[plan.host].is_cut_off:  # a DC on the losing side of a split knows only that side
             records = [record for record in records if self._nodes[record.event.node].is_cut_off]
         links: dict[events.ActionPlanned, CauseLink] = {}
         for record in records:
             if link := self._cause_of_action(record.event, plan.at):
                 links[record.event] = link
-        causes = {link.cause.incident: link.cause for link in links.values()}
+        cause_by_incident = {link.cause.incident: link.cause for link in links.values()}
 
         # The actions without a cause of their own follow from whatever has led to the transition.
-        main_cause = self._trigger(plan.at)
-        if causes and (main_cause is None or main_cause.incident not in causes):
-            main_cause = next(iter(causes.values()))
+        main_cause = self._cause_of_transition(cause_by_incident, plan.at)
         for record in records:
             action = record.event
             if main_cause is None and action.is_disruptive and action.resource not in self._devices:
                 main_cause = self._graph.add(record, None, is_trigger=True)
-            self._on_action(action, plan.at, links.get(action) or by("transition", main_cause))
+            self._on_action(action, plan.at, links.get(action) or link_by("transition", main_cause))
 
-        incidents = set(causes)
+        incidents = set(cause_by_incident)
         if main_cause:
             incidents.add(main_cause.incident)
         for incident in incidents:
@@ -219,40 +239,55 @@ class ResourceLinker:
             incident.last = plan.at
         self._graph.last_plan = plan
 
+    def _cause_of_transition(
+        self, cause_by_incident: Mapping[IncidentDraft, IncidentStep], at: float
+    ) -> IncidentStep | None:
+        """Choose what has led to a transition, given the causes of its actions.
+
+        That is the latest fault or request, unless those causes all belong to other incidents.
+        """
+        trigger = self._current_trigger(at)
+        if trigger and trigger.incident in cause_by_incident:
+            return trigger
+        return next(iter(cause_by_incident.values()), trigger)
+
     def _cause_of_action(self, action: events.ActionPlanned, at: float) -> CauseLink | None:
         """Link a planned action to its resource's recovery, or to the absence of the node that it leaves."""
         if action.is_blocked:
             return None
-        if link := self._recovery(action.resource, at):
+        if link := self._link_to_recovery(action.resource, at):
             return link
         if action.verb == "Start":
             return None
-        return self._nodes[action.node].absence(at)
+        return self._nodes[action.node].link_to_absence(at)
 
     def _on_action(self, action: events.ActionPlanned, at: float, link: CauseLink | None) -> None:
-        """Note what a planned action says about its resource. It stands in for missing results."""
+        """Update where a resource runs from a planned action, for nodes whose logs lack the results.
+
+        link: the cause of the action, if it has one.
+        """
         started, promoted = (action.resource, STARTED), (action.resource, PROMOTED)
-        if action.verb != "Start":
-            self._tracker.assume(started, action.node)
+        if action.verb != "Start":  # any other action implies that the resource is active on that node
+            self._tracker.assume_active(started, action.node)
             if action.was_promoted:
-                self._tracker.assume(promoted, action.node)
+                self._tracker.assume_active(promoted, action.node)
 
         if action.is_disruptive and link:
-            self._pending[action.resource] = link
-            if not self._is_stop_logged(action, at):
-                self._tracker.down(
-                    promoted if action.verb == "Demote" else started, action.node, at, link.cause
-                )
+            self._pending_causes[action.resource] = link
+            if not self._is_stop_logged(action, at):  # the time of the plan stands in for that of the stop
+                ended_role = promoted if action.verb == "Demote" else started
+                self._tracker.mark_inactive(ended_role, action.node, at, link.cause)
 
-        arrives = action.verb not in ("Stop", "Demote") and not action.is_blocked
-        if arrives and not self._index.covers(action.destination, at):
-            self._unobserved[promoted if action.verb == "Promote" else started] = action.destination
-        elif action.verb == "Stop" and self._unobserved.get(started) == action.node:
-            del self._unobserved[started]  # this plan replaces the one with the start
+        # A start that no log will show is inferred later, from the DC's monitor request or its idle state.
+        starts_or_promotes = action.verb not in ("Stop", "Demote") and not action.is_blocked
+        if starts_or_promotes and not self._index.covers(action.destination, at):
+            self._unlogged_starts[promoted if action.verb == "Promote" else started] = action.destination
+        elif action.verb == "Stop" and self._unlogged_starts.get(started) == action.node:
+            del self._unlogged_starts[started]  # this plan replaces the one with the start
 
     def _is_stop_logged(self, action: events.ActionPlanned, at: float) -> bool:
         """Whether the logs would show a planned stop: in its node's log, or confirmed by the DC."""
-        if self._index.has_log(action.node, at):
+        if self._index.has_cluster_log(action.node, at):
             return True
         for record in self._index.between(at, at + RECOVERY_SECONDS, events.OperationConfirmed):
             event = record.event
@@ -263,14 +298,14 @@ class ResourceLinker:
     def on_monitor_request(self, record: LogRecord) -> None:
         """End an outage whose planned start no log has: the DC asks for a monitor only after that start."""
         role, node = (resource_of(record), STARTED), node_of(record)
-        if self._unobserved.get(role) == node:
-            del self._unobserved[role]
-            self._tracker.up(role, node, record.at, is_exact=False)
+        if self._unlogged_starts.get(role) == node:
+            del self._unlogged_starts[role]
+            self._tracker.mark_active(role, node, record.at, is_exact=False)
 
     def on_end_of_logs(self) -> None:
         """Mark the outages as uncertain whose planned start would be in a log that is missing."""
-        for role in self._unobserved:
-            if outage := self._tracker.open.get(role):
+        for role in self._unlogged_starts:
+            if outage := self._tracker.open_outages.get(role):
                 outage.is_exact = False
 
     def on_idle(self, record: LogRecord) -> None:
@@ -282,16 +317,17 @@ class ResourceLinker:
             if is_fence_result or _has_planned_after(dc, trigger):
                 self._graph.trigger = None
 
-        if self._pending:
-            self._completed, self._completed_at = self._pending, record.at
-            self._pending = {}
-            for resource, link in self._completed.items():
-                if not _has_planned_after(dc, link.cause):
-                    self._pending[resource] = link
+        if self._pending_causes:
+            self._completed_causes, self._completed_at = self._pending_causes, record.at
+            self._pending_causes = {}
+            for resource, link in self._completed_causes.items():
+                if not _has_planned_after(dc, link.cause):  # this DC has not reacted to it yet
+                    self._pending_causes[resource] = link
 
-        for role, node in self._unobserved.items():
-            self._tracker.up(role, node, record.at, is_exact=False)
-        self._unobserved.clear()
+        # The transition is complete, so its starts have happened by now at the latest.
+        for role, node in self._unlogged_starts.items():
+            self._tracker.mark_active(role, node, record.at, is_exact=False)
+        self._unlogged_starts.clear()
 
 
 def _has_planned_after(dc: str, step: IncidentStep) -> bool:

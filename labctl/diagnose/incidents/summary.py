@@ -47,6 +47,7 @@ def summary(cause: str, stated: LogRecord | None, draft: IncidentDraft, reasons:
     if further := _further_proven_reason(draft, major):
         parts.append(clause(further.record))
     parts += _main_outages(draft)
+    # At most one unproven reason is mentioned.
     for reason in major or _minor_reasons(draft, reasons):
         if not reason.is_proven:
             parts.append(Text("possibly related: {reason}", reason=clause(reason.record)))
@@ -73,6 +74,7 @@ def _minor_reasons(draft: IncidentDraft, reasons: Sequence[StepReason]) -> list[
 def _main_effects(draft: IncidentDraft) -> Iterator[str]:
     """Name the failures, the loss of quorum and the resets that have followed the cause."""
     origin = draft.origin.record
+    # Only the failures of the recovery count; a failed monitor is what starts one.
     failures = [record for record in draft.of(events.OperationFailed) if record.event.operation != "monitor"]
     failure_texts = dict.fromkeys(map(bare_clause, failures))
     if origin in failures:
@@ -91,7 +93,10 @@ def _main_effects(draft: IncidentDraft) -> Iterator[str]:
 
 
 def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator[str]:
-    """Name a fence race or loop, failed fencing, and the fenced nodes. stated: the cause already tells it."""
+    """Name a fence race or loop, failed fencing, and the fenced nodes.
+
+    stated: the result of a fencing that is left out, because the cause's message already tells it.
+    """
     if is_race(draft):
         yield Text("both sides tried to fence each other")
     if is_loop(draft):
@@ -99,8 +104,8 @@ def _fencing_effects(draft: IncidentDraft, stated: LogRecord | None) -> Iterator
 
     stated_event = stated.event if stated else None
     is_failure_stated = isinstance(stated_event, events.FenceResult) and stated_event.error
-    if draft.unfenced and not is_failure_stated:
-        parts: list[str] = [Text("the fencing of {nodes} failed", nodes=names(draft.unfenced))]
+    if draft.failed_fence_targets and not is_failure_stated:
+        parts: list[str] = [Text("the fencing of {nodes} failed", nodes=names(draft.failed_fence_targets))]
         if failure := telling_fence_failure(draft):
             parts.append(failure.event.error)
         yield Joined(": ", parts)

@@ -49,18 +49,22 @@ def strongest_error(
     context: Sequence[ContextLine],
     known: Sequence[StepReason],
 ) -> list[StepReason]:
-    """Find the error that says most just before an incident's cause, unless it is among the known reasons."""
+    """Find the most severe unrecognised error just before an incident's cause, as an unproven reason.
+
+    The list is empty if there is none, or if a reason in `known` already quotes it.
+    """
     if not windows or windows[0].kind is StepKind.CHANGE:
-        return []
-    window = windows[0]
-    errors = [error for error in _weighed(index, context) if _may_explain(index, error, window)]
+        return []  # a planned stop or move is not caused by an error
+    window = windows[0]  # that of the cause
+    errors = [error for error in _weighed_errors(index, context) if _may_explain(index, error, window)]
     if not errors:
         return []
     strongest = max(errors, key=lambda error: error.weight)
     record = strongest.record
     if any(record.event.words in reason.record.event.words for reason in known):
         return []
-    if record.event.code not in UNKNOWN_ERRORS:  # its component's code would count as an explanation
+    # A specific code, such as corosync-error, would mark the cause as explained, but this is only a guess.
+    if record.event.code not in UNKNOWN_ERRORS:
         record = with_event(record, replace(record.event, code="system-error", subject=strongest.program))
     return [StepReason(record, window.step, is_proven=False)]
 
@@ -74,7 +78,8 @@ def _may_explain(index: RecordIndex, error: WeighedError, window: FaultWindow) -
     nodes = step.loss.affected if step.loss else window.nodes
     if record.host and record.host not in nodes:
         return False
-    is_in_time = window.start + LOOKBACK_SECONDS / 2 <= record.at <= step.since
+    earliest = window.start + LOOKBACK_SECONDS / 2  # an unrecognised error gets only half of the lookback
+    is_in_time = earliest <= record.at <= step.since
     return is_in_time and _precedes(record, step.record) and not _is_startup_noise(index, record, step)
 
 
@@ -83,7 +88,7 @@ def notable_errors(
 ) -> list[SymptomRecord]:
     """Select the strongest of the logs' rare warnings and errors, to be used as reasons or faults."""
     symptom_lines = {(record.file, record.line) for record in index.all(Symptom)}
-    errors = _weighed(index, [line for line in lines if (line.file, line.line) not in symptom_lines])
+    errors = _weighed_errors(index, [line for line in lines if (line.file, line.line) not in symptom_lines])
     notable = [error for error in errors if _is_notable(index, aftermath, error)]
     lost_links = [_as_link_down(error) for error in errors if _is_unreported_link(index, aftermath, error)]
     return _strongest([*notable, *lost_links])
@@ -93,18 +98,20 @@ def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -
     """Whether an error still matters, given what the cluster has done around it and after it."""
     record = error.record
     is_of_cluster = error.weight >= ERROR and record.event.code not in UNKNOWN_ERRORS
-    if aftermath.has_gone_on(record.at) and not is_of_cluster:
+    if aftermath.has_outlasted_fault(record.at) and not is_of_cluster:
         return False  # other programs log errors in a healthy cluster, too
     if aftermath.has_started_up(record.host, record.at):
-        return False
+        return False  # it belongs to a startup that has succeeded
     if incidents := aftermath.incidents_near(record.at):
         return error.weight >= WARNING and not _follows_from_incident(index, error, incidents)
     if aftermath.is_during_startup(record.host, record.at):
-        return error.weight >= ERROR and not _is_accompanying(error)
-    return error.weight >= (FAILURE if aftermath.has_worked_after(record.at) else WARNING)
+        return error.weight >= ERROR and not _is_routine_warning(error)
+    # If the cluster has done nothing since, even a warning may tell why.
+    least_weight = FAILURE if aftermath.has_worked_after(record.at) else WARNING
+    return error.weight >= least_weight
 
 
-def _is_accompanying(error: WeighedError) -> bool:
+def _is_routine_warning(error: WeighedError) -> bool:
     """Whether the cluster logs this warning with every start or loss of a node."""
     return bool(ACCOMPANYING.search(error.record.event.words))
 
@@ -113,7 +120,7 @@ def _follows_from_incident(index: RecordIndex, error: WeighedError, drafts: Sequ
     """Whether an error only follows from an incident or from a node's start, as most of Pacemaker's do."""
     if is_pacemaker(error.program) and error.weight < FAILURE:
         return True
-    if _is_accompanying(error) or _is_reaction(error, drafts[0]):
+    if _is_routine_warning(error) or _is_reaction(error, drafts[0]):
         return True
     return all(_is_startup_noise(index, error.record, draft.origin) for draft in drafts)
 
@@ -121,10 +128,10 @@ def _follows_from_incident(index: RecordIndex, error: WeighedError, drafts: Sequ
 def _is_unreported_link(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -> bool:
     """Whether "has no active links" belongs to an incident whose logs lack the report of the failed link."""
     record = error.record
-    if not record.event.words.endswith(" has no active links") or aftermath.is_during_startup(
-        record.host, record.at
-    ):
+    if not record.event.words.endswith(" has no active links"):
         return False
+    if aftermath.is_during_startup(record.host, record.at):
+        return False  # every start logs it, before the links are up
     nearby = index.between(record.at - LOOKBACK_SECONDS, record.at + LOOKBACK_SECONDS, Symptom)
     is_reported = any(symptom.event.code == "link-down" for symptom in nearby)
     return not is_reported and bool(aftermath.incidents_near(record.at))
@@ -135,7 +142,7 @@ def _as_link_down(error: WeighedError) -> WeighedError:
     return error._replace(record=with_event(error.record, replace(error.record.event, code="link-down")))
 
 
-def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedError]:
+def _weighed_errors(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedError]:
     """Make a symptom of each warning that has no known form, and rate it. Failed logins are left out."""
     zone = index.logs.records[0].zone if index.logs.records else None
     errors = []
@@ -146,6 +153,7 @@ def _weighed(index: RecordIndex, lines: Iterable[ContextLine]) -> list[WeighedEr
         if not symptom.words or symptom.words.startswith(CONTINUATIONS):
             continue
         strength = weight(line.message)
+        # A mere warning must not get the code of its component's errors.
         if strength == WARNING and symptom.code != "other-error":
             symptom = replace(symptom, code="system-warning", subject=line.program)
         record = EventRecord(symptom, line.at, zone, line.host, line.file, line.line, line.text.encode())
@@ -176,14 +184,15 @@ def _precedes(record: LogRecord, other: LogRecord) -> bool:
 
 def _is_reaction(error: WeighedError, incident: IncidentDraft) -> bool:
     """Whether a daemon of Pacemaker only complains, after the incident has begun, that something is gone."""
-    is_agent_output = error.record.event.words.endswith(" ]")
+    is_agent_output = error.record.event.words.endswith(" ]")  # Pacemaker quotes it as "[ text ]"
     if not is_pacemaker(error.program) or is_agent_output:
         return False
     if _precedes(error.record, incident.steps[0].record):
         return False
     # A strong error may still explain the incident.
     is_failed_operation = isinstance(incident.origin.event, OperationFailed)
-    return error.weight < (ERROR if is_failed_operation else FAILURE + CAUSE_BONUS)
+    least_explaining_weight = ERROR if is_failed_operation else FAILURE + CAUSE_BONUS
+    return error.weight < least_explaining_weight
 
 
 def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) -> bool:
@@ -193,5 +202,6 @@ def _is_startup_noise(index: RecordIndex, error: LogRecord, step: IncidentStep) 
     if step.loss or isinstance(step.event, NodeStarted):
         # An error before the kernel's boot is from the node's previous life, and may explain its end.
         return any(start.at <= error.at or not reports(start, KernelBooted) for start in starts)
+    # If the step follows at once, the error may be why the start has failed.
     fails_at_once = step.at - error.at <= STARTUP_SECONDS
     return bool(starts) and not fails_at_once

@@ -32,7 +32,10 @@ def warning_lines(
     *,
     with_rest: bool,
 ) -> tuple[dict[IncidentDraft, list[ContextLine]], list[ContextLine]]:
-    """Read the rare warnings near each incident, and `with_rest` also those of all nodes and times."""
+    """Read the rare warnings in the logs. Returns those near each incident, and those of the whole logs.
+
+    The second list is empty unless `with_rest` is set.
+    """
     node_windows = {draft: _node_windows(faults, index) for draft, faults in windows.items()}
     wanted = list(chain.from_iterable(node_windows.values()))
     if with_rest:
@@ -70,6 +73,7 @@ def _node_windows(faults: Sequence[FaultWindow], index: RecordIndex) -> list[Win
 def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
     """Return where a node's window starts: after its startup's warnings, if it has run resources since."""
     fault_time = fault.step.since
+    # A start just before the fault is ignored: its warnings may be the reason.
     starts = index.between(fault.start - STARTUP_SECONDS, fault_time - 2 * STARTUP_SECONDS, NodeStarted, node)
     if not starts:
         return fault.start

@@ -31,7 +31,10 @@ class FaultWindow(NamedTuple):
 
 
 def fault_windows(draft: IncidentDraft, index: RecordIndex) -> list[FaultWindow]:
-    """List the windows of an incident's faults, beginning with its cause. A repeated fault has one window."""
+    """List where and when to look for the reason of each fault of an incident, beginning with its cause.
+
+    A repeated fault has one window.
+    """
     windows: dict[tuple[events.LoggedEvent, str], FaultWindow] = {}
     origin = draft.origin
     for step in (origin, *draft.steps):
@@ -77,7 +80,10 @@ def _step_kind(step: IncidentStep, *, is_first: bool) -> StepKind | None:
 
 
 def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWindow:
-    """Make a step's window: by default, the two minutes before it on its own node."""
+    """Choose the nodes and the period in which to look for a step's reason.
+
+    By default, these are the step's own node and the two minutes before it.
+    """
     if kind is StepKind.FENCING:
         return _fencing_window(step, index)
     nodes = [node_of(step.record)]
@@ -87,7 +93,7 @@ def _window(step: IncidentStep, kind: StepKind, index: RecordIndex) -> FaultWind
         if step.loss.pause:  # it is logged at its end
             end = max(end, step.loss.pause.at + LATE_SECONDS)
     elif isinstance(step.event, events.OperationFailed):
-        start -= stated_timeout(step.event)
+        start -= stated_timeout(step.event)  # the operation began that long before its result
     elif isinstance(step.event, events.FenceDecided):
         end = step.at  # sbd reacts to the decision at once
     elif isinstance(step.event, events.NodeStarted):

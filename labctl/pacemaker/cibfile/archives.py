@@ -67,7 +67,7 @@ def _tar_members(stream: InputStream, budget: Budget) -> Iterator[ArchiveMember]
             is_regular = header.isfile() and not header.issparse()
             blocks = _next_bytes(stream, header.size) if is_regular else None
             yield ArchiveMember(header.name, header.mtime, _tar_link(header), blocks)
-    # tarfile also stops silently at a missing or invalid header.
+    # A complete archive ends with a block of zeros. tarfile also stops silently at a missing or bad header.
     if stream.last_read != bytes(tarfile.BLOCKSIZE):
         raise Damaged("unexpected end of data")
     for _ in stream.blocks():  # reaches the compression's checksum

@@ -96,21 +96,21 @@ def _configuration_hash(root: ET.Element) -> int:
 
 def best_cib(path: Path, convert: TextConverter | None) -> CibFile:
     """Read the file or archive member that the path names, or else the best CIB among the files there."""
-    if _outer_file(path):
+    if _enclosing_archive(path):
         data, conf = one_file(path)
-        cib = _single(data, shown(str(path)), convert)
+        cib = _parse_or_convert(data, shown(str(path)), convert)
         return replace(cib, corosync_conf=conf or cib.corosync_conf)
     walk, search = Walk(path), _Search()
     for file in walk:
         if not file.stream:
             continue
-        if walk.is_single:
-            return _single(unpack.content(file.stream, file.name), shown(file.name), convert)
+        if walk.is_single_file:
+            return _parse_or_convert(unpack.content(file.stream, file.name), shown(file.name), convert)
         search.consider(file.name, file.modified, file.stream)
     return search.result(walk)
 
 
-def _single(data: bytes, name: str, convert: TextConverter | None) -> CibFile:
+def _parse_or_convert(data: bytes, name: str, convert: TextConverter | None) -> CibFile:
     """Read one file as XML or, failing that, convert it as text of pcs or crmsh. Raises BadFile."""
     try:
         return parse(data, name)
@@ -146,7 +146,7 @@ def one_file(path: Path) -> tuple[bytes, str]:
 
     Returns its content and, for a member, the text of the corosync.conf that is closest to it.
     """
-    archive = _outer_file(path)
+    archive = _enclosing_archive(path)
     if archive is None:
         with unpack.open_file(path, str(path)) as file:
             return unpack.content(InputStream(file), str(path)), ""
@@ -154,7 +154,10 @@ def one_file(path: Path) -> tuple[bytes, str]:
 
 
 def _member(archive: Path, path: Path) -> tuple[bytes, str]:
-    """Read a member as one_file() does. An archive is a stream, so following a link takes another pass."""
+    """Read an archive's member, and the text of the corosync.conf that is closest to it. Raises BadFile.
+
+    An archive is a stream, so following a link takes another pass.
+    """
     wanted = str(path)
     for _ in range(MAX_LINKS):
         walk, search = Walk(archive), _Search()
@@ -179,7 +182,7 @@ def _member(archive: Path, path: Path) -> tuple[bytes, str]:
     )
 
 
-def _outer_file(path: Path) -> Path | None:
+def _enclosing_archive(path: Path) -> Path | None:
     """The archive, if the path continues inside one."""
     with contextlib.suppress(OSError):  # opening the path reports it
         return next(filter(Path.is_file, path.parents), None)
@@ -207,6 +210,7 @@ class _Search:
             elif SCHEDULER_INPUT.fullmatch(base_name) and not self._copies:
                 self._add_scheduler_input(name, modified, stream)
         except BadFile as error:
+            # Scheduler inputs are only a fallback, so an unreadable one is not reported.
             if len(self._errors) < MAX_COPIES and not SCHEDULER_INPUT.fullmatch(base_name):
                 self._errors[name] = error
 
@@ -261,7 +265,7 @@ class _Search:
         names = [copy.name for copy in self._copies] + list(self._errors)
         is_backup = f"{walk.path}/cib.xml" in names and not walk.path.is_dir()
         has_result = self._best or self._newest_input
-        if is_backup and walk.outward_links:
+        if is_backup and walk.outward_links:  # links that lead out of the archive
             raise unpack.unsafe(walk.outward_links[0], str(walk.path))
         if walk.damaged and (is_backup or not has_result):
             raise _first_damage(walk)

@@ -36,44 +36,49 @@ class _Exchange:
         return self.command.prompt not in ("", "secondary")
 
 
-def assigned(lines: Sequence[InputLine]) -> list[InputLine]:
-    """The same lines, with the output and the failure of each command filled in."""
-    exchanges: list[_Exchange] = []
-    for line in lines:
-        if not exchanges or _starts_exchange(line):
-            exchanges.append(_Exchange(line))
-        else:
-            exchanges[-1].output.append(line)
-
+def with_outcomes(lines: Sequence[InputLine]) -> list[InputLine]:
+    """Copy a session's lines, and fill in each command's output and whether it has failed."""
     result: list[InputLine] = []
-    for block in _blocks(exchanges):
-        commands = [_with_output(exchange) for exchange in block]
-        is_ambiguous = len(block) > 1 and commands[-1].failure is not CommandFailure.NONE
-        for command, exchange in zip(commands, block, strict=True):
-            result.append(replace(command, failure=CommandFailure.POSSIBLE) if is_ambiguous else command)
-            result += exchange.output
+    for entered_together in _group_by_prompt(_exchanges(lines)):
+        commands = [_with_output(exchange) for exchange in entered_together]
+        # Commands pasted at one prompt print after the last of them, so an error may be that of any.
+        if len(commands) > 1 and commands[-1].failure is not CommandFailure.NONE:
+            commands = [replace(command, failure=CommandFailure.POSSIBLE) for command in commands]
+        for command, exchange in zip(commands, entered_together, strict=True):
+            result += [command, *exchange.output]
     return result
 
 
-def _starts_exchange(line: InputLine) -> bool:
+def _exchanges(lines: Sequence[InputLine]) -> list[_Exchange]:
+    """Pair each command with the lines up to the next one."""
+    exchanges: list[_Exchange] = []
+    for line in lines:
+        if not exchanges or _is_command(line):
+            exchanges.append(_Exchange(line))
+        else:
+            exchanges[-1].output.append(line)
+    return exchanges
+
+
+def _is_command(line: InputLine) -> bool:
     """Whether a line is certainly a command: it has the shell's first prompt, or it calls pcs or crm."""
     if line.prompt not in ("", "secondary"):
         return True
     return bool(TOOL_CALL.search(line.text)) and not ERROR.match(line.text)
 
 
-def _blocks(exchanges: Sequence[_Exchange]) -> list[list[_Exchange]]:
+def _group_by_prompt(exchanges: Sequence[_Exchange]) -> list[list[_Exchange]]:
     """Group the commands that were entered together at one prompt. Their output follows the last of them."""
-    blocks: list[list[_Exchange]] = []
-    is_open = False
+    groups: list[list[_Exchange]] = []
+    may_continue = False  # the last group began at a prompt, and has printed nothing yet
     for exchange in exchanges:
-        if is_open and not exchange.has_first_prompt:
-            blocks[-1].append(exchange)
+        if may_continue and not exchange.has_first_prompt:
+            groups[-1].append(exchange)
         else:
-            blocks.append([exchange])
+            groups.append([exchange])
         has_output = any(not MAY_BE_COMMAND.match(line.text) for line in exchange.output)
-        is_open = blocks[-1][0].has_first_prompt and not has_output
-    return blocks
+        may_continue = groups[-1][0].has_first_prompt and not has_output
+    return groups
 
 
 def _with_output(exchange: _Exchange) -> InputLine:
@@ -82,8 +87,8 @@ def _with_output(exchange: _Exchange) -> InputLine:
 
 
 def _failure(exchange: _Exchange, output: str) -> CommandFailure:
-    """Judge a command by its output."""
-    if not _starts_exchange(exchange.command):
+    """Tell from a command's output whether it has failed to change the configuration."""
+    if not _is_command(exchange.command):
         return CommandFailure.NONE  # the beginning of a text that has no command yet
     has_only_failed_to_wait = "--wait" in exchange.command.text and FAILED_WAIT.search(output)
     if SUCCESS.search(output) or has_only_failed_to_wait:

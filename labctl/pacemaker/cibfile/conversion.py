@@ -73,6 +73,7 @@ def convert(
 ) -> tuple[CibFile, list[str]]:
     """Let pcs or crm apply the steps to the CIB `start`, or else to an empty one that has these nodes.
 
+    nodes: their ids by name.
     Returns the result, and the agents that pcs has not found. Raises BadFile and CommandFailed.
     """
     _check_steps(steps, report.name)
@@ -86,8 +87,8 @@ def convert(
     if "error" in answer:
         error = without_colours(answer["error"])
         failed_step = steps[answer["step"]]
-        report.refuse(failed_step.line_of(error), f"{tool}: {shown(error[:600])}")
-        report.require_complete("cib.pcs_syntax" if tool == "pcs" else "cib.crm_syntax")
+        report.record_refusal(failed_step.line_of(error), f"{tool}: {shown(error[:600])}")
+        report.raise_if_refused("cib.pcs_syntax" if tool == "pcs" else "cib.crm_syntax")
     root = parse(answer["cib"].encode(), report.name).root
     for attribute in ("crm_feature_set", "cib-last-written"):  # they describe the converter
         root.attrib.pop(attribute, None)

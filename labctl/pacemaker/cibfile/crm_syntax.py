@@ -14,7 +14,7 @@ STATEMENT = re.compile(
 )
 TYPICAL = re.compile(r"(?:^\s*|\bconf(?:igure)? +)(?:primitive\s+\S+\s|rsc_template \S+\s|property .*=)")
 # Each of these adds to an object that may exist, so it cannot be loaded with the others.
-REPEATABLE = ("property", "rsc_defaults", "op_defaults", "monitor")
+EXTENDS_OBJECT = ("property", "rsc_defaults", "op_defaults", "monitor")
 # The commands of each level (crmsh/ui_*.py) that are applied, and those that change no configuration.
 CHANGING = {
     "configure": "modgroup|delete|rm|rename|set|erase",
@@ -52,7 +52,7 @@ BARE_COMMAND = re.compile(
 SHELL_CALL = re.compile(rf"(?:.*[;&|])?\s*(?:do |then )?{transcript.CALL}")
 LEVEL_COMMAND = re.compile(rf"(?:configure|resource|cib|node (?:{NODE_COMMANDS}))(?: |$)")
 # The start of a row that can only be the rest of a statement.
-FRAGMENT = re.compile(r"\s*(?:params|op|meta|rule|attributes|utilization|operations)\s|\s+[\w-]+=")
+REST_OF_STATEMENT = re.compile(r"\s*(?:params|op|meta|rule|attributes|utilization|operations)\s|\s+[\w-]+=")
 # The errors after which crmsh drops a statement. It keeps one despite others, such as an unknown agent.
 REJECTED = re.compile(r"syntax|already|does not exist|command not found|commit \(y/n\)\? *n")
 CRM_OPTIONS = ("-F", "--force", "-w", "--wait", "-d", "--debug", "-n", "--no")
@@ -71,7 +71,7 @@ def is_for_crmsh(line: InputLine) -> bool:
     return bool(STATEMENT.match(text) or BARE_COMMAND.match(text))
 
 
-def is_typed(line: InputLine) -> bool:
+def is_in_session(line: InputLine) -> bool:
     """Whether a line belongs to a session or a script, as opposed to a listing of the configuration."""
     return bool(line.prompt or line.document or SHELL_CALL.match(line.text))
 

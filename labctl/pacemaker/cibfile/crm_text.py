@@ -52,10 +52,10 @@ class CrmSession:
         self._files: dict[str, Sequence[InputLine]] = {}  # those that the text writes or shows
         self._uncommitted_shadows: dict[str, InputLine] = {}
 
-        self._read_lines(command_output.assigned(transcript.lines(text, self.report)))
+        self._read_lines(command_output.with_outcomes(transcript.lines(text, self.report)))
         for line in self._uncommitted_shadows.values():
-            self.report.refuse(line, Text("This shadow CIB is never committed."))
-        self.report.require_complete()
+            self.report.record_refusal(line, Text("This shadow CIB is never committed."))
+        self.report.raise_if_refused()
 
     def converted(self, runner: CommandRunner) -> CibFile:
         """Let crmsh apply the steps. Raises BadFile for the text, and CommandFailed if crmsh does not run."""
@@ -66,10 +66,11 @@ class CrmSession:
         """Read crmsh's lines and the shell's commands, in the order of the text."""
         shell_lines = [line for line in lines if not crm_syntax.is_for_crmsh(line)]
         pending_commands = deque(shell.commands(shell_lines, self.report))
-        # In a listing, an unknown line is a misprint. Elsewhere it is output, or a command for the shell.
-        is_in_listing = not any(crm_syntax.is_typed(line) for line in lines)
+        # In a listing (`crm configure show`), an unknown line is a misprinted statement.
+        # Elsewhere it is output, or a command for the shell.
+        is_in_listing = not any(crm_syntax.is_in_session(line) for line in lines)
         for line in lines:
-            if crm_syntax.is_typed(line):
+            if crm_syntax.is_in_session(line):
                 is_in_listing = False
             elif is_statement(line.text):
                 is_in_listing = True
@@ -92,15 +93,19 @@ class CrmSession:
         elif writes_file and not command.obstacle:
             self._files[command.output] = line.document
         elif any(is_statement(inner.text) for inner in line.document):
+            # In `cat <<EOF | crm …`, the statements are read with the call of crm.
             if not crm_syntax.SHELL_CALL.match(line.text):
-                self.report.refuse(line, command.obstacle or UNSUPPORTED)
+                self.report.record_refusal(line, command.obstacle or UNSUPPORTED)
         elif shows_file:
             self._files[command.words[-1]] = ()  # its statements are read where the session shows them
         else:
             foreign.check(command, self.report)
 
     def _read_call(self, command: ShellCommand) -> None:
-        """Handle `crm COMMAND`, or `crm [LEVEL]` with its commands in a here-document."""
+        """Add the steps for `crm COMMAND`, or for `crm [LEVEL]` with its commands in a here-document.
+
+        The command's obstacle is the reason why it cannot be applied, such as an unknown variable.
+        """
         line = command.line
         words = list(itertools.dropwhile(lambda word: word in crm_syntax.CRM_OPTIONS, command.words[1:]))
         if words[-2:] == ["-f", STANDARD_INPUT]:
@@ -109,20 +114,21 @@ class CrmSession:
 
         changes_before = self._change_count
         entered_level = self._run(line, TOP_LEVEL, shlex.join(words))
-        if entered_level is None:
-            if command.obstacle and self._change_count > changes_before:
-                self.report.refuse(line, command.obstacle)
+        if entered_level is None:  # `crm COMMAND`
+            has_changed_configuration = self._change_count > changes_before
+            if command.obstacle and has_changed_configuration:
+                self.report.record_refusal(line, command.obstacle)
             return
 
         self._level = entered_level
         for inner in line.document:
             self._read_crmsh_line(inner)
         if command.obstacle:
-            self.report.refuse(line, command.obstacle)
-        elif line.document and line.has_failed:
-            self.report.refuse(line, shell.UNKNOWN_OUTCOME)
-        elif "|" in line.text and not line.document:
-            self.report.refuse(line, OTHER_FILE)
+            self.report.record_refusal(line, command.obstacle)
+        elif line.document and line.has_failed:  # any of the document's commands may have failed
+            self.report.record_refusal(line, shell.UNKNOWN_OUTCOME)
+        elif "|" in line.text and not line.document:  # e.g. `cat FILE | crm configure`
+            self.report.record_refusal(line, OTHER_FILE)
 
     def _read_crmsh_line(self, line: InputLine) -> None:
         """Run a line of crmsh's input, and remember the level that it enters."""
@@ -131,7 +137,7 @@ class CrmSession:
             return
         if line.prompt:
             level = line.level
-        elif crm_syntax.LEVEL_COMMAND.match(text):
+        elif crm_syntax.LEVEL_COMMAND.match(text):  # it names its level, as `resource stop web` does
             level = TOP_LEVEL
         elif is_statement(text):
             level = "configure"
@@ -152,17 +158,20 @@ class CrmSession:
         if verb in crm_syntax.LEAVING:
             return TOP_LEVEL
         sublevel = crm_syntax.level_named(verb)
-        if sublevel and (level == TOP_LEVEL or verb == "cib"):
+        if sublevel and (level == TOP_LEVEL or verb == "cib"):  # `cib` is also a sublevel of `configure`
             return self._run(line, sublevel, arguments)
         self._apply(line, level, text)
         return None
 
     def _apply(self, line: InputLine, level: str, text: str) -> None:
-        """Add the step for a command of this level, skip it, or refuse its line."""
+        """Add the step for a command of this level of crmsh, skip it, or refuse its line.
+
+        A command such as `commit` or `delete` ends the batch of statements that are loaded together.
+        """
         verb, arguments = _split_verb(text)
         if crm_syntax.is_harmless(level, verb):
             self._batch = None
-        elif line.has_failed and not is_statement(text):
+        elif line.has_failed and not is_statement(text):  # crmsh may keep a statement despite an error
             self.report.note(line, FAILED_THEN)
         elif level == "configure" and is_statement(text):
             self._load_statement(line, text)
@@ -174,6 +183,7 @@ class CrmSession:
             newest_shadow = next(reversed(self._uncommitted_shadows), "")
             self._uncommitted_shadows.pop(arguments or newest_shadow, None)
         elif level == "node" and verb in NODE_STATES and re.fullmatch(r"\w\S*( forever)?", arguments):
+            # `standby NODE` and the like need a running cluster, so their attribute is set directly.
             node = arguments.split()[0]
             self._apply(line, level, f"attribute {node} set {NODE_STATES[verb]}")
         elif re.fullmatch(crm_syntax.CHANGING.get(level, ""), verb):
@@ -181,38 +191,43 @@ class CrmSession:
             self._change_count += 1
             self.steps.append(ConversionStep(line, {"run": [level, text]}))
         else:
-            self.report.refuse(line, UNSUPPORTED)
+            self.report.record_refusal(line, UNSUPPORTED)
 
     def _load_file(self, line: InputLine, arguments: str) -> None:
         """Handle `configure load METHOD FILE`, if the text has the file's content."""
         method, _, file = arguments.partition(" ")
         if content := self._files.get(file):
-            if method != "update" and self.steps:
+            if method != "update" and self.steps:  # `replace` and `push` discard the earlier configuration
                 self._apply(line, "configure", "erase")
             for inner in content:
                 self._read_crmsh_line(inner)
         elif file in self._files and file != STANDARD_INPUT:
             return  # the session has shown the file, so its statements have been read
-        elif line.prompt == "root" and not self.steps:  # a file may say how it is loaded
+        elif line.prompt == "root" and not self.steps:
+            # At the top of a file, `# crm configure load …` is its usage note, and the # is no prompt.
             self.report.note(line, Text("read as a comment."))
         else:
-            self.report.refuse(line, OTHER_FILE)
+            self.report.record_refusal(line, OTHER_FILE)
 
     def _load_statement(self, line: InputLine, statement: str) -> None:
-        """Add a statement to the current batch, or as a step of its own."""
+        """Add a statement such as `primitive …` to the steps, if possible to the batch of earlier ones.
+
+        A batch is one `configure load`, in which a statement may refer to a later one.
+        """
+        # After other errors, such as an unknown agent, crmsh keeps the statement.
         if line.has_failed and crm_syntax.REJECTED.search(line.output):
             self.report.note(line, FAILED_THEN)
             return
         self._change_count += 1
-        if crm_syntax.FRAGMENT.match(line.following):
-            self.report.refuse(line, conversion.WRAPPED)
+        if crm_syntax.REST_OF_STATEMENT.match(line.following):
+            self.report.record_refusal(line, conversion.WRAPPED)
         keyword, _ = _split_verb(statement)
-        if keyword in crm_syntax.REPEATABLE:
+        if keyword in crm_syntax.EXTENDS_OBJECT:  # e.g. `property`, which may recur and so cannot be loaded
             self.steps.append(ConversionStep(line, {"run": ["configure", statement]}))
         elif self._batch and STATEMENT.match(statement):
             self._batch.action["load"].append(statement)
             self._batch.later_lines.append(line)
-        else:
+        else:  # the first of a batch; a line with an unknown keyword also starts one, for crmsh to judge
             self._batch = ConversionStep(line, {"load": [statement]})
             self.steps.append(self._batch)
 

@@ -57,7 +57,8 @@ def parse(text: str, path: str) -> ET.Element:
     empty_lines = "\n" * prolog.count("\n")  # they keep the line numbers of errors true
     data = (empty_lines + text[start:]).encode(errors="surrogatepass")
     root, end = _TreeParser(path).parse(data)
-    if _root_position(data[end:].decode(errors="replace")) > 0:
+    text_after_root = data[end:].decode(errors="replace")
+    if _root_position(text_after_root) > 0:
         raise BadFile(
             Text("{path} holds more than one CIB.", path=path),
             fix=Text("Remove all but one from the file."),

@@ -24,23 +24,28 @@ NOT_PLAIN = Text("Only plain calls of either pcs or crm are applied.")
 
 
 def check(command: ShellCommand, report: LineReport) -> None:
-    """Report a command that is not applied, if it may change the configuration."""
+    """Report a command other than a plain call of pcs or crm, if it may change the configuration.
+
+    Such a command is never applied, so ignoring it silently could give a wrong CIB.
+    """
     line = command.line
     if MESSAGE.match(line.text) or _only_prints(command):
         return
     if _calls_script(command) and line.failure is not CommandFailure.NONE:
-        report.refuse(line, Text("The script has failed, and may have applied only some of its commands."))
+        report.record_refusal(
+            line, Text("The script has failed, and may have applied only some of its commands.")
+        )
     elif _calls_script(command):
         report.note(line, Text("the script that it calls was not read."))
     if command.words[0] == "alias" and re.search(r"\b(?:pcs|crm)\b", " ".join(command.words)):
-        report.refuse(line, NOT_PLAIN)
+        report.record_refusal(line, NOT_PLAIN)
     substitutions = SUBSTITUTION.findall(line.text)
     # In a quoted e-mail, `> pcs …` makes the program's name the target of a redirection.
     if CHANGE.search(" ".join([command.output, *command.words, *substitutions])):
-        report.refuse(line, NOT_PLAIN)
+        report.record_refusal(line, NOT_PLAIN)
     for document_line in line.document:
         if CHANGE.search(document_line.text):
-            report.refuse(document_line, NOT_PLAIN)
+            report.record_refusal(document_line, NOT_PLAIN)
 
 
 def _only_prints(command: ShellCommand) -> bool:

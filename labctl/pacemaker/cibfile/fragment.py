@@ -35,17 +35,22 @@ class FragmentAssumptions:
 
     @classmethod
     def of(cls, source: CibFile) -> FragmentAssumptions:
-        """Decide what a file needs. A whole cluster without a fence device gets none: that is its fault."""
+        """Decide which nodes and fencing must be assumed so that a file's resources can be scheduled.
+
+        Only a fragment gets a fence device. In a whole cluster, the lack of one is a fault to report.
+        """
         configuration = CibConfiguration(source.root)
         is_excerpt = source.extent == "excerpt"
-        if node_records(source.root) or not configuration.primitives():
+        has_node_status = bool(node_records(source.root))  # it comes from a running cluster
+        if has_node_status or not configuration.primitives():
             return cls(is_excerpt=is_excerpt)
         nodes = {}
         if source.has_guessed_nodes or not configuration.cluster_nodes():
             names = _at_least_two(named_nodes(configuration))
             nodes = nodes_of_corosync_conf(source.corosync_conf) or numbered(names)
         is_fragment = bool(nodes) or source.extent != "whole"
-        return cls(nodes, is_fragment and _lacks_fence_device(configuration), is_excerpt)
+        adds_fencing = is_fragment and _lacks_fence_device(configuration)
+        return cls(nodes, adds_fencing, is_excerpt)
 
     def applied(self, cib: ET.Element) -> ET.Element:
         """A copy of the CIB with the assumed nodes and fence device."""

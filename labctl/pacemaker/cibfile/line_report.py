@@ -52,8 +52,8 @@ class LineReport:
     refused: dict[int, str] = field(default_factory=dict)
     remarks: dict[Text, set[int]] = field(default_factory=dict)
 
-    def refuse(self, line: InputLine, reason: str) -> None:
-        """Record why a line cannot be applied. Only its first reason is kept."""
+    def record_refusal(self, line: InputLine, reason: str) -> None:
+        """Record why a line cannot be applied, for raise_if_refused(). Only its first reason is kept."""
         text = " ".join(line.text.split())
         without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
         excerpt = shown(without_values[:60])
@@ -72,7 +72,7 @@ class LineReport:
             messages.append(Text("Line {lines} of the input: {remark}", lines=lines, remark=remark))
         return messages
 
-    def require_complete(self, code: str = "cib.not_applied") -> None:
+    def raise_if_refused(self, code: str = "cib.not_applied") -> None:
         """Raise BadFile if any line was refused."""
         if not self.refused:
             return

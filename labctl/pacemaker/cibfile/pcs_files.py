@@ -40,10 +40,13 @@ class ScriptFiles:
         self._steps.append(pcs_step(line, call, "-f", self._sandbox_names[file]))
 
     def copy(self, line: InputLine, source: str, target: str) -> None:
-        """Overwrite the target with the source. An unknown source stands for the cluster."""
+        """Add the step that copies one CIB file to another. An unknown source stands for the cluster.
+
+        A change of the target that was never pushed would be lost, so its line is refused.
+        """
         source, target = _normalized(source), _normalized(target)
         if lost_change := self._unpushed.pop(target, None):
-            self._report.refuse(lost_change, NEVER_PUSHED)
+            self._report.record_refusal(lost_change, NEVER_PUSHED)
         if target not in self:
             self._sandbox_names[target] = f"copy-{len(self._sandbox_names)}.xml"
         self._outdated.discard(target)
@@ -60,10 +63,11 @@ class ScriptFiles:
             elif file in self:
                 words.append(option + equals + self._sandbox_names[_normalized(file)])
             else:
-                self._report.refuse(line, OTHER_FILE)
+                self._report.record_refusal(line, OTHER_FILE)
                 return
             self._unpushed.pop(_normalized(argument), None)
         self.mark_outdated()
+        # Without a scope or a diff, only the configuration section is pushed.
         options = {"--config": ""} if len(arguments) == 1 else {}
         self._steps.append(pcs_step(line, PcsCall(tuple(words), options), "-f", LIVE))
 
@@ -75,7 +79,7 @@ class ScriptFiles:
         """Push the changed files at the end, because a script may do nothing but build a file."""
         for file, line in list(self._unpushed.items()):
             if file in self._outdated:
-                self._report.refuse(line, NEVER_PUSHED)
+                self._report.record_refusal(line, NEVER_PUSHED)
             else:
                 self._report.note(line, Text("its file is assumed to be pushed to the cluster."))
                 self.push(line, [file])

@@ -55,5 +55,6 @@ def add_promoted_monitors(root: ET.Element, missing_agents: Sequence[str], calls
             if name not in resources or agent not in missing_agents or operations is None:
                 continue
             if operations.find("op[@role]") is None:
+                # The interval must differ from that of the default monitor, which is 60s.
                 monitor = {"id": f"{name}-monitor-promoted", "name": "monitor", "interval": "59s"}
                 ET.SubElement(operations, "op", monitor, role="Promoted")

@@ -25,11 +25,12 @@ def find(text: str, report: LineReport) -> StartingPoint:
     """Choose the source that tells most about the cluster. Raises BadFile.
 
     Best are commands that set up a cluster and its resources, because they also give corosync.conf. Next is
-    the last whole listing, then commands that create resources, and then a part of a listing.
+    the last whole listing (output of `pcs config`), then commands that create resources, and then a part
+    of a listing.
     """
     listings = outline.listings(text)
     lines = transcript.lines(_without_listings(text, listings), report)
-    commands = shell.commands(command_output.assigned(lines), report)
+    commands = shell.commands(command_output.with_outcomes(lines), report)
     whole_listings = [listing for listing in listings if listing.is_whole]
 
     has_resources = _has_call(commands, "resource create")

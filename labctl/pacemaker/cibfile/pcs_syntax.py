@@ -59,16 +59,16 @@ class PcsCall:
             is_creation = words[1:2] == ["create"]
             if argument == "--":
                 words.extend(remaining)
-            elif argument in ("--clone", "--master") and is_creation:
+            elif argument in ("--clone", "--master") and is_creation:  # pcs 0.9's form of these keywords
                 words.append(argument.removeprefix("--"))
-            elif not argument.startswith("-") or SCORE.fullmatch(argument.upper()):
+            elif not argument.startswith("-") or SCORE.fullmatch(argument.upper()):  # -INFINITY is no option
                 words.append(argument)
             elif argument in WITH_VALUE:
                 options[argument] = next(remaining, "")
             else:
                 name, _, value = argument.partition("=")
                 options[name] = value
-        for name in LIVE_OPTIONS:
+        for name in LIVE_OPTIONS:  # such as --wait, which means nothing for a file
             options.pop(name, None)
         return _without_old_commands(words, options)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from labctl.base.text import Text, listed
@@ -45,6 +46,7 @@ def is_pcs_text(text: str) -> bool:
     for line in transcript.lines(text, LineReport("")):
         if "pcs" not in line.text.lower() or foreign.MESSAGE.match(line.text):
             continue
+        # A variable may also hold options or a subcommand, so any call through it counts as a change.
         if foreign.CHANGE.search(PCS_VARIABLE.sub("pcs resource", line.text)):
             return True
     return bool(outline.listings(text))
@@ -72,33 +74,35 @@ class PcsScript:
         self._setup: _ClusterSetup | None = None
 
         start = pcs_start.find(text, self.report)
-        self._listed = pcs_config.read(start.listing, self.report) if start.listing else None
+        self._listed_cib = pcs_config.read(start.listing, self.report) if start.listing else None
         for command in start.commands:
             self._read(command)
         self._files.push_remaining()
-        self.report.require_complete()
+        self.report.raise_if_refused()
 
         known_nodes = self._known_nodes(corosync_conf)
         self._has_node_list = bool(known_nodes)
         self.nodes = known_nodes or fragment.numbered(pcs_nodes.required_by(self._changes))
-        if self._listed:
-            fragment.set_nodes(CibConfiguration(self._listed.root), self.nodes)
-        if self._setup:
+        if self._listed_cib:
+            fragment.set_nodes(CibConfiguration(self._listed_cib.root), self.nodes)
+        if self._setup:  # it is complete only now, because `cluster node add` extends it
             self.steps.insert(0, pcs_step(self._setup.line, self._setup.call, ON_COROSYNC_CONF))
 
     def without_pcs(self) -> CibFile | None:
         """The configuration, if the text is a mere listing, for which pcs is not needed."""
-        return self._finished(self._listed) if self._listed and not self.steps else None
+        return self._finished(self._listed_cib) if self._listed_cib and not self.steps else None
 
     def converted(self, runner: CommandRunner) -> CibFile:
         """Let pcs apply the steps. Raises BadFile for the text, and CommandFailed if pcs does not run."""
         cib, missing_agents = conversion.convert(
-            runner, "pcs", self.steps, self.report, self.nodes, start=self._listed
+            runner, "pcs", self.steps, self.report, self.nodes, start=self._listed_cib
         )
         pcs_stand_ins.restore_live_properties(cib.root)
-        if self._listed:
+        if self._listed_cib:
             cib = replace(
-                self._listed, root=cib.root, corosync_conf=cib.corosync_conf or self._listed.corosync_conf
+                self._listed_cib,
+                root=cib.root,
+                corosync_conf=cib.corosync_conf or self._listed_cib.corosync_conf,
             )
         if missing_agents:
             pcs_stand_ins.add_promoted_monitors(cib.root, missing_agents, self._changes)
@@ -119,19 +123,20 @@ class PcsScript:
                 self._read_call(command, PcsCall.parse(arguments))
             case ["cp", *_, source, target] if source in self._files:
                 self._files.copy(command.line, source, target)
-            case [program, *arguments] if program in EDITORS and any(
-                argument in self._files for argument in arguments
-            ):
-                self.report.refuse(command.line, UNSUPPORTED)
+            case [program, *arguments] if program in EDITORS and self._names_cib_file(arguments):
+                self.report.record_refusal(command.line, UNSUPPORTED)
             case _:
                 foreign.check(command, self.report)
+
+    def _names_cib_file(self, arguments: Sequence[str]) -> bool:
+        """Whether an argument is one of the CIB files that the script has saved or changed."""
+        return any(argument in self._files for argument in arguments)
 
     def _read_call(self, command: ShellCommand, call: PcsCall) -> None:
         """Apply a call of pcs, skip it, or refuse its line."""
         line = command.line
-        is_initial_cleanup = call.text == "cluster destroy" and not (
-            self.steps or self._setup or self._listed
-        )
+        has_configuration = bool(self.steps or self._setup or self._listed_cib)
+        is_initial_cleanup = call.text == "cluster destroy" and not has_configuration
         if call.changes_nothing or is_initial_cleanup:
             return
         if line.has_failed:
@@ -139,9 +144,9 @@ class PcsScript:
             if call.words[:2] == ("cluster", "cib-push"):
                 self._files.mark_outdated()  # so that the file is not assumed to be pushed at the end
         elif command.obstacle:
-            self.report.refuse(line, command.obstacle)
+            self.report.record_refusal(line, command.obstacle)
         elif _is_wrapped(line):
-            self.report.refuse(line, conversion.WRAPPED)
+            self.report.record_refusal(line, conversion.WRAPPED)
         else:
             self._apply(line, call, command.output)
 
@@ -160,6 +165,7 @@ class PcsScript:
             case ["cluster", "cib-push", *arguments]:
                 self._files.push(line, arguments)
             case ["stonith", "sbd", "enable" | "disable" as verb, *_]:
+                # SBD's only trace in the CIB is this property, which a running cluster sets itself.
                 value = "true" if verb == "enable" else "false"
                 self._apply(line, PcsCall(("property", "set", f"have-watchdog={value}"), {}), output)
             case ["property", "set" | "unset", *_]:
@@ -168,12 +174,13 @@ class PcsScript:
                 self._move(line, call)
             case _ if CHANGES_CIB.fullmatch(call.text):
                 self._change_cib(line, call)
+            # A second `cluster setup` is unsupported.
             case _ if CHANGES_COROSYNC.fullmatch(call.text) and call.words[1] != "setup":
                 if not self._setup:
-                    self.report.refuse(line, Text("It needs an earlier `pcs cluster setup`."))
+                    self.report.record_refusal(line, Text("It needs an earlier `pcs cluster setup`."))
                 self.steps.append(pcs_step(line, call, ON_COROSYNC_CONF))
             case _:
-                self.report.refuse(line, UNSUPPORTED)
+                self.report.record_refusal(line, UNSUPPORTED)
 
     def _change_cib(self, line: InputLine, call: PcsCall) -> None:
         """Add the step for a call that pcs can apply to a CIB file."""
@@ -190,8 +197,8 @@ class PcsScript:
         if "constraint to move" in line.output or "--autodelete" in call.options:
             return
         _resource, _move, *arguments = call.words
-        if len(arguments) < 2:
-            self.report.refuse(line, Text("Its effect depends on where the resource was running."))
+        if len(arguments) < 2:  # no destination node
+            self.report.record_refusal(line, Text("Its effect depends on where the resource was running."))
         self.report.note(line, Text("the move leaves a constraint, as it does before pcs 0.11."))
         self._change_cib(line, replace(call, words=("resource", "move-with-constraint", *arguments)))
 
@@ -199,7 +206,7 @@ class PcsScript:
         """The ids of the cluster's nodes by name, from the best source that lists them; else empty."""
         if self._setup:
             return fragment.numbered(pcs_nodes.of_setup(self._setup.call))
-        listed_nodes = CibConfiguration(self._listed.root).cluster_nodes() if self._listed else {}
+        listed_nodes = CibConfiguration(self._listed_cib.root).cluster_nodes() if self._listed_cib else {}
         return fragment.numbered(listed_nodes) or fragment.nodes_of_corosync_conf(corosync_conf)
 
 

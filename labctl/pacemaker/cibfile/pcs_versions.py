@@ -25,10 +25,10 @@ CLONE_KEYWORDS = ("clone", "promotable")
 
 
 def arguments(call: PcsCall, *, is_new: bool) -> list[str]:
-    """The command line that has the call's effect in that version, without the option -f."""
+    """Spell a call as arguments for pcs 0.12 (is_new) or 0.11, without the option -f."""
     call = _respelled(call, is_new=is_new)
     options = dict(call.options)
-    if FORCED.fullmatch(call.text):
+    if FORCED.fullmatch(call.text):  # it would check the installed agents or the running cluster
         options["--force"] = ""
     flags = []
     for name, value in options.items():
@@ -50,7 +50,7 @@ def has_meta_after_clone(call: PcsCall) -> bool:
 
 
 def _respelled(call: PcsCall, *, is_new: bool) -> PcsCall:
-    """Rewrite the commands whose syntax differs between the versions."""
+    """Rewrite a call in the syntax of pcs 0.12 (is_new) or 0.11, where the versions differ."""
     words = [_with_new_role_name(word) for word in call.words]
     options = call.options
     match words:

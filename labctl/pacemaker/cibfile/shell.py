@@ -60,7 +60,10 @@ class _Interpreter:
         self._tracker = VariableTracker(self._expander)
 
     def run(self, script: Sequence[ShellCommand], nesting: int = 0) -> Iterator[ShellCommand]:
-        """Expand the commands of a script, or of a loop's body. nesting: the number of loops around it."""
+        """Expand the commands of a script, or of a loop's body. nesting: the number of loops around it.
+
+        A command that may not run gets an obstacle: the reason why it cannot be applied.
+        """
         depth = 0  # of the blocks that are not evaluated, such as conditions
         has_exited = is_in_function = False
         remaining = iter(script)
@@ -72,7 +75,7 @@ class _Interpreter:
                 yield from self._run_loop(replace(command, words=words), body, nesting)
                 continue
 
-            if depth == 0:
+            if depth == 0:  # the outermost block decides this for all commands in it
                 is_in_function = shell_syntax.may_open_function(words)
             depth = max(depth + shell_syntax.depth_change(command.words), 0)
             obstacle = command.obstacle
@@ -102,10 +105,14 @@ class _Interpreter:
     def _run_loop(
         self, head: ShellCommand, body: Sequence[ShellCommand], nesting: int
     ) -> Iterator[ShellCommand]:
-        """Repeat a `for` loop's body for each value. If these are unknown, the body gets an obstacle."""
+        """Repeat a `for` loop's body for each value.
+
+        If the iterations cannot be predicted, the body is expanded once, and marked as conditional.
+        """
         _for, variable, _in, *words = head.words
         values = self._arguments(words)
-        if head.obstacle or UNKNOWN in "".join(values) or any(_is_jump(command) for command in body):
+        has_unknown_value = any(UNKNOWN in value for value in values)
+        if head.obstacle or has_unknown_value or any(_is_break_or_continue(command) for command in body):
             values = [UNKNOWN]
             body = [replace(command, obstacle=CONDITIONAL) for command in body]
         for value in values:
@@ -121,7 +128,7 @@ class _Interpreter:
             self._note_assumptions(command)
             return
         program, *arguments = expanded
-        if " " not in program:
+        if " " not in program:  # otherwise it is a quoted command line, not a path
             program = posixpath.basename(program)
         if program in TOOLS:
             self._note_assumptions(command)
@@ -196,7 +203,7 @@ def _is_loop_over_words(words: tuple[str, ...]) -> bool:
     return len(words) >= 3 and words[0] == "for" and words[2] == "in"
 
 
-def _is_jump(command: ShellCommand) -> bool:
+def _is_break_or_continue(command: ShellCommand) -> bool:
     """Whether the command is `break` or `continue`, possibly after a keyword such as `then`."""
     return any(word in ("break", "continue") for word in command.words[:2])
 

@@ -21,10 +21,11 @@ def expand(word: str) -> list[str] | None:
 
     None if its braces are nested, hold an unusual sequence, or give more than MAX_WORDS.
     """
+    # Quotations and ${NAME} are blanked out: their braces and commas mean nothing. Positions stay the same.
     masked = PROTECTED.sub(lambda protected: "_" * len(protected.group()), word)
     if "{" not in masked or not ("," in masked or ".." in masked):
         return [word]
-    if re.search("[{}]", BRACES.sub("", masked)):
+    if re.search("[{}]", BRACES.sub("", masked)):  # nested or unbalanced
         return None
 
     choices = []  # for each part of the word, the texts that it can have
@@ -44,7 +45,10 @@ def expand(word: str) -> list[str] | None:
 
 
 def _alternatives(content: str, masked_content: str) -> list[str] | None:
-    """The texts that a pair of braces stands for. masked_content: the content without quoted commas."""
+    """The texts that a pair of braces stands for; None for an unsupported sequence.
+
+    masked_content: the content with its quotations blanked out, so that quoted commas do not split it.
+    """
     if "," in masked_content:
         texts = []
         position = 0

@@ -55,7 +55,8 @@ def split(lines: Sequence[InputLine]) -> Iterator[ShellCommand]:
             if line.text.count(open_quote) % 2 == 1:
                 open_quote = ""
         elif commands and commands[-1].obstacle == UNCLOSED and TAKES_LONG_TEXT.match(line.text):
-            open_quote = commands[-1].words[-1][0]
+            unclosed_quotation = commands[-1].words[-1]
+            open_quote = unclosed_quotation[0]
         yield from commands
 
 
@@ -66,7 +67,7 @@ def unquoted(text: str) -> str:
 
 def _split_line(line: InputLine) -> Iterator[ShellCommand]:
     """Split a line into commands at ;, &&, || and the like."""
-    obstacle = ""  # passes on to the following commands, up to a semicolon
+    obstacle = ""  # why a command cannot be applied; it passes on to the next ones, up to a semicolon
     for tokens, operator in _between_operators(line.text):
         command = _command(line, tokens, obstacle)
         if command.words:
@@ -123,7 +124,10 @@ def _between_operators(text: str) -> Iterator[tuple[list[re.Match[str]], str]]:
 
 
 def _command(line: InputLine, tokens: Sequence[re.Match[str]], obstacle: str) -> ShellCommand:
-    """Build a command from its tokens, separating the words from the targets of redirections."""
+    """Build a command from its tokens, separating the words from the targets of redirections.
+
+    obstacle: why it cannot be applied, if the commands before it already give a reason.
+    """
     words = []
     output = ""
     redirection = ""  # the operator whose target is the next word
@@ -131,10 +135,10 @@ def _command(line: InputLine, tokens: Sequence[re.Match[str]], obstacle: str) ->
         kind, text = token.lastgroup, token.group()
         if kind == "redirect":
             redirection = text
-        elif kind == "quote":
+        elif kind == "quote":  # a mark that is never closed, with the rest of the line
             words.append(text)
             obstacle = UNCLOSED
-        elif kind == "comment" and RULE_AS_COMMENT.match(text):
+        elif kind == "comment" and RULE_AS_COMMENT.match(text):  # e.g. #uname eq node1
             obstacle = Text("The shell reads the # as the start of a comment. Put the word in quotes.")
         elif kind == "word":
             obstacle = obstacle or _obstacle_in_word(text, is_interactive=bool(line.prompt))
@@ -155,6 +159,7 @@ def _obstacle_in_word(word: str, *, is_interactive: bool) -> str:
         return Text("The shell does not pass on a parenthesis without quotes.")
     if is_interactive and "!" in word:
         parts = re.split(f"({PART})", word)
+        # Only single quotes and a backslash protect a ! from history expansion.
         expandable = [part for part in parts if not part.startswith(("'", "$'", "\\"))]
         if any(HISTORY_EXPANSION.search(part) for part in expandable):
             return Text("At a prompt, the shell reads the ! as a reference to its history.")

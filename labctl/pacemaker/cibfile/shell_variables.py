@@ -32,7 +32,8 @@ class VariableTracker:
     def assign(self, command: ShellCommand, prefix: Sequence[str]) -> None:
         """Apply the assignments among a command's first words, the prefix.
 
-        Those before a program, or in a declaration with options, are not followed.
+        A variable becomes UNKNOWN if it is set before a program, in a declaration with options
+        (`declare -i`), or by a command that may not run.
         """
         is_declaration = bool(prefix) and prefix[0] in DECLARATIONS
         has_program = len(prefix) < len(command.words) and not is_declaration
@@ -53,7 +54,7 @@ class VariableTracker:
         names = []
         if SETS_VARIABLES.search(shell_syntax.unquoted(text)):
             names = BARE_NAME.findall(text)
-        elif command.obstacle:
+        elif command.obstacle:  # e.g. in a condition, where any NAME= may or may not take effect
             names = ASSIGNED_NAME.findall(text)
         self._forget(names)
         if is_in_function:  # it may be called at any later time

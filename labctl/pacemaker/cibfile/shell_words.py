@@ -71,7 +71,7 @@ class WordExpander:
         words = shell_braces.expand(word)
         if words is None:
             return [UNKNOWN]
-        for _ in words[1:]:
+        for _ in words[1:]:  # each word that braces add counts against the script's limit
             self._count_step()
         fields = []
         for expanded_word in words:

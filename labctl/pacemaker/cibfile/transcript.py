@@ -59,12 +59,13 @@ def lines(text: str, report: LineReport) -> list[InputLine]:
     result = []
     for line in all_lines:
         if any(len(part.text) > MAX_LINE for part in (line, *line.document)):
-            report.refuse(line, Text("It is longer than {limit} characters.", limit=MAX_LINE))
+            report.record_refusal(line, Text("It is longer than {limit} characters.", limit=MAX_LINE))
         elif not line.text.lstrip().startswith("#"):
             result.append(line)
-        elif COMMENTED_CHANGE.match(line.text):
+        elif COMMENTED_CHANGE.match(line.text):  # e.g. `# pcs resource create …` in a script
             report.note(line, Text("read as a comment."))
-        elif is_root_session:  # it may be another program's command, which ends the output before it
+        elif is_root_session:
+            # `# ls` may be a command. An empty one in its place ends the previous command's output.
             result.append(InputLine(line.number, "", prompt="root"))
     return result
 
@@ -121,7 +122,10 @@ def _without_typography(row: str) -> str:
 def _input_lines(
     rows: list[str], first_number: int, *, has_root_prompt: bool = False, is_document: bool = False
 ) -> Iterator[InputLine]:
-    """Group rows into lines, each with its continuation rows and its here-document."""
+    """Group the text's rows into logical lines, each with its continuation rows and its here-document.
+
+    has_root_prompt: a mere # counts as a prompt.  is_document: the rows are a here-document's body.
+    """
     position = 0
     previous_prompt = ""
     while position < len(rows):
@@ -129,6 +133,7 @@ def _input_lines(
         first_row = split_prompt(rows[position], has_root_prompt=has_root_prompt)
         if previous_prompt and (secondary := SECONDARY_PROMPT.match(rows[position])):
             first_row = PromptedRow("secondary", "", rows[position][secondary.end() :])
+        # Only a shell continues with the secondary prompt `> `; crmsh does not.
         previous_prompt = "" if first_row.prompt == "crm" else first_row.prompt
         text, position = _join_continuation(first_row, rows, position + 1)
 

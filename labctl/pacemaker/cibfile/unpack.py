@@ -50,7 +50,7 @@ class Walk:
 
     damaged, unreadable: the reason, by the name of each archive or file that could not be read to its end.
     outward_links: links that leave their archive; normal in a report, which copies parts of a host.
-    is_single: the input is one file, and no archive.
+    is_single_file: the input is one file, and no archive.
     """
 
     def __init__(self, path: Path) -> None:
@@ -58,7 +58,7 @@ class Walk:
         self.damaged: dict[str, str] = {}
         self.unreadable: dict[str, str] = {}
         self.outward_links: list[str] = []
-        self.is_single = False
+        self.is_single_file = False
         self._count = 0
 
     def __iter__(self) -> Iterator[InputFile]:
@@ -82,10 +82,11 @@ class Walk:
             stored = InputStream(file, None if is_regular else budget)  # a pipe may never end
             stream = decompressed(stored, budget)
             if archives.is_archive(stream):
-                is_seekable = is_regular and stream is stored
+                is_compressed = stream is not stored
+                is_seekable = is_regular and not is_compressed
                 yield from self._archive(name, stream, budget, 1, file if is_seekable else None)
             else:
-                self.is_single = True
+                self.is_single_file = True
                 yield InputFile(name, status.st_mtime, stream, path=self.path if is_regular else None)
 
     def _directory_tree(self) -> Iterator[InputFile]:

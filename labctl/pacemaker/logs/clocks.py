@@ -23,7 +23,7 @@ def correct_skews(hosts: Mapping[str, Sequence[LogRecord]]) -> tuple[str, dict[s
     for name, records in hosts.items():
         shared_events[name] = unique_times(record for record in records if _is_simultaneous(record.event))
     reference = _reference_node(shared_events)
-    reference_times = dict(shared_events.get(reference, {}))
+    reference_times = dict(shared_events.get(reference, {}))  # of the events, on the reference's clock
     largest_skews: dict[str, float] = {}
     remaining = sorted(set(hosts) - {reference})
     while host := _first_comparable(remaining, shared_events, reference_times):
@@ -35,7 +35,7 @@ def correct_skews(hosts: Mapping[str, Sequence[LogRecord]]) -> tuple[str, dict[s
             for record in hosts[host]:
                 record.skew = nearest(skews, record.at)
                 record.at -= record.skew
-        # Another node may share events only with this one.
+        # Another node may share events only with this one, so its corrected times become references too.
         for event, at in shared_events[host].items():
             reference_times.setdefault(event, at - nearest(skews, at))
     return reference, largest_skews
@@ -89,7 +89,7 @@ def unique_times(records: Iterable[LogRecord]) -> EventTimes:
     repeated: set[LoggedEvent] = set()
     for record in records:
         event = record.event
-        if isinstance(event, Logged):
+        if isinstance(event, Logged):  # it stands for any line, so it identifies no moment
             continue
         if isinstance(event, RingFormed):
             event = RingFormed(event.ring, (), ())  # each member sees other nodes join and leave

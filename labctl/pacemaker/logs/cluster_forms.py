@@ -16,7 +16,7 @@ from labctl.pacemaker.logs.events import LoggedEvent, OperationFailed
 from labctl.pacemaker.logs.forms import OPERATION, MessageForm, fixed, operation_name
 
 # Results of a probe that are no failure. An agent that a node lacks is common, and only bans the node.
-ABSENT = ("not running", "not installed", "invalid parameter", "cancelled")
+INACTIVE_PROBE_RESULTS = ("not running", "not installed", "invalid parameter", "cancelled")
 STATE_OPERATIONS = ("start", "stop", "promote", "demote", "monitor", "probe", "migrate_from")
 CHANGES_OF_STATE = ("start", "stop", "promote", "demote", "migrate_from")
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave", "Promoted", "Unpromoted"})
@@ -29,9 +29,9 @@ def _result(resource: str, node: str, operation: str, outcome: str) -> LoggedEve
     if status in ("ok", "promoted", "master"):
         if operation not in STATE_OPERATIONS:
             return None
-        is_promoted = status != "ok" or operation == "promote"
+        is_promoted = status in ("promoted", "master") or operation == "promote"
         return events.OperationSucceeded(resource, node, operation, is_promoted)
-    if operation == "probe" and status.startswith(ABSENT):
+    if operation == "probe" and status.startswith(INACTIVE_PROBE_RESULTS):
         return events.ProbedInactive(resource, node, operation)
     if status == "cancelled":
         return None
@@ -92,9 +92,9 @@ def _of_fence_result(match: re.Match[str]) -> LoggedEvent | None:
     """Read the result of a fencing or unfencing. None for a successful unfencing and for a late reply."""
     error = "" if match["result"].startswith("OK") else match["result"]
     if wrapped := re.fullmatch(r"Error occurred \((?P<status>.+)\)", error):
-        has_only_run = wrapped["status"] in ("Done", "complete")  # this says nothing about the error
-        error = "Error" if has_only_run else wrapped["status"]
-    if match["action"] == "on":
+        is_generic_status = wrapped["status"] in ("Done", "complete")  # this says nothing about the error
+        error = "Error" if is_generic_status else wrapped["status"]
+    if match["action"] == "on":  # unfencing
         return events.UnfencingFailed(match["target"], error) if error else None
     if "too late" in error:
         return None
@@ -119,8 +119,8 @@ def _of_decision(match: re.Match[str]) -> LoggedEvent:
 
 def _of_plan(match: re.Match[str]) -> LoggedEvent | None:
     """Read an action of the scheduler, such as "Move db ( Promoted a -> b ) due to no quorum"."""
-    verb, instance, inside, reason = match.groups()
-    words = inside.removesuffix(" - blocked").split()
+    verb, instance, in_parentheses, reason = match.groups()
+    words = in_parentheses.removesuffix(" - blocked").split()
     nodes = [word for word in words if word not in ROLES and word != "->"]
     if not nodes:
         return None
@@ -131,7 +131,7 @@ def _of_plan(match: re.Match[str]) -> LoggedEvent | None:
         destination=nodes[-1],
         was_promoted=verb != "Promote" and words[0] in ("Master", "Promoted"),
         reason=reason.removeprefix("due to ").removesuffix("(blocked)").strip(),
-        is_blocked=inside.endswith(" - blocked") or reason.endswith("(blocked)"),
+        is_blocked=in_parentheses.endswith(" - blocked") or reason.endswith("(blocked)"),
     )
 
 

@@ -73,6 +73,7 @@ def _warnings(log: ParsedLog, clock: _MergedClock) -> Iterator[ContextLine]:
     """Yield a log's stored warnings, with the node names and times of the merged logs."""
     dated_lines = sorted((record.line, record.at) for record in log.undated)
     for number, text, line in log.warnings:
+        # The store also has lines that only resemble a warning, such as "0 errors".
         if number in log.status_lines or not is_warning(line.message):
             continue
         if line.has_year:
@@ -90,12 +91,13 @@ class _MergedClock:
     """Converts a line's time as that of the nearest records was converted: by their zone and their skew."""
 
     def __init__(self, merged: MergedLogs) -> None:
+        """Sample each node's offsets from UTC, and its clock's skews, by the time at which they applied."""
         self._nodes = list(merged.spans)
         self._zones: dict[str, Samples] = defaultdict(list)
         self._skews: dict[str, Samples] = defaultdict(list)
         for log in merged.files:
             for record in log.records:
-                if record.local is not None:
+                if record.local is not None:  # the time as logged, before its zone and skew were subtracted
                     zone = round(record.local - record.at - record.skew)
                     self._zones[record.host].append((record.local, zone))
         for record in merged.records:
@@ -117,7 +119,7 @@ class _MergedClock:
             at -= zone
         elif node in self._zones:
             at -= nearest(self._zones[node], at)
-        elif self._zones:
+        elif self._zones:  # the nodes are assumed to share a zone
             any_node = next(iter(self._zones))
             at -= nearest(self._zones[any_node], at)
         if node in self._skews:
@@ -132,6 +134,7 @@ class _Selection:
     """
 
     def __init__(self, windows: Sequence[Window]) -> None:
+        """Index the windows: the periods whose warnings are wanted. An unbounded one has no start."""
         self._windows = windows
         self._unbounded = [index for index, window in enumerate(windows) if math.isinf(window.start)]
         bounded = [index for index, window in enumerate(windows) if not math.isinf(window.start)]
@@ -144,23 +147,29 @@ class _Selection:
         self._occurrences = 0
 
     def add(self, line: ContextLine) -> None:
-        """Add a warning to the windows that contain it. Outside the bounded ones, it counts as routine."""
+        """Add a warning to the windows (a node and a period each) that contain it.
+
+        If no window with a start contains it, it counts as evidence that its message is routine.
+        """
         template = (line.host, line.program, _constant_part(line.message))
         for index in self._unbounded:
             if self._windows[index].contains(line):
                 self._add_to_window(index, template, line)
 
-        first_open = bisect_left(self._latest_ends, line.at)
+        first_not_ended = bisect_left(self._latest_ends, line.at)
         first_later = bisect_right(self._starts, line.at)
+        candidates = self._by_start[first_not_ended:first_later]
         is_outside = True
-        for index in self._by_start[first_open:first_later]:
+        for index in candidates:
             if self._windows[index].contains(line):
                 self._add_to_window(index, template, line)
                 is_outside = False
-        is_during_window = bool(self._unbounded) or first_open < first_later
+
+        # Routine is judged only during a window and on the day before it, so other times need no count.
+        is_during_window = bool(self._unbounded or candidates)
         is_day_before = first_later < len(self._starts) and self._starts[first_later] - line.at <= DAY
         if is_outside and (is_during_window or is_day_before):
-            self._count_period(template, line.at, is_needed=is_day_before)
+            self._count_period(template, line.at, is_before_window=is_day_before)
 
     def _add_to_window(self, index: int, template: Template, line: ContextLine) -> None:
         """Keep the line if it is the window's first with this message. A full window is thinned out."""
@@ -170,12 +179,12 @@ class _Selection:
         if len(lines) > 2 * self._windows[index].most:
             self._lines[index] = self.rare(index)
 
-    def _count_period(self, template: Template, at: float, *, is_needed: bool) -> None:
+    def _count_period(self, template: Template, at: float, *, is_before_window: bool) -> None:
         """Note that a message was logged in the ten minutes around this time.
 
-        is_needed: for a window that follows. Half of the memory is reserved for these.
+        is_before_window: an incident's window starts within a day. Half of the memory is reserved for these.
         """
-        limit = MAX_OCCURRENCES if is_needed else MAX_OCCURRENCES // 2
+        limit = MAX_OCCURRENCES if is_before_window else MAX_OCCURRENCES // 2
         if self._occurrences >= limit:
             return
         periods = self._periods.setdefault(template, set())
@@ -192,7 +201,7 @@ class _Selection:
         return {template: lines[template] for template in templates[-window.most :]}
 
     def _is_routine(self, template: Template, start: float) -> bool:
-        """Whether a message was logged again and again in the day before a window's start."""
+        """Whether a message was logged in many ten-minute periods of the day before a window's start."""
         periods = self._periods.get(template, set())
         if len(periods) < ROUTINE_PERIODS:
             return False

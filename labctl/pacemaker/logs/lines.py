@@ -125,10 +125,10 @@ def parse_line(text: str, *, is_quoted: bool = False) -> LogLine | None:
         host, program, message = _split_origin(text[stamp.end() :])
 
     if not host and not is_quoted:
-        quoted = parse_line(message, is_quoted=True)
-        if quoted and quoted.host:
-            return quoted  # a test's or a container's log has added its own time
-    if not host and (pdsh := PDSH.match(fields["prefix"])):
+        inner_line = parse_line(message, is_quoted=True)
+        if inner_line and inner_line.host:
+            return inner_line  # a test's or a container's log has added its own time
+    if not host and (pdsh := PDSH.match(fields["prefix"])):  # pdsh puts "HOST: " before each line
         host = pdsh[1]
     return _line(fields, host, program, message)
 
@@ -173,7 +173,8 @@ def stated_time(text: str) -> LogLine | None:
 def _line(fields: dict[str, str], host: str, program: str, message: str) -> LogLine | None:
     """Make a LogLine from the named groups of its time; None if the date does not exist."""
     if "epoch" in fields:
-        return LogLine(float(fields["epoch"]), True, 0, host, program, message)
+        clock = float(fields["epoch"])
+        return LogLine(clock, has_year=True, zone=0, host=host, program=program, message=message)
     day = fields["day"]
     midnight = _midnight(day, int(fields.get("year", NO_YEAR)))
     if midnight is None:

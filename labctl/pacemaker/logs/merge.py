@@ -60,6 +60,7 @@ def merge_logs(
     """Put the records of all logs on one clock, under their nodes' names, and without copies.
 
     nodes: the cluster's names, as far as they are known.  written: a time in the CIB, for the year.
+    zones: by node.  input_time: looks up the time in a node's scheduler input, which reveals its zone.
     """
     files = _within_limits(logs)
     _settle_years(files, written)
@@ -71,7 +72,8 @@ def merge_logs(
     has_zone = settle_zones(hosts, zones, input_time, summer_end)
     hosts = {host: _without_copies(records) for host, records in hosts.items()}
     reference, skews = correct_skews(hosts)
-    merged = _without_confirmed_twice(_in_order(chain.from_iterable(hosts.values()), files))
+    in_order = _in_order(chain.from_iterable(hosts.values()), files)
+    merged = _without_redundant_confirmations(in_order)
     for position, record in enumerate(merged):
         record.position = position
     return MergedLogs(
@@ -93,6 +95,7 @@ def _all_records(files: Iterable[ParsedLog]) -> list[LogRecord]:
 
 def _settle_years(files: Sequence[ParsedLog], written: float | None) -> None:
     """Give the logs whose year is uncertain that of other logs, or of the CIB's time `written`."""
+    # A time of 0 means none. `undated` has the records whose line states no year.
     timed = [log for log in files if log.records and log.records[-1].at]
     known_times = [log.records[-1].at for log in timed if not log.undated]
     if not known_times and written:
@@ -169,6 +172,7 @@ def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
     for record in sorted(records, key=_TIME):
         earlier = by_event.setdefault(record.event, [])
         for occurrence in earlier[-MOST_RECENT:]:
+            # Within one file, a repeated message is a new occurrence.
             if record.at - occurrence.record.at <= SKEW_SECONDS and record.file not in occurrence.files:
                 occurrence.add_copy(record)
                 break
@@ -179,7 +183,7 @@ def _without_copies(records: list[LogRecord]) -> list[LogRecord]:
     return sorted((occurrence.record for occurrence in occurrences), key=_TIME)
 
 
-def _without_confirmed_twice(records: list[LogRecord]) -> list[LogRecord]:
+def _without_redundant_confirmations(records: list[LogRecord]) -> list[LogRecord]:
     """Drop the DC's confirmations of operations whose result is also in their own node's log."""
     result_times: dict[tuple[str, str, str], list[float]] = {}  # sorted, as the records are
     confirmations = []
@@ -194,9 +198,10 @@ def _without_confirmed_twice(records: list[LogRecord]) -> list[LogRecord]:
     copies = set()
     for record, operation in confirmations:
         times = result_times.get(operation, [])
-        if bisect(times, record.at - SAME_OPERATION_SECONDS) < bisect(
-            times, record.at + SAME_OPERATION_SECONDS
-        ):
+        start = bisect(times, record.at - SAME_OPERATION_SECONDS)
+        end = bisect(times, record.at + SAME_OPERATION_SECONDS)
+        has_nearby_result = start < end
+        if has_nearby_result:
             copies.add(record)
     return [record for record in records if record not in copies]
 

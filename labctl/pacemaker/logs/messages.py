@@ -74,9 +74,9 @@ def is_pacemaker(program: str) -> bool:
 
 
 def notice_of(program: str, message: str, *, by_words: bool = False) -> Symptom | None:
-    """Recognize a side remark on a fault, in a message that gives no event.
+    """Recognize a message that has no event of its own but hints at a fault, such as "Quorum lost".
 
-    by_words: any word of failure is enough.
+    by_words: accept any message with a word such as "failed", instead of the known phrases.
     """
     words = _quotation(program, message)
     if by_words:
@@ -143,7 +143,7 @@ def _forms(program: str) -> list[MessageForm]:
     else:
         # It may be any program. The forms of agents are too general to be tried.
         others = [name for name in CLUSTER_FORMS | SYMPTOM_FORMS if name not in (AGENT, FENCE_AGENT)]
-        writers = ["sbd", *others]
+        writers = ["sbd", *others]  # sbd first: pacemakerd also logs "Rebooting system"
     forms: list[MessageForm] = []
     for table in (CLUSTER_FORMS, SYMPTOM_FORMS):
         for writer in writers:

@@ -42,23 +42,25 @@ def name_nodes(files: Sequence[ParsedLog], configured: Sequence[str]) -> None:
     """Set each file's `nodes`: the cluster's name for each of its host names.
 
     configured: the nodes in the CIB or corosync.conf; empty without these files.
+    A writer is one host name in one file, because "localhost" can be another node in each.
     """
     writers = _writers(files)
     known = _mentioned_nodes(files, writers) | set(configured)
-    members = set(configured)
+    members = set(configured)  # all nodes of the cluster; empty if some may be unknown
     if not members and len(_member_ids(files)) == len(known):  # the messages name all of them
         members = known
-    by_host: dict[str, list[_Writer]] = {}
+    unmatched_by_host: dict[str, list[_Writer]] = {}
     for writer in writers:
         writer.node = matching_name(writer.host, sorted(known))
         if not writer.node:
-            by_host.setdefault(writer.host, []).append(writer)
+            unmatched_by_host.setdefault(writer.host, []).append(writer)
 
     # A fully qualified name comes before its short form, which can then be matched with it.
-    for host in sorted(by_host, key=lambda host: (-len(host), host)):
-        namesakes = by_host[host]
-        own_nodes = {_only(writer.local_nodes) for writer in namesakes} - {""}
-        if PLACEHOLDER.fullmatch(host) or len(own_nodes) > 1:
+    for host in sorted(unmatched_by_host, key=lambda host: (-len(host), host)):
+        namesakes = unmatched_by_host[host]
+        nodes_of_operations = {_only(writer.local_nodes) for writer in namesakes} - {""}
+        may_be_several_machines = PLACEHOLDER.fullmatch(host) or len(nodes_of_operations) > 1
+        if may_be_several_machines:
             _name_each_file(namesakes, writers, known, members)
         else:
             _name_one_host(namesakes, taken={writer.node for writer in writers} - {""})
@@ -132,14 +134,19 @@ def _name_one_host(namesakes: Sequence[_Writer], taken: set[str]) -> None:
 def _name_each_file(
     namesakes: Sequence[_Writer], writers: Sequence[_Writer], known: set[str], members: set[str]
 ) -> None:
-    """Name a host that can be another machine in each file. If nothing identifies it, it gets no name."""
+    """Find the node behind a host name such as "localhost", which can be another machine in each file.
+
+    namesakes: that host name in each file.  writers: all host names in all files.
+    Unidentified machines become host-1, host-2, … if they provably differ, and otherwise get no name.
+    """
     for writer in namesakes:
         writer.node = _identify(writer, writers, known, members)
     identified = {writer.node for writer in namesakes} - {""}
     unidentified = [writer for writer in namesakes if not writer.node]
     machines: list[_Writer] = []  # one writer of each that is known to differ from the others
     for writer in unidentified:
-        is_other_machine = identified & writer.lost or any(writer.differs_from(other) for other in namesakes)
+        has_lost_identified_node = bool(identified & writer.lost)  # no node loses itself
+        is_other_machine = has_lost_identified_node or any(writer.differs_from(other) for other in namesakes)
         if len(identified) == 1 and not is_other_machine and not writer.local_nodes:
             writer.node = _only(identified)  # e.g. corosync.log beside the same node's syslog
         elif (writer.lost or writer.lost_ids) and all(writer.differs_from(other) for other in machines):
@@ -150,7 +157,10 @@ def _name_each_file(
 
 
 def _identify(writer: _Writer, writers: Sequence[_Writer], known: set[str], members: set[str]) -> str:
-    """Find a writer's node from its own file; empty if that does not tell. members: all of the cluster."""
+    """Find the node behind one file's host name, from that file alone; empty if it does not tell.
+
+    known: the node names that occur anywhere.  members: all nodes of the cluster, if these are certain.
+    """
     if writer.local_nodes:
         return _only(writer.local_nodes)  # several, if the file mixes the lines of several nodes
     if node := matching_name(writer.log.host, sorted(known)):

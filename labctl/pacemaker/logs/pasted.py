@@ -53,6 +53,8 @@ def unwrapped(lines: Mapping[int, str], unstamped: Sequence[int]) -> dict[int, s
     """Join the pieces of each wrapped line, under the number of its first piece.
 
     lines: by ascending number.  unstamped: those without a time; `lines` also has their predecessors.
+    A terminal cuts at its last column, so its pieces are joined directly. A mail program breaks between
+    words, so the space is restored.
     """
     pieces = _possible_pieces(lines, unstamped)
     if not pieces:
@@ -84,10 +86,11 @@ def _possible_pieces(lines: Mapping[int, str], unstamped: Sequence[int]) -> dict
     pieces: dict[int, str] = {}
     prefix = ""
     for number in unstamped:
-        if number - 1 not in pieces:
+        if number - 1 not in pieces:  # a first piece must follow a line with a time
             stamp = find_stamp(lines.get(number - 1, ""))
             if not stamp:
                 continue
+            # Numbers in the prefix, as from `grep -n`, change from line to line; 0 stands for any.
             prefix = re.sub(r"\d+", "0", stamp["prefix"]) if stamp["prefix"].strip() else ""
         piece = _prefix_pattern(prefix).sub("", lines[number], 1)
         if not NO_CONTINUATION.match(piece) and not PROMPT.match(piece):
@@ -106,12 +109,13 @@ def _is_cut_at_a_column(broken_lines: Sequence[str]) -> bool:
     full_lines = sum(widest in (len(line), len(line.expandtabs())) for line in broken_lines)
     if full_lines < 0.6 * len(broken_lines):
         return False
-    return widest >= TERMINAL_WIDTH or full_lines > 5
+    return widest >= TERMINAL_WIDTH or full_lines > 5  # a narrow terminal needs more evidence
 
 
 def _is_wrapped(before: str, piece: str, margin: int) -> bool:
     """Whether a piece continues the line before it, because its first word had no room there."""
     word = piece.split(maxsplit=1)[0]
+    # Only details can follow a result such as "ok". Other text would turn it into a failure.
     if SUCCESS.search(before) and not word.startswith(("|", "(")):
         return False
     if before.rstrip().endswith(":"):

@@ -102,7 +102,10 @@ class ParsedLog:
 
 
 def read_log(source: LogSource) -> ParsedLog:
-    """Read the events of a log or a status, and the event Logged for each host's earliest and latest line."""
+    """Read the events of a log or of crm_mon's output.
+
+    Each host's earliest and latest line also gives a record, Logged, which marks the period covered.
+    """
     choice = LineChoice(keywords(), has_marker, SUCCESSFUL_EXIT, LineSampler().wants)
     untimed: list[_UntimedLine] = []  # they may be a status, which is read as a whole
     with source.open() as stream:
@@ -179,40 +182,45 @@ class _LogReader:
             self.years = self.years.following(line.clock)
         host = line.host or self._source.host
         event = _event_of(line.program, line.message)
-        if not (event or has_time) and line.program:  # "dlm: " begins a message, but looks like a program
+        if not event and not has_time and line.program:
+            # In a bare kernel message such as "dlm: …", the first word was mistaken for a program.
             event = _event_of("kernel", text[text.find(line.program) :])
 
         if event is None or isinstance(event, ProbedInactive):
             self._add_without_event(number, text, line, has_time=has_time)
         elif not isinstance(event, Symptom):
             self._keep(self._events, self._entry(event, number, text, line, host))
+            # The scheduler repeats old failures, so the lines before its message are unrelated.
             if isinstance(event, OperationFailed) and event.source != "scheduler":
                 self._add_last_agent_lines(event.resource.partition(":")[0], number)
         elif event.code == "cluster-notice":
             self._notices.append(self._entry(event, number, text, line, host))
-        elif self._count_in_burst(event, host, line.clock) <= BURST_LINES:
+        elif self._count_in_burst(event, host, line.clock) <= BURST_LINES:  # the rest of a flood is dropped
             self._keep(self._symptoms, self._entry(event, number, text, line, host))
 
     def _add_without_event(self, number: int, text: str, line: LogLine, *, has_time: bool) -> None:
-        """Use a line that has no event: as a side remark, for its node's name, and for the log's span."""
+        """Use a line without an event: as a hint at a fault, for its node's name, and for the log's span."""
         host = line.host or self._source.host
         writer = host if has_time or line.program else ""  # a command's output may be any node's
         if notice := _notice_of(line.program, line.message):
             self._notices.append(self._entry(notice, number, text, line, writer))
         elif line.program and not self._events and len(self._remarks) < MOST_REMARKS:
+            # In case the log has nothing better, keep a few lines that merely have a word such as "failed".
             remark = notice_of(line.program, line.message, by_words=True)
             if remark:
                 self._remarks.append(self._entry(remark, number, text, line, writer))
         if " operation " in line.message and (local := LOCAL_OPERATION.search(line.message)):
             self._log.local_nodes.setdefault(host, set()).add(local[1])
-        if has_time and (line.program or not line.host) and len(self._earliest) < MAX_HOSTS:
+        has_doubtful_host = line.host and not line.program
+        if has_time and not has_doubtful_host and len(self._earliest) < MAX_HOSTS:
             self._extend_span(_SpanEnd(self._time_of(line), number, text, line, host))
 
     def _add_last_agent_lines(self, resource: str, failure_line: int) -> None:
         """Record what a resource's agent has last logged as INFO before its failure."""
         for number, text in self._scan.agent_lines(resource, failure_line, MOST_AGENT_LINES):
-            line = None if number in self._agent_lines else parse_line(text)
-            if line:
+            if number in self._agent_lines:
+                continue  # it was recorded for an earlier failure
+            if line := parse_line(text):
                 self._agent_lines.add(number)
                 event = agent_remark(resource, line.message)
                 host = line.host or self._scan.host or self._source.host
@@ -221,7 +229,8 @@ class _LogReader:
     def _read_despite_its_time(self, number: int, text: str) -> LogLine | None:
         """Count a line whose time cannot be read. Return its parts if it is still of use.
 
-        In a log without any times, a symptom still is. Other events would merge into one incident.
+        That is so only for a symptom in a log without any times. Without their times, other events would
+        all merge into one incident.
         """
         self._log.unreadable += 1
         self._log.first_unreadable = min(self._log.first_unreadable or number, number)
@@ -242,7 +251,10 @@ class _LogReader:
         return self._burst[kind]
 
     def add_untimed(self, lines: list[_UntimedLine]) -> None:
-        """Read the lines without a time: first as the text of a status, and the rest as log lines."""
+        """Read the lines without a time: first as the output of crm_mon, and the rest as log lines.
+
+        They were put aside, so the count of New Years is reset to that at each one's place in the file.
+        """
         by_number = {line.number: line for line in lines}
         for item in status_entries((line.number, line.text) for line in lines):
             first_line = by_number[item.numbers[0]]
@@ -259,7 +271,8 @@ class _LogReader:
         """Complete the log, with its records in the order of their lines."""
         entries = [*self._events, *self._symptoms, *self._notices]
         if not entries and not any(self._scan.warnings):
-            entries += self._remarks
+            entries += self._remarks  # the last resort: lines that merely have a word such as "failed"
+        # Each host's first and last line mark the period that the log covers. They may be the same line.
         for end in dict.fromkeys([*self._earliest.values(), *self._latest.values()]):
             entry = self._entry(Logged(), end.number, end.text, end.line, end.host)
             entry.record.at = end.at  # with the count of years at its place in the file
@@ -280,7 +293,7 @@ class _LogReader:
         for record in log.undated:
             record.at = in_real_year(record.at, year)
         log.is_dated = abs(log.undated[-1].at - modified) <= TOLERANCE
-        for entry in reversed(entries):
+        for entry in reversed(entries):  # a line that states its year overrides the modification time
             if entry.has_year and entry.record.at:
                 log.move_near(entry.record.at)
                 break

@@ -138,7 +138,8 @@ class LogScan:
         line = parse_untimed(text, previous._replace(host=self.host))
         has_unreadable_time = not line.program and UNREADABLE_STAMP.match(text.partition(": ")[0])
         if has_unreadable_time:
-            if not previous.clock and is_warning(text):  # a neighbour's time might be days off
+            # Only a log without any times keeps such a warning: a neighbour's time might be days off.
+            if not previous.clock and is_warning(text):
                 self.warnings.add(number, text, line.host, line)
             return None
         if is_warning(line.message, by_words=bool(line.program)):
@@ -146,29 +147,31 @@ class LogScan:
         return line
 
     def _selected(self) -> Iterator[tuple[int, str]]:
-        """Yield the number and unwrapped text of each selected line, and store the other lines' warnings."""
+        """Yield the number and unwrapped text of each line worth parsing, and store the others' warnings.
+
+        For speed, lines are judged by their shape: their text with every hexadecimal digit replaced by 0.
+        """
         for block, is_last in self._blocks():
             cancellation().check()
             lines = _split_lines(block)
             shapes = _split_lines(block.translate(TO_SHAPE))
             verdicts = self._verdicts(lines, shapes)
-            not_skipped = list(compress(count(), verdicts))  # their indexes
+            not_skipped = list(compress(count(), verdicts))  # their indexes; SKIPPED is 0
             unstamped = [index for index in not_skipped if verdicts[index] == UNSTAMPED]
-
             wanted = [index for index in not_skipped if verdicts[index] == WANTED]
-            self._remember_agent_lines(
-                lines, [index for index in not_skipped if verdicts[index] == AGENT_INFO]
-            )
+            agent_infos = [index for index in not_skipped if verdicts[index] == AGENT_INFO]
+            self._remember_agent_lines(lines, agent_infos)
 
             selected = {index for index in wanted if not self._choice.unwanted.search(lines[index])}
             selected.update(self._sampled, unstamped)
             self._sampled.clear()
-            selected.update(index - 1 for index in unstamped if index)  # they may be wrapped
+            selected.update(index - 1 for index in unstamped if index)  # the lines that they may continue
             selected.update(self._edge_indexes(len(lines), is_last=is_last))
             texts = {index: _text(lines[index]) for index in sorted(selected)}
             for index, text in unwrapped(texts, unstamped).items():
                 yield self.lines + index + 1, text
 
+            # Only warnings have a positive verdict.
             warnings = [index for index in not_skipped if verdicts[index] > 0 and index not in selected]
             self._store_warnings(warnings, lines, shapes, verdicts)
             self.lines += len(lines)
@@ -188,7 +191,11 @@ class LogScan:
     def _store_warnings(
         self, indexes: list[int], lines: list[bytes], shapes: list[bytes], verdicts: list[int]
     ) -> None:
-        """Store these lines of the block as warnings. One for each shape, time and host is enough."""
+        """Store these lines of the block as warnings, but only one of each burst.
+
+        A burst's lines have the same time, host and shape (the text apart from its digits).
+        verdicts: for a warning, the length of the time and host at its start.
+        """
         if len(self._bursts) > MAX_BURSTS:
             self._bursts.clear()
         for index in indexes:
@@ -207,7 +214,7 @@ class LogScan:
             return list(map(self._verdict_of_shape.__getitem__, shapes))
 
     def _examine_new_shapes(self, lines: list[bytes], shapes: list[bytes]) -> None:
-        """Add a verdict for each shape that has none yet, from its first line."""
+        """Decide for each new shape (a line with its digits replaced by 0) what to do with its lines."""
         if self._shape_bytes > MAX_SHAPE_BYTES:
             self._verdict_of_shape.clear()
             self._stamped.clear()
@@ -217,7 +224,7 @@ class LogScan:
         for index in compress(count(), is_new):
             shape, line = shapes[index], lines[index]
             has_usual_time = shape[:STAMP_BYTES] in self._stamped and NUL not in line
-            if has_usual_time and not has_keyword(line):
+            if has_usual_time and not has_keyword(line):  # the fast path: it is neither wanted nor a warning
                 known[shape] = AGENT_INFO if b"INFO: " in line and _is_agent_info(_text(line)) else SKIPPED
             else:
                 text = _text(line)
@@ -227,11 +234,15 @@ class LogScan:
             self._shape_bytes += len(shape) + 100  # with Python's overhead
 
     def _verdict(self, text: str, shape: bytes) -> int:
-        """Decide from one line what to do with all lines of its shape."""
+        """Decide from one line what to do with all lines of its shape, which differ only in their digits.
+
+        Returns one of the named verdicts or, for a warning, the length of its time and host.
+        """
         stamp = find_stamp(text)
         if not stamp:
             return UNSTAMPED if _has_content(text) else SKIPPED
         if stamp.end() < STAMP_BYTES and NUL not in shape:
+            # Other shapes that begin like this one need no search for their time.
             self._stamped.add(shape[:STAMP_BYTES])
         if self._choice.is_wanted(text):
             return WANTED
@@ -255,7 +266,8 @@ class LogScan:
             held_back = text[last_entry:]
             if b"\n" not in block:  # the log's lines end with CR, and one block must not mix both ends
                 held_back = held_back.replace(b"\n", b"\r")
-            block = held_back + block[end : end + MAX_LINE_BYTES] + more
+            incomplete_line = block[end : end + MAX_LINE_BYTES]
+            block = held_back + incomplete_line + more
         if block:
             yield plain_text(block), True
 

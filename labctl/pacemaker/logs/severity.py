@@ -48,7 +48,7 @@ CAUSE = re.compile(
     r"|unauthori|forbidden|authentication fail|certificate|has expired|by signal|no module named|split.brain"
 )
 # These only repeat that something has failed, or are the details of a kernel trace.
-EMPTY = re.compile(
+UNINFORMATIVE = re.compile(
     r"failed (?:with |\()result|entered failed state|\.service failed\.|dependency failed|scheduled restart"
     r"|\] aborting$|please use '-h'|traceback \(most|#pf: |modules linked in|hung_task_timeout"
     r"|^(?!.*warning:).*\+0x\w+/0x|callbacks suppressed|---\[ end |^\s*failed to start [^:]*\.$"
@@ -89,14 +89,14 @@ def _is_plain_failure(lower: str) -> bool:
 @lru_cache(maxsize=1024)
 def weight(warning: str) -> int:
     """Rate how well a warning or an error would explain a fault; 0 if not at all."""
-    if EMPTY.search(warning.lower()):
+    if UNINFORMATIVE.search(warning.lower()):
         return 0
-    stated = STATED.search(warning, 0, STATED_WITHIN)
+    stated = STATED.search(warning, 0, STATED_WITHIN)  # a severity such as "error:" near the start
     if not stated:
         severity = ERROR if names_failure(warning) else WARNING
     elif stated["high"] and not stated["high"].lower().startswith("warn"):
         severity = ERROR
-    else:
+    else:  # it calls itself a warning or less, so a word of failure ranks below an error
         severity = FAILURE if names_failure(warning) else WARNING
     return severity + CAUSE_BONUS if names_cause(warning) else severity
 

@@ -87,9 +87,9 @@ class _Item:
 
 
 def status_entries(lines: Iterable[tuple[int, str]]) -> Iterator[StatusEntry]:
-    """Read the events of a status from numbered lines, and ignore other text.
+    """Read the events in the output of crm_mon from numbered lines, and ignore other text.
 
-    Healthy items give the event Logged.
+    Healthy items give the event Logged, which only shows that the input covers that time.
     """
     items = _items({number: LAST_CHANGE.sub("", line) for number, line in lines})
     now = _time_of_status(items)
@@ -124,6 +124,7 @@ def _items(lines: dict[int, str]) -> list[_Item]:
     """Remove the lines' prefixes, and join the lines of a failure that crm_mon or a terminal has wrapped."""
     widths = [len(line) for line in lines.values()]
     widest = max(widths, default=0)
+    # A terminal cuts lines at one column, even inside a word.
     is_from_terminal = widest in USUAL_WIDTHS or widths.count(widest) > 3
     items: list[_Item] = []
     for number, line in lines.items():
@@ -219,6 +220,7 @@ def _problem_of_primitive(match: re.Match[str], previous_text: str) -> StatusPro
         return StatusProblem("blocked", node, resource)
     if "FAILED" in state + flags:
         return StatusProblem("failed", node, resource)
+    # A clone's active instances are listed first, so only a stopped first one shows that none runs.
     is_further_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", previous_text)
     if state == "Stopped" and "disabled" not in flags and not is_further_instance:
         return StatusProblem("stopped", "", resource)

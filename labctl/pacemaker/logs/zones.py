@@ -40,7 +40,7 @@ class SummerTimeEnd(NamedTuple):
 
 def find_summer_time_end(hosts: Mapping[str, Sequence[LogRecord]]) -> SummerTimeEnd:
     """Look for local times that step back in a night in which summer time ends."""
-    second_pass: set[LogRecord] = set()
+    second_pass: set[LogRecord] = set()  # the records from after the clocks were set back
     for host, records in hosts.items():
         if not host:
             continue
@@ -82,8 +82,8 @@ def settle_zones(
     Returns False if no file reveals any zone. Times then stay local, as if summer time had not ended.
     """
     local: dict[str, list[LogRecord]] = {}
-    measured: dict[str, Samples] = {}
-    stated: dict[str, Samples] = {}
+    measured: dict[str, Samples] = {}  # offsets from UTC, by comparing local times with known UTC times
+    stated: dict[str, Samples] = {}  # offsets that the lines themselves give
     all_offsets: Samples = []
     for host, records in hosts.items():
         local[host] = [record for record in records if record.zone is None and record.at]
@@ -124,13 +124,14 @@ def _convert_to_utc(
 ) -> None:
     """Set each record's zone, and subtract it from its time. Without a zone, the nearest offset applies."""
     offset_at = partial(_offset, zone) if zone else partial(nearest, offsets)
-    hour = summer_end.hour
+    repeated_hour = summer_end.hour  # its start; 0 if the logs show no end of summer time
     for record in records:
         if isinstance(zone, ZoneInfo):  # it knows the rules of summer time
             record.zone = _offset(zone, record.at, fold=record in summer_end.second_pass)
-        elif hour and hour - SUMMER < record.at < hour + HOUR:
-            # A single known offset is assumed to be from after the outage, when the report was made.
-            winter = int(min(offset_at(hour + HOUR), offset_at(hour + SUMMER)))
+        elif repeated_hour and repeated_hour - SUMMER < record.at < repeated_hour + HOUR:
+            # The record is from the summer before that hour, or from the hour itself. Winter's offset is the
+            # smaller one. A single known offset is assumed to be winter's, when the report was made.
+            winter = int(min(offset_at(repeated_hour + HOUR), offset_at(repeated_hour + SUMMER)))
             record.zone = winter if summer_end.precedes(record) else winter + HOUR
         else:
             record.zone = int(offset_at(record.at))
@@ -164,7 +165,8 @@ def _measured_offsets(host: str, records: Sequence[LogRecord], input_time: Input
     for local_time, utc in pairs:
         difference = local_time - utc
         offset = round(difference / ZONE_STEP) * ZONE_STEP
-        if abs(difference - offset) < 5 and abs(offset) <= MAX_ZONE:
+        is_whole_quarter_hours = abs(difference - offset) < 5  # as the offset of every zone is
+        if is_whole_quarter_hours and abs(offset) <= MAX_ZONE:
             offsets.append((local_time, offset))
     return without_outliers(sorted(offsets))
 

@@ -72,11 +72,11 @@ class Collection:
         start = len(str(walk.path))
         top = kinds.split_host_tree(member.name, start)[0]
         kind = kinds.kind_by_name(member.name, start)
-        if member.stream and (kind is FileKind.UNKNOWN or (walk.is_single and kind is FileKind.OTHER)):
+        if member.stream and (kind is FileKind.UNKNOWN or (walk.is_single_file and kind is FileKind.OTHER)):
             kind = kinds.kind_by_content(
-                _text_head(member.stream), is_named=walk.is_single, is_in_host_tree=bool(top)
+                _text_head(member.stream), is_named=walk.is_single_file, is_in_host_tree=bool(top)
             )
-            if kind is FileKind.OTHER and walk.is_single:
+            if kind is FileKind.OTHER and walk.is_single_file:
                 message = Text("{path} is neither a log nor a CIB, and was skipped.", path=shown(member.name))
                 self.add_gap(ReportGap("report.unreadable", message, file=member.name))
         if kind in (FileKind.OTHER, FileKind.UNKNOWN):

@@ -52,11 +52,11 @@ def read(listing: ConfigListing, report: LineReport) -> CibFile:
                 try:
                     read_entry(configuration, entry)
                 except UnreadableEntry as error:
-                    report.refuse(error.entry.line, UNREADABLE)
+                    report.record_refusal(error.entry.line, UNREADABLE)
     for line in listing.stray_lines:
-        report.refuse(line, UNREADABLE)
+        report.record_refusal(line, UNREADABLE)
     _check_characters(listing, report)
-    report.require_complete()
+    report.raise_if_refused()
 
     root = document.completed(configuration.element, ASSUMED_SCHEMA)
     corosync_conf = cluster.corosync_conf(listing)
@@ -85,7 +85,7 @@ def _check_characters(listing: ConfigListing, report: LineReport) -> None:
         if encoding.UNDECODED.search(entry.text):
             raise encoding.unknown(report.name, entry.line.number)
         if not entry.text.isprintable():
-            report.refuse(entry.line, Text("It has control characters from editing in a terminal."))
+            report.record_refusal(entry.line, Text("It has control characters from editing in a terminal."))
 
 
 def _note_what_is_not_shown(

@@ -57,13 +57,14 @@ def add_location(configuration: CibConfiguration, entry: ListingEntry) -> None:
 
 
 def add_order(configuration: CibConfiguration, entry: ListingEntry) -> None:
+    """Add an order constraint: `start A then start B`, or one with sets of resources."""
     if entry.label in SET_LABELS:
         _add_with_sets(configuration, "rsc_order", entry)
         return
     attributes = _sentence(entry, ORDER) | entry.pairs_below()
     if attributes.pop("non-symmetrical", None) is not None:
         attributes["symmetrical"] = "false"
-    attributes |= entry.pairs(attributes.pop("Options", ""))
+    attributes |= entry.pairs(attributes.pop("Options", ""))  # the old layout's `(Options: NAME=VALUE …)`
     _add(configuration, "rsc_order", attributes)
 
 
@@ -123,7 +124,10 @@ def _add_detail(configuration: CibConfiguration, constraint: ET.Element, entry: 
 
 
 def _add_old_location(configuration: CibConfiguration, target: dict[str, str], entry: ListingEntry) -> None:
-    """Add the constraints in an entry below `Resource: NAME`. target: the attribute that names it."""
+    """Add the location constraints that pcs before 0.11.6 prints in an entry below `Resource: NAME`.
+
+    target: the constraints' attribute rsc or rsc-pattern.
+    """
     if entry.label == "Constraint":
         name, attributes = split_annotations(entry.value)
         location = _add(configuration, "rsc_location", {**target, **attributes, "id": name})
@@ -153,7 +157,10 @@ def _add_with_sets(configuration: CibConfiguration, tag: str, entry: ListingEntr
 
 
 def _add_old_with_sets(configuration: CibConfiguration, tag: str, entry: ListingEntry) -> None:
-    """Add `set NAMES OPTIONS (id:…) set … setoptions OPTIONS (id:…)`."""
+    """Add a constraint with resource sets from its line in pcs before 0.11.6.
+
+    The line is `set NAMES OPTIONS (id:…) set … setoptions OPTIONS (id:…)`. The last id is the constraint's.
+    """
     entry.require_leaf()
     if not entry.text.startswith("set "):
         raise UnreadableEntry(entry)

@@ -90,7 +90,8 @@ def split_annotations(text: str) -> tuple[str, dict[str, str]]:
     while text.endswith(")"):
         start = text.rfind("(")
         annotation = ANNOTATION.fullmatch(text, max(start, 0))
-        if not annotation or text[:start][-1:].strip():
+        is_attached_to_word = bool(text[:start][-1:].strip())
+        if not annotation or is_attached_to_word:
             break  # the parentheses belong to a value
         annotations[annotation["name"]] = annotation["value"] or ""
         text = text[:start].rstrip()

@@ -102,8 +102,8 @@ class _ListingFinder:
         self._follows_empty_row = False
 
     def read_row(self, number: int, row: str) -> None:
-        """Add a row to the open section, or let it end that section and possibly start another."""
-        text = row.lstrip(" >")
+        """Add a row to the open section of `pcs config`, or let it end that and possibly start another."""
+        text = row.lstrip(" >")  # a mail may quote the output
         column = len(row) - len(text)
         section = self._section
         if not text:
@@ -115,11 +115,11 @@ class _ListingFinder:
             self._start_section(InputLine(number, text), column)
         elif section and _belongs_to(section, text, column):
             section.rows.append(InputLine(number, " " * (column - section.margin) + text))
-        elif RESOURCE.fullmatch(text):
+        elif RESOURCE.fullmatch(text):  # `pcs resource config` prints no heading, so one is supplied
             self.end_section()
             heading, first_row = InputLine(number, "Resources:"), InputLine(number, text)
             self._section = _OpenSection(heading, column, has_heading=False, rows=[first_row])
-        elif not foreign.MESSAGE.match(text):
+        elif not foreign.MESSAGE.match(text):  # a warning of pcs does not end a section
             self._read_other_text(InputLine(number, text))
         self._follows_empty_row = False
 
@@ -140,7 +140,7 @@ class _ListingFinder:
         listing = self.listings[-1]
         follows_properties = bool(listing.sections) and listing.sections[-1].label == "Cluster Properties"
         if heading.text == "Node Attributes:" and not follows_properties:
-            return  # that of `pcs status`
+            return  # `pcs status` has this heading too; in `pcs config`, it follows the properties
         if heading.text.startswith("Cluster Name"):
             self.listings.append(ConfigListing())
         self._section = _OpenSection(heading, column)
@@ -174,9 +174,12 @@ def _belongs_to(section: _OpenSection, text: str, column: int) -> bool:
 
 
 def _arrange(heading: ListingEntry, rows: list[InputLine]) -> list[InputLine]:
-    """Put each row below the last one with less indentation. Returns those too deep or too long."""
+    """Build the tree of entries below a heading: a row's parent is the last one with less indentation.
+
+    Returns the rows that are left out because they are too deep or too long.
+    """
     rejected = []
-    ancestors = [(-1, heading)]
+    ancestors = [(-1, heading)]  # each with its indentation
     for row in rows:
         indentation = transcript.indentation(row.text)
         while ancestors[-1][0] >= indentation:

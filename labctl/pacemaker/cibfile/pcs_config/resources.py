@@ -51,7 +51,11 @@ def add_resource(configuration: CibConfiguration, entry: ListingEntry) -> None:
 def add_option_set(
     configuration: CibConfiguration, parent: ET.Element, tag: str, entry: ListingEntry
 ) -> None:
-    """Add `LABEL: OPTIONS`, or `LABEL: ID` with options and a rule below it. Raises UnreadableEntry."""
+    """Add a set of nvpairs, such as <meta_attributes>. Raises UnreadableEntry.
+
+    Older versions of pcs print `LABEL: OPTIONS`. Later ones print `LABEL: ID`, followed by the set's
+    own attributes such as its score, with the options and a rule below it.
+    """
     header = entry.match(SET_HEADER, entry.value)
     set_id = header["id"] or f"{parent.get('id', parent.tag)}-{tag}"
     if not entry.children and not header["id"]:
@@ -122,7 +126,7 @@ def _add_operations(configuration: CibConfiguration, parent: ET.Element, entry: 
             options = item.pairs(operation["options"])
             _add_operation(configuration, parent, operation["name"], operation["id"], options)
         return
-    for item in entry.children:
+    for item in entry.children:  # the new layout: `NAME: ID`, with the options below it
         if not item.value or not item.children:
             raise UnreadableEntry(item)
         _add_operation(configuration, parent, item.label, item.value, item.pairs_below())

@@ -16,7 +16,7 @@ POSSIBLE_BREAK = re.compile(r" |(?<=[A-Za-z]{2}-)(?=[A-Za-z]{2})")
 
 
 def unwrapped(rows: Sequence[InputLine]) -> list[InputLine]:
-    """Join each row of a section with its continuation rows."""
+    """Join each row of a section with its continuation rows, which pcs indents by a fixed amount."""
     width = max([MIN_WIDTH, *(len(row.text) for row in rows)])
     groups: list[list[InputLine]] = []
     for row in rows:

@@ -82,22 +82,24 @@ def _report_delay(index: RecordIndex, record: FailureRecord) -> float | None:
     None: the report only repeats an old failure.  Infinity: any earlier report can be of the same failure.
     """
     event, at = record.event, record.at
-    if event.epoch is not None:  # a node that joins learns the old failures, too
+    if event.epoch is not None:
+        # The report states when it failed. A node that joins logs the old failures again, with their time.
         return SAME_FAILURE_SECONDS if _is_logged_at(record, event.epoch) else None
     if event.source != "scheduler":
         return SAME_FAILURE_SECONDS
 
     # The scheduler repeats a failure in every run, until it is cleared.
-    if _is_acted_on(record, _decisions(index, at, at + 2)):
+    end_of_run = at + 2
+    if _is_acted_on(record, _decisions(index, at, end_of_run)):
         return RECOVERY_SECONDS
-    # It did not act, so the failure is new only if its stated time of day is about that of the report.
+    # It did not act. A stated time of day that differs from the report's belongs to an old failure.
     if clock := re.search(r"(\d\d):(\d\d):(\d\d)", event.local_time):
         hours, minutes, seconds = map(int, clock.groups())
         wall_clock = at + record.skew + (record.zone or 0)
         age = math.remainder(wall_clock - (hours * 3600 + minutes * 60 + seconds), DAY)
         return math.inf if abs(age) <= SAME_FAILURE_SECONDS else None
     # Only a complete transition shows that the scheduler had nothing to do about it.
-    is_transition_complete = index.between(at, at + 2, TransitionSaved, record.host)
+    is_transition_complete = index.between(at, end_of_run, TransitionSaved, record.host)
     return None if is_transition_complete else math.inf
 
 

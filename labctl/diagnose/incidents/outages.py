@@ -66,10 +66,12 @@ class OutageTracker:
         cause.incident.outages.append(outage)
 
     def assume_active(self, role: Role, node: str) -> None:
-        """Accept the scheduler's view that a role is active on a node, unless its log knows better."""
+        """Accept the scheduler's view that a role is active on a node, unless the logs know better."""
         states = self._active.setdefault(role, {})
-        is_known_from_log = node in states and self._index.has_cluster_log(node, math.inf)
-        if role in self.open_outages or is_known_from_log:
+        if role in self.open_outages:  # the scheduler also counts a failed instance as active
+            return
+        has_log_of_any_time = self._index.has_cluster_log(node, math.inf)
+        if node in states and has_log_of_any_time:  # the node's own results have set the state
             return
         states[node] = True
         if node in self._dead:  # the role was active until the node died, so its outage began then

@@ -86,15 +86,16 @@ class CrmSession:
     def _read_shell_command(self, command: ShellCommand) -> None:
         """Handle a call of crm, remember a file with statements, or check a command of another program."""
         line, program = command.line, command.words[0]
-        writes_file = program == "cat" and line.document and command.output
-        shows_file = program in ("cat", "vi", "vim") and line.prompt and STATEMENT.match(line.following)
+        here_document, output_file, next_line = line.document, command.output, line.following
+        writes_file = program == "cat" and here_document and output_file
+        shows_file = program in ("cat", "vi", "vim") and line.prompt and STATEMENT.match(next_line)
         if program == "crm":
             self._read_call(command)
         elif writes_file and not command.obstacle:
-            self._files[command.output] = line.document
-        elif any(is_statement(inner.text) for inner in line.document):
-            # In `cat <<EOF | crm …`, the statements are read with the call of crm.
-            if not crm_syntax.SHELL_CALL.match(line.text):
+            self._files[output_file] = here_document
+        elif any(is_statement(inner.text) for inner in here_document):
+            is_piped_to_crm = crm_syntax.SHELL_CALL.match(line.text)  # then that call reads the statements
+            if not is_piped_to_crm:
                 self.report.record_refusal(line, command.obstacle or UNSUPPORTED)
         elif shows_file:
             self._files[command.words[-1]] = ()  # its statements are read where the session shows them

@@ -58,7 +58,7 @@ def parse(text: str, path: str) -> ET.Element:
     data = (empty_lines + text[start:]).encode(errors="surrogatepass")
     root, end = _TreeParser(path).parse(data)
     text_after_root = data[end:].decode(errors="replace")
-    if _root_position(text_after_root) > 0:
+    if _root_position(text_after_root) >= 0:
         raise BadFile(
             Text("{path} holds more than one CIB.", path=path),
             fix=Text("Remove all but one from the file."),

@@ -50,10 +50,12 @@ class PromptedRow(NamedTuple):
 def lines(text: str, report: LineReport) -> list[InputLine]:
     """Split a text into its lines of input, without comments.
 
-    `# pcs …` is a command after root's prompt, unless other commands have no prompt.
+    In a script, # begins a comment. In a pasted session it is root's prompt, but a line with it is only
+    recognized as a command if it has a known program, as in `# pcs …`.
     """
     rows = _plain_rows(text, report)
-    is_script = text.startswith("#!") or any(BARE_CALL.match(row) for row in rows)
+    has_call_without_prompt = any(BARE_CALL.match(row) for row in rows)
+    is_script = text.startswith("#!") or has_call_without_prompt
     all_lines = list(_input_lines(rows, first_number=1, has_root_prompt=not is_script))
     is_root_session = any(line.prompt == "root" for line in all_lines)
     result = []

@@ -83,12 +83,13 @@ class LogScan:
 
     def __init__(self, log: BinaryIO, choice: LineChoice) -> None:
         self._log, self._choice = log, choice
-        self._sampled: list[int] = []  # indexes in the current block
+        self._sampled: list[int] = []  # the current block's lines that choice.is_sampled has selected
         self._agent_lines: list[tuple[int, bytes]] = []  # the recent ones, with their numbers
-        self._stamped: set[bytes] = set()  # beginnings of shapes that have a time
-        self._verdict_of_shape: dict[bytes, int] = {}
-        self._shape_bytes = 0
-        self._bursts: set[tuple[bytes, bytes]] = set()
+        # A shape is a line with its digits replaced by 0. Logs repeat few shapes, so each is judged once.
+        self._verdict_of_shape: dict[bytes, int] = {}  # WANTED, SKIPPED and so on
+        self._shape_bytes = 0  # the memory of that cache, which is emptied at a limit
+        self._stamped: set[bytes] = set()  # the beginnings of shapes in which a time has been found
+        self._bursts: set[tuple[bytes, bytes]] = set()  # the shape, and time and host, of stored warnings
         self.host = ""  # of the latest line that names one
         self.lines = 0
         self.warnings = WarningStore()

@@ -13,7 +13,7 @@ import os
 import re
 import signal
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -173,9 +173,10 @@ class PodmanEngine:
         document = self._inspect(name)
         if document is None or document["State"]["Status"] not in STATES:
             return
-        if not self._kill_cgroup(document["Id"]):
-            self._kill_init(name)
-        self._wait_off(name)
+        with _mounts_kept(document["Id"], int(document["State"]["Pid"])):
+            if not self._kill_cgroup(document["Id"]):
+                self._kill_init(name)
+            self._wait_off(name)
 
     def _kill_cgroup(self, container_id: str) -> bool:
         """Kill all processes at once, so that none reports the end of another to the cluster.
@@ -184,7 +185,7 @@ class PodmanEngine:
         which lacks that file (admin-guide/cgroup-v2.rst).
         """
         root = proc.parent if (proc := self._proc()) else Path("/")  # of the bubble
-        cgroup = root / f"sys/fs/cgroup/libpod_parent/libpod-{container_id}"
+        cgroup = _cgroup(container_id, root)
         if not (cgroup / "cgroup.kill").exists():
             return False
         try:
@@ -361,3 +362,22 @@ class PodmanEngine:
     def _state(self, name: str) -> str:
         document = self._inspect(name)
         return str(document["State"]["Status"]) if document else "missing"
+
+
+def _cgroup(container_id: str, root: Path = Path("/")) -> Path:
+    """It exists only below the bubble's root directory."""
+    return root / f"sys/fs/cgroup/libpod_parent/libpod-{container_id}"
+
+
+@contextlib.contextmanager
+def _mounts_kept(container_id: str, pid: int) -> Iterator[None]:
+    """Keep a container's mount namespace until the block ends, so that none of its processes unmounts it.
+
+    A process that exits releases its namespaces before its files (task work in do_exit() runs last in, first
+    out). If the last one is the FUSE server of a shared disk, unmounting the disk waits for it forever.
+    """
+    with contextlib.ExitStack() as held:
+        if _cgroup(container_id).exists():  # elsewhere, the id is that of another process
+            with contextlib.suppress(OSError):
+                held.callback(os.close, os.open(f"/proc/{pid}/ns/mnt", os.O_RDONLY))
+        yield

@@ -23,9 +23,9 @@ from labctl.course.experiment import OBSERVED_FILE, Experiment, LessonObservatio
 from labctl.course.journal import ExerciseEvent
 from labctl.course.shop import ShopRecords
 from labctl.course.steps import run_steps
+from labctl.diagnose import ledger
 from labctl.diagnose.checks.timeline import sentence
 from labctl.lab import lock
-from labctl.trials.drills import ledger
 
 OPENING_SECONDS: Final = 30.0
 STATES: Final = {

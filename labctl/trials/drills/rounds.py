@@ -9,9 +9,9 @@ from collections.abc import Sequence, Set
 from dataclasses import dataclass
 from datetime import datetime
 
+from labctl.diagnose.ledger import OUTAGE_SECONDS, Gap
 from labctl.trials.drills import instances
 from labctl.trials.drills.instances import Promotion, PromotionExcess
-from labctl.trials.drills.ledger import OUTAGE_SECONDS, Gap
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap, TracedView, quorate
 from labctl.trials.drills.watchlist import Watchlist, resource_of

@@ -12,12 +12,12 @@ from labctl.base.errors import ActionFailed, LabError, UsageError, unknown
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble.start import Bubble
+from labctl.diagnose.ledger import Gap, ServiceReply, interleaved, longest_gap, lost
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.trials.drills import rounds, service
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.cleanup import CleanupRecord
 from labctl.trials.drills.evidence import evidence
-from labctl.trials.drills.ledger import Gap, ServiceReply, interleaved, longest_gap, lost
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import LOG, PORT, Service
 from labctl.trials.drills.trace_reader import TraceReader

@@ -17,7 +17,7 @@ from labctl.diagnose.checks.result import (
     passed,
     skipped,
 )
-from labctl.trials.drills.ledger import Run
+from labctl.diagnose.ledger import Run
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.watchlist import resource_of
 

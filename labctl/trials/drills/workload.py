@@ -1,4 +1,4 @@
-"""Runs a drill's client (labctl.trials.drills.client) and reads its ledger."""
+"""Runs a drill's client (labctl.guest.scripts.client) and reads its ledger."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from labctl.base.run import kill_group, python_module, spawn
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble.start import Bubble
-from labctl.trials.drills import ledger
-from labctl.trials.drills.ledger import ServiceReply
+from labctl.diagnose import ledger
+from labctl.diagnose.ledger import ServiceReply
 
-CLIENT = "labctl.trials.drills.client"
+CLIENT = "labctl.guest.scripts.client"
 END_SECONDS = 10.0
 
 

@@ -11,9 +11,9 @@ from labctl import Cancellation, Context, Lab
 from labctl.base.context import cancellation
 from labctl.base.errors import INTERRUPTED, OK, USAGE, Cancelled
 from labctl.cli.main import run
+from labctl.diagnose.ledger import Gap
 from labctl.trials.drills import cleanup, drill, plan, preflight, steps
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.ledger import Gap
 from tests.fakes import recorded
 from tests.rig.errors import raises_code, refuses
 

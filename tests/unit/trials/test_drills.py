@@ -12,11 +12,12 @@ from junitparser import JUnitXml
 
 from labctl.api.drill_result import DrillFault, DrillResult
 from labctl.cli.drill import table
+from labctl.diagnose import ledger
 from labctl.diagnose.checks.report import write_junit
+from labctl.diagnose.ledger import Gap, Run, ServiceReply
 from labctl.labfile.twin.report import TwinWarning
-from labctl.trials.drills import ledger, plan, power_restorer, rounds, trace
+from labctl.trials.drills import plan, power_restorer, rounds, trace
 from labctl.trials.drills.instances import Promotion, PromotionExcess
-from labctl.trials.drills.ledger import Gap, Run, ServiceReply
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.trace import ActivePeriod, NodeTrace, Overlap

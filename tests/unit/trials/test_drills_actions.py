@@ -18,10 +18,10 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult, run
 from labctl.bubble.faults import client
 from labctl.bubble.faults.record import ActiveFault, Fault
+from labctl.diagnose.ledger import Gap
 from labctl.labfile.load import load_lab
 from labctl.trials.drills import actions, drill, plan, steps
 from labctl.trials.drills.actions import ClusterActions
-from labctl.trials.drills.ledger import Gap
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.verdict import DrillOutcome, verdict

@@ -15,10 +15,10 @@ import pytest
 
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
+from labctl.diagnose import ledger
+from labctl.diagnose.ledger import Run, ServiceReply
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
-from labctl.trials.drills import ledger
-from labctl.trials.drills.ledger import Run, ServiceReply
 from labctl.trials.drills.trace import parse
 
 RECORDED = Path(__file__).parents[1] / "recorded"

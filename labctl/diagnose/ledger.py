@@ -1,4 +1,4 @@
-"""Compares the ledger, which lists the replies that the client received, with the data on the disk."""
+"""The ledger of a client (labctl.guest.scripts.client): its replies, their gaps, and lost writes."""
 
 from __future__ import annotations
 

@@ -67,12 +67,9 @@ def of_primitives(view: ClusterView, cib: CibConfiguration) -> Iterator[Assessme
 
 
 def _monitors(cib: CibConfiguration, primitive: ET.Element) -> Iterator[CibOptions]:
-    for definition in cib.definitions(primitive):
-        for op in definition.iterfind("operations/op[@name='monitor']"):
-            if (interval := milliseconds(op.get("interval", "0"))) and is_true(op.get("enabled", "true")):
-                options = cib.operation(primitive, "monitor", interval)
-                if is_true(options.get("enabled", "true")):
-                    yield options
+    for options in cib.operations(primitive):
+        if options.get("name") == "monitor" and milliseconds(options.get("interval", "0")):
+            yield options
 
 
 def _unmonitored(name: str, monitors: list[CibOptions]) -> str:

@@ -53,7 +53,7 @@ class CibConfiguration:
 
     def __init__(self, root: ET.Element, now: datetime | None = None) -> None:
         self.element = next(root.iter("configuration"), root)
-        self._now = now or datetime.now().astimezone()
+        self.now = now or datetime.now().astimezone()
         # A node's id is no XML id, and may equal that of a resource.
         self._by_id = {item.get("id", ""): item for item in self.element.iter() if item.tag != "node"}
 
@@ -170,7 +170,7 @@ class CibConfiguration:
 
     def values(self, owner: ET.Element | None, kind: str) -> CibOptions:
         """The options that are not inherited, such as a node's attributes or utilization."""
-        return CibOptions(self.pairs(owner, kind, RuleContext(self._now, {})))
+        return CibOptions(self.pairs(owner, kind, RuleContext(self.now, {})))
 
     def properties(self) -> CibOptions:
         return self.values(self.element.find("crm_config"), PROPERTIES)
@@ -185,13 +185,13 @@ class CibConfiguration:
 
     def parameters(self, resource: ET.Element, attributes: Mapping[str, str] | None = None) -> CibOptions:
         """With those of its group and clone. attributes: of the node that runs it, if that is known."""
-        context = RuleContext(self._now, attributes)
+        context = RuleContext(self.now, attributes)
         owners = self.lineage(resource)
         return CibOptions(pair for owner in owners for pair in self.pairs(owner, PARAMETERS, context))
 
     def meta(self, resource: ET.Element) -> CibOptions:
         """With those of its group and clone, and the defaults (get_meta_attributes() in complex.c)."""
-        context = RuleContext(self._now, {}, self.agent(resource))
+        context = RuleContext(self.now, {}, self.agent(resource))
         owners = [*self.lineage(resource), self.element.find("rsc_defaults")]
         return CibOptions(pair for owner in owners for pair in self.pairs(owner, META, context))
 
@@ -200,14 +200,26 @@ class CibConfiguration:
 
         It lacks the timeouts that probes and fence devices take from elsewhere.
         """
-        context = RuleContext(self._now, {}, self.agent(primitive), (name, interval))
         matching = (
             op
             for op in self._operations(primitive)
             if (op.get("name"), milliseconds(op.get("interval", "0"))) == (name, interval)
             and is_true(op.get("enabled", "true"))
         )
-        op = next(matching, ET.Element("op"))
+        return self._operation_options(primitive, next(matching, ET.Element("op")), name, interval)
+
+    def operations(self, primitive: ET.Element) -> Iterator[CibOptions]:
+        """The options of each enabled operation of a primitive and its template."""
+        for op in self._operations(primitive):
+            interval = milliseconds(op.get("interval", "0")) or 0
+            options = self._operation_options(primitive, op, op.get("name", ""), interval)
+            if is_true(options.get("enabled", "true")):
+                yield options
+
+    def _operation_options(
+        self, primitive: ET.Element, op: ET.Element, name: str, interval: int
+    ) -> CibOptions:
+        context = RuleContext(self.now, {}, self.agent(primitive), (name, interval))
         attributes = [CibPair(key, value, op) for key, value in op.items()]
         defaults = self.pairs(self.element.find("op_defaults"), META, context)
         return CibOptions([*attributes, *self.pairs(op, META, context), *defaults])

@@ -62,13 +62,17 @@ def _remove_history(cib: ET.Element, path: str) -> None:
             histories.remove(history)
 
 
+def ban(cib: ET.Element, resource: str, *nodes: str) -> None:
+    """As `pcs resource ban` would."""
+    configuration = CibConfiguration(cib)
+    for node in nodes:
+        attributes = {"rsc": resource, "node": node, "score": "-INFINITY"}
+        configuration.add(configuration.section("constraints"), "rsc_location", "labctl-ban", **attributes)
+
+
 def move(cib: ET.Element, resource: str, node: str) -> None:
     """Ban the resource from all other nodes."""
-    configuration = CibConfiguration(cib)
-    for other in configuration.nodes():
-        if other != node:
-            ban = {"rsc": resource, "node": other, "score": "-INFINITY"}
-            configuration.add(configuration.section("constraints"), "rsc_location", "labctl-ban", **ban)
+    ban(cib, resource, *(other for other in CibConfiguration(cib).nodes() if other != node))
 
 
 def failure(cib: ET.Element, resource: str) -> list[str]:

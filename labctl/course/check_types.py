@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from operator import not_
 from typing import Annotated, Final, Literal, get_args
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
@@ -152,10 +153,12 @@ class LinksCheck(BaseCheck):
 class CibCheck(BaseCheck):
     """An XPath matches exactly `count` elements of the live CIB, or by default at least one.
 
+    effective: match the effective configuration (labctl.pacemaker.cib.effective) instead.
     found: shown instead of the default failure message.
     """
 
     type: Literal["cib"]
+    effective: bool = Field(default=False, exclude_if=not_)
     xpath: Annotated[NonEmpty, ON_ONE_LINE]
     count: Annotated[int, Field(strict=True, ge=0)] | None = None
     found: Bilingual | None = None
@@ -344,11 +347,42 @@ class IntactCheck(BaseCheck):
     look: NonEmpty = "labctl exec {node} -- pcs status --full"
 
 
+class ExerciseService(Frozen):
+    """A service as its clients see it. The commands run on the client's node.
+
+    address: names the resource that clients connect to.
+    parts: the resources that it needs on the same node; by default the other members of its group.
+    read: succeeds if the service answers, and prints the stored numbers.
+    write: reads numbers from stdin, stores each, and prints it once the service has confirmed that.
+    remove: deletes the stored numbers.
+    """
+
+    address: NonEmpty
+    parts: Names = ()
+    read: NonEmpty
+    write: NonEmpty | None = None
+    remove: NonEmpty | None = None
+
+    @model_validator(mode="after")
+    def _removes_what_it_writes(self) -> ExerciseService:
+        if (self.write is None) != (self.remove is None):
+            raise ValueError(Text("requires both `write` and `remove`, or neither"))
+        return self
+
+    @property
+    def commands(self) -> dict[str, str]:
+        """By key."""
+        commands = {"read": self.read, "write": self.write, "remove": self.remove}
+        return {key: command for key, command in commands.items() if command}
+
+
 class Proof(BaseCheck):
     """Reboot the nodes of `on`, or run a command on them, then repeat `checks`.
 
     moves: instead, move a service (a resource id or address) through every eligible node and repeat the
     checks on each. `on` is then the node that runs the cluster commands.
+    service: instead, judge this service on every eligible node; `on` is its client.
+    failover: judge the service after one such fault of its node, during which the client keeps working.
     together: all nodes at once instead of in sequence.
     undo: reverts the effects of `run`.  timeout: for each of the two.
     found: shown if `run` fails, followed by its own message.
@@ -359,6 +393,8 @@ class Proof(BaseCheck):
     reboot: bool = False
     run: NonEmpty | None = None
     moves: NonEmpty | None = None
+    service: ExerciseService | None = Field(default=None, exclude_if=not_)
+    failover: Literal["fencing", "standby"] | None = Field(default=None, exclude_if=not_)
     together: bool = False
     undo: NonEmpty | None = None
     found: Bilingual | None = None
@@ -366,10 +402,13 @@ class Proof(BaseCheck):
 
     @model_validator(mode="after")
     def _one(self) -> Proof:
-        if [self.reboot, self.run is not None, self.moves is not None].count(True) != 1:
-            raise ValueError(
-                Text("requires exactly one of the keys `reboot: true`, `run`, `script` and `moves`")
-            )
+        if sum(map(bool, [self.reboot, self.run, self.moves, self.service])) != 1:
+            keys = "`reboot: true`, `run`, `script`, `moves`, `service`"
+            raise ValueError(Text("requires exactly one of these keys: {keys}", keys=keys))
+        if self.failover and not self.service:
+            raise ValueError(Text("`failover` requires `service`"))
+        if self.service and len(self.on or ()) > 1:
+            raise ValueError(Text("with `service`, the key `on` names one node, the client"))
         if self.found is not None and self.run is None:
             raise ValueError(Text("`found` requires `run` or `script`"))
         if not self.on:

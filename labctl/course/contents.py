@@ -60,3 +60,4 @@ def _scripts(exercises: Iterable[Exercise]) -> Iterator[str]:
                 yield check.run
             elif isinstance(check, Proof):
                 yield from filter(None, (check.run, check.undo))
+                yield from check.service.commands.values() if check.service else ()

@@ -15,6 +15,7 @@ from labctl.course import variables as variable
 from labctl.course.bilingual import Bilingual
 from labctl.course.check_types import (
     AddressCheck,
+    Check,
     CibCheck,
     ClusterCheck,
     CommandCheck,
@@ -215,14 +216,8 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
         if step.unless:
             yield (*where, "unless"), step.unless
     for number, check in enumerate(exercise.checks):
-        for key in ("run", "undo", "xpath", "equals", "contains", "lacks", "matches", "name"):
-            text = getattr(check, key, None)
-            if isinstance(check, Proof | CibCheck | ClusterCheck | CommandCheck) and isinstance(text, str):
-                yield ("checks", number, key), text
-        if isinstance(check, PasswordCheck):
-            yield ("checks", number, "user"), check.user
-            yield ("checks", number, "password"), check.password
-        yield ("checks", number, "look"), check.look
+        for keys, text in _filled_in_check(check):
+            yield ("checks", number, *keys), text
     for where, pattern in _event_patterns(exercise):
         for key in ("resource", "running", "matches"):
             yield (*where, key), getattr(pattern, key) or ""
@@ -230,6 +225,21 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
         yield where, words.en
         if words.ko:
             yield where, words.ko
+
+
+def _filled_in_check(check: Check) -> Iterator[tuple[KeyPath, str]]:
+    for key in ("run", "undo", "xpath", "equals", "contains", "lacks", "matches", "name"):
+        text = getattr(check, key, None)
+        if isinstance(check, Proof | CibCheck | ClusterCheck | CommandCheck) and isinstance(text, str):
+            yield (key,), text
+    if isinstance(check, Proof) and check.service:
+        names = {"address": check.service.address, "parts": " ".join(check.service.parts)}
+        for key, text in (names | check.service.commands).items():
+            yield ("service", key), text
+    if isinstance(check, PasswordCheck):
+        yield ("user",), check.user
+        yield ("password",), check.password
+    yield ("look",), check.look
 
 
 def _texts(exercise: Exercise) -> Iterator[tuple[KeyPath, Bilingual]]:

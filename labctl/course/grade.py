@@ -10,15 +10,14 @@ from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.course import journal
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, judge, skipped
 from labctl.course.observe import observe
-from labctl.course.proofs import prove
+from labctl.course.proofs import Prover
 from labctl.course.query_checks import ask
-from labctl.course.quiescence import recovered, too_slow, unsettled, wait_while
+from labctl.course.quiescence import too_slow, unsettled, wait_while
 from labctl.diagnose.checks.result import CheckStatus
 
 STABLE_SECONDS = 150.0
@@ -61,8 +60,7 @@ def _grade(
         return _until_stable(env, exercise, wanted, say, fresh=True)[1]
 
     results: list[PointResult] = []
-    disturbed = False
-    with contextlib.ExitStack() as during_proofs:
+    with contextlib.closing(Prover(env, exercise, observed, again, say)) as prover:
         for check in exercise.checks:
             if not isinstance(check, Proof):
                 results += [result for result in found if result.id == check.id]
@@ -72,12 +70,7 @@ def _grade(
                 results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
             else:
                 internal_failures.check()
-                if disturbed:
-                    recovered(env, exercise, observed, check, say)
-                else:
-                    during_proofs.enter_context(journal.excluded(env, exercise))
-                disturbed = True
-                results.append(prove(env, exercise, check, again, say))
+                results.append(prover.prove(check))
     return [_filled(env, result) for result in results]
 
 

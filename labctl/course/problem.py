@@ -15,3 +15,8 @@ def reported(stderr: str) -> str:
     """The message that a script passed to `problem`; "" if it did not call it."""
     said = PROBLEM_OUTPUT.search(stderr)
     return InlineTranslation(said[1], ko=said[2]) if said else ""
+
+
+def reason(stderr: str) -> str:
+    """The message that a command passed to `problem`, or else the end of its stderr."""
+    return reported(stderr) or stderr.strip()[-300:]

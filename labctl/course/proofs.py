@@ -6,34 +6,123 @@ import contextlib
 import math
 import time
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
+from functools import partial
 
 from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import LabError
+from labctl.base.not_judged import NotJudged
+from labctl.base.paths import for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
-from labctl.course.check_types import Check, Proof
+from labctl.course import journal
+from labctl.course.check_types import Check, ExerciseService, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, observe
-from labctl.course.problem import PROBLEM, reported
+from labctl.course.problem import PROBLEM, reason
+from labctl.course.quiescence import recovered
+from labctl.course.service_proof import ServiceProof, TooFewWrites
+from labctl.diagnose.checks.cluster import views
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
 MAX_SHOWN_COMMAND = 80
 
 
-def prove(
+class Prover:
+    """Runs the proofs of one grading. Call close() at the end.
+
+    before: the lab before the first proof.  again: repeats checks once the lab is stable.
+    """
+
+    def __init__(
+        self,
+        env: ExerciseEnv,
+        exercise: Exercise,
+        before: ExerciseFacts,
+        again: Callable[[Sequence[Check]], list[PointResult]],
+        say: ProgressCallback,
+    ) -> None:
+        self._env = env
+        self._exercise = exercise
+        self._before = before
+        self._again = again
+        self._report = say
+        self._proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
+        self._number = 0  # of the current proof
+        self._cleanup = contextlib.ExitStack()
+        self._service: ServiceProof | None = None
+
+    def prove(self, check: Proof) -> PointResult:
+        is_first = not self._number
+        self._number = self._proofs.index(check.id) + 1
+        if is_first:
+            self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
+            self._cleanup.callback(self._end_service)
+        elif not self._continues_service(check):
+            self._end_service()
+            recovered(self._env, self._exercise, self._before, check, self._say)
+        if check.service:
+            return self._prove_service(check, check.service)
+        return _prove(self._env, self._exercise, check, self._again, self._say)
+
+    def close(self) -> None:
+        self._cleanup.close()
+
+    def _say(self, message: str) -> None:
+        count = len(self._proofs)
+        self._report(Joined(" ", [f"[{self._number}/{count}]", message]) if count > 1 else message)
+
+    def _continues_service(self, check: Proof) -> bool:
+        proof = self._service
+        return proof is not None and (proof.service, (proof.client_node,)) == (check.service, check.on)
+
+    def _end_service(self) -> None:
+        proof, self._service = self._service, None
+        if proof is not None:
+            proof.close()
+
+    def _prove_service(self, check: Proof, service: ExerciseService) -> PointResult:
+        before, client = self._before, self._before.targets(check)[0]
+        members = [name for name in views(before.lab, before.facts) if name in before.nodes]
+        if not members:
+            text = Text("no cluster is running on {names}", names=", ".join(before.nodes))
+            return result(before, check, None, [text])
+        if self._service is None:
+            self._service = ServiceProof(self._env, service, client, members, self._say)
+        try:
+            problems = self._service.problems(check, partial(self._recheck, check))
+        except TooFewWrites as error:
+            error.fix = for_lab(before.lab.name, error.fix)
+            cause = NotJudged.of(error)
+            return replace(result(before, check, None, [cause.message]), hint=cause.fix, not_judged=cause)
+        except LabError as error:
+            problems = [Text("the test could not be completed: {reason}", reason=error.message)]
+        return result(before, check, None, list(dict.fromkeys(problems)))
+
+    def _recheck(self, proof: Proof, down: Sequence[str]) -> list[str]:
+        """The problems of the proof's checks on the nodes that are not down."""
+        wanted: list[Check] = []
+        for check in self._exercise.checks:
+            nodes = tuple(name for name in self._before.targets(check) if name not in down)
+            if check.id in proof.checks and nodes:
+                wanted.append(check.model_copy(update={"on": nodes}))
+        return _distinct_failures(self._again(wanted))
+
+
+def _prove(
     env: ExerciseEnv,
     exercise: Exercise,
     check: Proof,
     again: Callable[[Sequence[Check]], list[PointResult]],
     say: ProgressCallback,
 ) -> PointResult:
-    """again: repeats checks once the lab is stable."""
+    """A proof with `reboot`, `run` or `moves`."""
     wanted = [candidate for candidate in exercise.checks if candidate.id in check.checks]
     nodes = check.on or ()
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
@@ -114,11 +203,6 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         if short
         else Joined(": ", [node, found])
     )
-
-
-def reason(stderr: str) -> str:
-    """The message that a command passed to `problem`, or else the end of its stderr."""
-    return reported(stderr) or stderr.strip()[-300:]
 
 
 def _short(command: str) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
@@ -31,14 +32,12 @@ from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.cluster import views
 from labctl.guest import scripts
-from labctl.nodes.engine.base import NodeAccess
 from labctl.nodes.probe_client import run_script
-from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.cib import xpaths
+from labctl.pacemaker.cib.effective import effective_cib
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
-# pacemaker's CRM_EX_NOSUCH: nothing in the CIB fits the XPath (crm_error(8)).
-NO_SUCH = 105
 LAST_COMPARISON = re.compile(r"(?P<rest>.+\])\[@(?P<attribute>[\w-]+)='(?P<value>[^']*)'\]", re.DOTALL)
 IDENTIFYING = ("id", "name", "uname")  # another value means another element, not a wrong one
 MAX_OUTPUT = 300
@@ -273,20 +272,18 @@ def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str
     running = _members(observed, check)
     if not running:
         return _no_cluster(observed, check)
-    xpath = env.fill(check.xpath, shell=False)
-    argv = ["cibadmin", "--query", "--xpath", xpath]
+    node, xpath = env.node(running[0]), env.fill(check.xpath, shell=False)
     try:
-        answer = env.node(running[0]).run(argv, timeout=ASK_SECONDS, check=False)
+        if check.effective:
+            search = partial(xpaths.in_document, node, effective_cib(observed.cib(node)))
+        else:
+            search = partial(xpaths.in_live_cib, node)
+        found = search(xpath)
     except LabError as error:
         return [Text("the configuration (CIB) cannot be read: {found}", found=error.message)]
-    if answer.rc not in (0, NO_SUCH):
-        return [
-            Text("the configuration (CIB) cannot be read: {found}", found=answer.stderr.strip() or answer.rc)
-        ]
-    found = _elements(answer.stdout) if answer.ok else []
     if len(found) == check.count or (check.count is None and found):
         return []
-    actual = [] if found else _actual_values(env.node(running[0]), xpath)
+    actual = [] if found else _actual_values(search, xpath)
     if check.found is not None:
         return [check.found.text, *actual]
     if not found:
@@ -295,13 +292,13 @@ def _cib(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str
     return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
 
 
-def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
+def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> list[str]:
     """If the XPath ends in a comparison of an attribute: the values of the elements that match the rest."""
     last = LAST_COMPARISON.fullmatch(xpath.strip())
     if last is None or "|" in xpath or last["attribute"] in IDENTIFYING:
         return []
     try:
-        answer = node.run(["cibadmin", "--query", "--xpath", last["rest"]], timeout=ASK_SECONDS, check=False)
+        elements = search(last["rest"])
     except LabError:
         return []
     attribute = last["attribute"]
@@ -312,17 +309,9 @@ def _actual_values(node: NodeAccess, xpath: str) -> list[str]:
             found=value,
             right=last["value"],
         )
-        for element in (_elements(answer.stdout) if answer.ok else [])[:1]
+        for element in elements[:1]
         if (value := element.get(attribute)) is not None
     ]
-
-
-def _elements(xml: str) -> list[ET.Element]:
-    """Parse cibadmin's output: a single match is printed bare, several inside <xpath-query>."""
-    root = xml_or_none(xml.strip())
-    if root is None:
-        return []
-    return list(root) if root.tag == "xpath-query" else [root]
 
 
 def _restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:

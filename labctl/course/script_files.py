@@ -20,6 +20,7 @@ from labctl.base.yamlfile.tree import Item, MappingEntry
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
 COMMAND_KEYS: Final = ("run", "unless", "undo")
+SERVICE_KEYS: Final = ("read", "write", "remove")
 STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover")
 CHECKS_WITH_RUN: Final = ("command", "again")
 INCLUDE: Final = re.compile(r"^\{include:([^\s}]+)\}$", re.MULTILINE)
@@ -135,5 +136,9 @@ def commands(item: Item, path: KeyPath = ()) -> list[tuple[KeyPath, Item]]:
     if not isinstance(item.value, Mapping):
         return []
     if _has_commands(item.value, path):
-        return [((*path, key), item.value[key].item) for key in COMMAND_KEYS if key in item.value]
+        found = [((*path, key), item.value[key].item) for key in COMMAND_KEYS if key in item.value]
+        service = item.value["service"].item.value if "service" in item.value else None
+        if isinstance(service, Mapping):
+            found += [((*path, "service", key), service[key].item) for key in SERVICE_KEYS if key in service]
+        return found
     return [found for key, entry in item.value.items() for found in commands(entry.item, (*path, key))]

@@ -42,6 +42,8 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
         constraints = ineffective_constraints_on(env.node(exercise.workplace)) if failed else []
     if failure := watch.failure():
         return convert.grade(lab.name, exercise.id, after_internal_failure((), failure))
+    if any(point.not_judged for point in checks):
+        return convert.grade(lab.name, exercise.id, checks)
     notes = [note for note in constraints if not any(note in message for message in failed)]
     tasks = marks.of_checks(env, exercise, checks)
     result = convert.grade(lab.name, exercise.id, checks, marks=tasks, notes=notes)

@@ -133,6 +133,11 @@ def _grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:
         # Checks take an interruption or the end of the lab for a failure, which must not become a result.
         lab.context.cancel.check()
         lab.require_running()
+        for result in results:
+            if result.not_judged:
+                raise ActionFailed(
+                    result.not_judged.text, fix=f"labctl exam submit{lab.flag}", code="exam.not_judged"
+                )
         return results
 
     def record(results: list[PointResult]) -> None:

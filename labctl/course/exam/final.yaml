@@ -59,12 +59,19 @@ actual:
     expected: "{exam.disk}"
     run: for disk in /dev/disk/by-path/ip-{node4.storage}:*; do blkid --probe "$disk" | grep -q ' TYPE=' && echo "$disk"; done
   actual.group: {expected: "{exam.site}", xpath: //group}
-  actual.fs: {expected: "{exam.site}-fs", xpath: "//primitive[@type='Filesystem']"}
-  actual.server: {expected: "{exam.site}-web", xpath: "//primitive[starts-with(@type, 'apache') or @type='httpd']"}
+  actual.fs: {expected: "{exam.site}-fs", xpath: "//primitive[@type='Filesystem']", effective: true}
+  actual.server:
+    expected: "{exam.site}-web"
+    xpath: //primitive[starts-with(@type, 'apache') or @type='httpd']
+    effective: true
   actual.ip:
     expected: "{exam.site}-ip"
     xpath: //primitive[starts-with(@type, 'IPaddr')][@id!='{exam.extra}'][parent::group or .//@value='{vip.web}']
-  actual.extra: {expected: "{exam.extra}", xpath: "//primitive[starts-with(@type, 'IPaddr')][@id!='{actual.ip}']"}
+    effective: true
+  actual.extra:
+    expected: "{exam.extra}"
+    xpath: //primitive[starts-with(@type, 'IPaddr')][@id!='{actual.ip}']
+    effective: true
   actual.agent: {expected: /var/lib/pacemaker/alert_file.sh, xpath: //alert, attribute: path}
   actual.log:
     expected: /var/log/{exam.log}.log
@@ -153,7 +160,6 @@ tasks:
       - {use: "day1/firewall:others", id: closed, requires: [firewalld]}
       - use: day1/firewall:permanent
         id: cluster-ports
-        run: firewall-cmd --list-services 2>/dev/null || firewall-offline-cmd --list-services
         timeout: 60
         requires: [firewall-begun]
       - id: http-port
@@ -303,6 +309,7 @@ tasks:
           uname -n: crm_node --name
       - id: fencing-begun
         type: cib
+        effective: true
         xpath: //primitive[@type='fence_ipmilan']
         point:
           en: The cluster has fence_ipmilan devices
@@ -515,7 +522,8 @@ tasks:
         run: |
           {include:scripts/cib.sh}
           members="//group[@id='{actual.group}']/primitive[@id!='{actual.extra}']"
-          ids=$(attribute id "$members" | xargs) agents=$(attribute type "$members" | xargs)
+          ids=$(attribute id "$members" | xargs)
+          agents=$(for id in $ids; do agent_of "$id"; done | xargs)
           [ "$ids" ] || problem "the cluster has no group" "클러스터에 그룹이 없습니다"
           [[ "$agents " =~ ^Filesystem\ IPaddr2?\ apache\  ]] ||
             problem "its members are $ids (agents: $agents)" "그룹의 리소스: $ids (에이전트: $agents)"
@@ -566,7 +574,8 @@ tasks:
       - {use: "day3/apache:together", replace: *actual-disk, requires: [serves]}
       - id: watched
         type: cib
-        xpath: //primitive[@id='{actual.server}']//op[@name='monitor'][translate(@interval, '0s', '')]
+        effective: true
+        xpath: //primitive[@id='{actual.server}']//op[@name='monitor'][@interval > 0]
         requires: [agent]
         found:
           en: "{actual.server} has no monitor operation"
@@ -603,7 +612,7 @@ tasks:
           en: The web server can run on all three nodes
           ko: 웹 서버가 세 노드 모두에서 실행될 수 있습니다
         look: labctl exec node1 -- pcs constraint config --full
-      - {use: "day3/apache:everywhere", on: node1, checks: [serves, together], requires: [anywhere]}
+      - {use: "day3/apache:everywhere", checks: [serves, together], requires: [anywhere]}
     points: {group: 10, page: 10, together: 10, watched: 5, web-at-boot: 5, everywhere: 10}
     counts_for:
       members: group
@@ -692,7 +701,7 @@ tasks:
           {include:scripts/cib.sh}
           named {actual.extra} {exam.extra}
           parameter {actual.extra} ip {exam.address}
-          agent=$(attribute type "//primitive[@id='{actual.extra}']")
+          agent=$(agent_of {actual.extra})
           [ "$agent" = IPaddr2 ] || problem "its agent is $agent" "에이전트: $agent"
           parent=$(attribute id "//primitive[@id='{actual.extra}']/..")
           [ -z "$parent" ] || problem "it is a member of $parent" "$parent 안에 있습니다"
@@ -782,7 +791,8 @@ tasks:
         look: &constraints labctl exec node1 -- pcs constraint config --full
       - id: location-begun
         type: cib
-        xpath: //rsc_location[@rsc='{actual.extra}' or @rsc-pattern or .//resource_ref[@id='{actual.extra}']]
+        effective: true
+        xpath: //rsc_location[@rsc='{actual.extra}']
         point:
           en: "{actual.extra} has a location constraint"
           ko: "{actual.extra} 리소스에 위치 제약 조건이 있습니다"

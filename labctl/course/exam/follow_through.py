@@ -18,7 +18,9 @@ from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import PointResult
 from labctl.course.steps import run_step
 from labctl.course.variables import fill
-from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.cib import xpaths
+from labctl.pacemaker.cib.effective import effective_cib
+from labctl.pacemaker.scheduler.simulation import live_cib
 
 QUERY_SECONDS: Final = 60.0
 # The student chooses it, and it is inserted into commands, XPaths and JSON without quoting.
@@ -56,15 +58,16 @@ def closest(expected: str, candidates: Iterable[str]) -> str:
 
 def _candidates(env: ExerciseEnv, node: str, value: ActualValue, earlier: dict[str, str]) -> list[str]:
     query = env.fill(fill(value.run or value.xpath, earlier, shell=False), shell=bool(value.run))
-    argv = ["bash", "-c", query] if value.run else ["cibadmin", "--query", "--no-children", "--xpath", query]
-    output = ""
+    member = env.node(node)
     with tolerating_a_broken_lab():
-        output = env.node(node).run(argv, timeout=QUERY_SECONDS, check=False).stdout
-    if value.run:
-        return output.splitlines()
-    root = xml_or_none(output.strip())
-    matches = () if root is None else root.iter()
-    return [word for element in matches if (word := element.get(value.attribute))]
+        if value.run:
+            return member.run(["bash", "-c", query], timeout=QUERY_SECONDS, check=False).stdout.splitlines()
+        if value.effective:
+            matches = xpaths.in_document(member, effective_cib(live_cib(member)), query)
+        else:
+            matches = xpaths.in_live_cib(member, query)
+        return [word for element in matches if (word := element.get(value.attribute))]
+    return []
 
 
 def judge_and_repair(

@@ -63,12 +63,14 @@ class ActualValue(Frozen):
     """What the student has used instead of `expected`: the most similar candidate, if there is any.
 
     The candidates are the lines that `run` prints, or an attribute of the CIB's elements that match `xpath`.
+    effective: as for a `cib` check.
     """
 
     expected: Option
     run: str = ""
     xpath: Annotated[str, ON_ONE_LINE] = ""
     attribute: NonEmpty = "id"
+    effective: bool = Field(default=False, exclude_if=not_)
 
     @model_validator(mode="after")
     def _has_a_source(self) -> Self:

@@ -16,7 +16,7 @@ from labctl.course.exam.model import Exam
 from labctl.course.exam_record import CheckLoss, ExamReview, Sitting, Time
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 3
+FORMAT: Final = 4
 
 
 class OpenExam(Frozen):
@@ -25,7 +25,7 @@ class OpenExam(Frozen):
     continued: when it was opened again, after its first lab was removed.  handed_in: its first submission.
     """
 
-    format: Literal[1, 2, 3] = 1
+    format: Literal[1, 2, 3, 4] = 1
     student: str
     sitting: Sitting
     paper: Exam
@@ -40,6 +40,10 @@ class OpenExam(Frozen):
     @property
     def oldest_format(self) -> int:
         """The first one with the keys that it uses, so that older versions read it if they can."""
+        checks = [check for task in self.paper.tasks for check in task.checks]
+        for part in (*checks, *self.paper.actual.values()):
+            if getattr(part, "effective", False) or getattr(part, "service", None):
+                return 4
         if self.paper.actual or any(task.counts_for or task.repairs for task in self.paper.tasks):
             return 3
         return 2 if self.continued or self.handed_in else 1

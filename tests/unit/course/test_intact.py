@@ -42,8 +42,26 @@ def dependencies(members, constraints=""):
 
 
 def test_it_closes_every_built_in_exercise():
-    exercises = [exercise for exercise in catalog.load().exercises if not exercise.experiment]
-    assert [exercise.id for exercise in exercises if exercise.checks[-1].type != "intact"] == []
+    """Only proofs may follow it."""
+    for exercise in catalog.load().exercises:
+        kinds = [check.type for check in exercise.checks if check.type != "again"]
+        assert exercise.experiment or kinds[-1] == "intact", exercise.id
+
+
+def test_a_service_is_disturbed_only_if_all_other_checks_pass():
+    exercises = [
+        exercise
+        for exercise in catalog.load().exercises
+        if any(getattr(check, "service", None) for check in exercise.checks)
+    ]
+    assert exercises
+    for exercise in exercises:
+        first = next(check for check in exercise.checks if check.type == "again")
+        required = {*first.requires, *first.checks}
+        for check in reversed(exercise.checks):
+            if check.id in required:
+                required.update(check.requires)
+        assert {check.id for check in exercise.checks if check.type != "again"} == required, exercise.id
 
 
 def test_every_aspect_is_documented():

@@ -82,8 +82,11 @@ checks:
   - id: now
     type: command
     task: 2
-    run: firewall-cmd --list-services
+    script: scripts/firewall_allows.py high-availability
     contains: high-availability
+    found: &not-allowed
+      en: the default zone allows neither this service nor all of its ports
+      ko: 기본 영역이 이 서비스도, 이 서비스의 모든 포트도 허용하지 않습니다
     timeout: 30
     requires: [daemon]
     point:
@@ -93,8 +96,9 @@ checks:
   - id: permanent
     type: command
     task: 2
-    run: firewall-cmd --permanent --list-services
+    script: scripts/firewall_allows.py high-availability --permanent
     contains: high-availability
+    found: *not-allowed
     timeout: 30
     requires: [daemon]
     point:
@@ -164,7 +168,6 @@ checks:
     task: 2
     on: [node1, node2, node3, node4]
     run: firewall-cmd --reload
-    undo: firewall-cmd --add-service=high-availability
     checks: [now, zone, pcsd, corosync, others, ssh]
     requires: [permanent]
     point:
@@ -182,6 +185,20 @@ also_right:
     steps:
       - on: all
         run: firewall-offline-cmd --add-service=high-availability && systemctl enable --now {unit.firewalld}
+  - why:
+      en: node1 has a rich rule for the service, and node2 allows its ports instead.
+      ko: node1은 서비스를 리치 규칙(rich rule)으로 허용하고, node2는 서비스 대신 그 포트들을 허용합니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          firewall-cmd --add-rich-rule='rule service name=high-availability accept'
+          firewall-cmd --remove-service=high-availability
+      - on: node2
+        run: |
+          ports=$(firewall-cmd --permanent --service=high-availability --get-ports)
+          firewall-cmd $(printf -- '--add-port=%s ' $ports)
+          firewall-cmd --remove-service=high-availability
 near_miss:
   - why:
       en: Only the running firewall was changed, so the service is gone after the next reload.

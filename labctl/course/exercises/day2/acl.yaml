@@ -130,15 +130,20 @@ checks:
       ko: cluster-monitor의 암호가 readworld입니다
     look: labctl exec node4 -- passwd -S cluster-monitor
   - id: role
-    type: cib
+    type: command
     task: 2
     on: node4
-    xpath: >-
-      //acls[acl_role[@id='read-only']/acl_permission[@kind='read']]
-      /*[@id='rouser' or @name='rouser' or @id='haclient' or @name='haclient']/role[@id='read-only']
+    run: |
+      # An entry's name is its id unless it has the attribute name: Pacemaker Explained, "ACL Targets and Groups".
+      called() { printf "(@name='%s' or not(@name) and @id='%s')" "$1" "$1"; }
+      holders="self::acl_target and $(called rouser)"
+      for group in haclient $(id --groups --name rouser 2>/dev/null); do
+        holders+=" or self::acl_group and $(called "$group")"
+      done
+      cibadmin --query --xpath "//acls[acl_role[@id='read-only']/acl_permission[@kind='read']]/*[$holders]/role[@id='read-only']"
     found:
-      en: neither rouser nor its group haclient has this role, or the role has no read permission
-      ko: rouser에게도, rouser가 속한 haclient 그룹에도 이 역할이 없거나, 역할에 읽기 권한이 없습니다
+      en: neither rouser nor any of its groups has this role, or the role has no read permission
+      ko: rouser에도 그 사용자의 그룹에도 이 역할이 없거나, 역할에 읽기 권한이 없습니다
     point:
       en: rouser has the role read-only
       ko: rouser에게 read-only 역할이 있습니다

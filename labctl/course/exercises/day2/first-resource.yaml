@@ -122,8 +122,9 @@ solution:
 checks:
   - id: address
     type: cib
+    effective: true
     task: 1
-    xpath: //primitive[@id='vip'][@type='IPaddr2']/instance_attributes/nvpair[@name='ip'][@value='{vip.nfs}']
+    xpath: //primitive[@id='vip'][starts-with(@type, 'IPaddr')]/instance_attributes/nvpair[@name='ip'][@value='{vip.nfs}']
     found:
       en: the cluster has no resource vip for this address
       ko: 클러스터에 이 주소의 vip 리소스가 없습니다

@@ -167,19 +167,21 @@ checks:
     look: labctl exec node1 -- pcs status
   - id: address
     type: cib
+    effective: true
     task: 1
-    xpath: //primitive[@type='IPaddr2']/instance_attributes/nvpair[@name='ip'][@value='{vip.web_exercise}']
+    xpath: //primitive[starts-with(@type, 'IPaddr')]/instance_attributes/nvpair[@name='ip'][@value='{vip.web_exercise}']
     point:
       en: The cluster has a resource for the address {vip.web_exercise}
       ko: 클러스터에 {vip.web_exercise} 주소의 리소스가 있습니다
     look: labctl exec node1 -- pcs resource config
   - id: group
     type: cib
+    effective: true
     task: 1
     requires: [address]
     xpath: >-
       //group[@id!='ha_httpd'][primitive//nvpair[@name='ip'][@value='{vip.web_exercise}']]
-      [primitive[@type!='IPaddr2' and @type!='Filesystem']]
+      [primitive[not(starts-with(@type, 'IPaddr')) and @type!='Filesystem']]
     found:
       en: no other group than ha_httpd has both this address and a server
       ko: ha_httpd 외에 이 주소와 서버가 함께 들어 있는 그룹이 없습니다
@@ -200,6 +202,7 @@ checks:
     look: labctl exec node1 -- pcs status
   - id: directory
     type: cib
+    effective: true
     task: 2
     xpath: //primitive[@type='Filesystem']/instance_attributes/nvpair[@name='directory'][@value='{path.web_root}']
     count: 1
@@ -263,6 +266,9 @@ checks:
       en: Only the cluster mounts the shared disk
       ko: 공유 디스크는 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - type: intact
+    id: fencing  # a stable id
+    strict: true
   - id: apart
     type: again
     task: 4
@@ -274,7 +280,7 @@ checks:
       done
       crm_resource --wait --timeout={pace.operation}
     checks: [first]
-    requires: [second, directory, together, boot, fstab]
+    requires: [group, directory, together, both, priority, boot, fstab, fencing]
     point:
       en: With only one node left, the first site keeps running, and no resource fails
       ko: 노드가 하나만 남아도 첫 번째 사이트가 계속 실행되고, 실패하는 리소스가 없습니다
@@ -283,16 +289,15 @@ checks:
     type: again
     task: 3
     on: node4
-    moves: "{vip.web_exercise}"
+    service:
+      address: "{vip.web_exercise}"
+      read: curl -sS --max-time {pace.watchdog} http://{vip.web_exercise}/
     checks: [first, second, together]
     requires: [apart]
     point:
       en: When its node is put into standby, the second site continues on a free node
       ko: 노드를 standby로 바꾸면 두 번째 사이트가 비어 있는 다른 노드에서 계속됩니다
     look: labctl exec node1 -- pcs status --full
-  - type: intact
-    id: fencing  # a stable id
-    strict: true
 at_start: [address]
 also_right:
   - why:

@@ -169,6 +169,7 @@ checks:
     look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: agent
     type: cib
+    effective: true
     task: 2
     xpath: //primitive[@class='ocf'][@type='apache']
     point:
@@ -177,6 +178,7 @@ checks:
     look: labctl exec node1 -- pcs resource config
   - id: group
     type: cib
+    effective: true
     task: 2
     requires: [agent]
     xpath: >-
@@ -245,6 +247,7 @@ checks:
     look: labctl exec node1 -- pcs resource config
   - id: status
     type: cib
+    effective: true
     task: 3
     requires: [page]
     # Without the option, the agent finds the status page in the server's configuration.
@@ -287,19 +290,19 @@ checks:
       en: Only the cluster mounts the shared disk
       ko: 공유 디스크는 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - type: intact
+    id: fencing  # a stable id
+    strict: true
   - id: failover
     type: again
     task: 4
     on: node4
-    script: scripts/apache-proof-failover.sh
-    undo: |
-      rm -f /run/course-seen
-      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
-        crm_standby --node $node --lifetime reboot --delete
-      done
-      crm_resource --wait --timeout={pace.operation}
+    service: &site
+      address: "{vip.web}"
+      read: curl -sS --max-time {pace.watchdog} http://{vip.web}/
+    failover: standby
     checks: [page, together]
-    requires: [agent, boot, fstab]
+    requires: [xfs, group, starts, watched, status, depends, boot, fstab, fencing]
     point:
       en: >-
         When its node is put into standby, the service moves with its page, and clients notice only a short
@@ -310,16 +313,13 @@ checks:
     type: again
     task: 4
     on: node4
-    moves: "{vip.web}"
+    service: *site
     checks: [page, together]
     requires: [failover]
     point:
       en: The page is available whichever node runs the service
       ko: 서비스가 어느 노드에서 실행되든 페이지가 나옵니다
     look: labctl exec node1 -- pcs status --full
-  - type: intact
-    id: fencing  # a stable id
-    strict: true
 at_start: [xfs, agent]
 also_right:
   - why:

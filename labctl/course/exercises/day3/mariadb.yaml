@@ -158,14 +158,16 @@ checks:
     look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: address
     type: cib
+    effective: true
     task: 1
-    xpath: //primitive[@type='IPaddr2']/instance_attributes/nvpair[@name='ip'][@value='{vip.mariadb}']
+    xpath: //primitive[starts-with(@type, 'IPaddr')]/instance_attributes/nvpair[@name='ip'][@value='{vip.mariadb}']
     point:
       en: The cluster has a resource for the address {vip.mariadb}
       ko: 클러스터에 {vip.mariadb} 주소의 리소스가 있습니다
     look: labctl exec node1 -- pcs resource config
   - id: group
     type: cib
+    effective: true
     task: 1
     requires: [address]
     xpath: >-
@@ -276,21 +278,28 @@ checks:
       en: Fencing is enabled, and the cluster does not ignore a loss of quorum
       ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
+  - type: intact
+    requires: [fencing]
+    strict: true
   - id: survives
     type: again
     task: 4
     on: node4
     timeout: 120
-    script: scripts/mariadb-proof-survives.sh
-    undo: |
-      mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -e "DELETE FROM visits WHERE note = 'a proof of labctl'" course
-      for try in $(seq 60); do
-        crm_mon -1 --include=none,nodes | grep -q 'Online:.*{node1.hostname} {node2.hostname} {node3.hostname}' && break
-        sleep 0.3
-      done
-      crm_resource --wait --timeout={pace.operation}
+    service: &database
+      address: "{vip.mariadb}"
+      write: |
+        sed -u "s/.*/INSERT INTO visits (note) VALUES ('labctl &'); COMMIT; SELECT &;/" |
+          mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N --unbuffered --skip-reconnect course
+      read: |
+        mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N course \
+          -e "SELECT note FROM visits WHERE note LIKE 'labctl %'"
+      remove: |
+        mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse course \
+          -e "DELETE FROM visits WHERE note RLIKE '^labctl [0-9]+$'; COMMIT; ALTER TABLE visits AUTO_INCREMENT = 1"
+    failover: fencing
     checks: [sql, together, listens]
-    requires: [boot, fstab, fencing]
+    requires: [xfs, starts, schema, watched, boot, fstab, intact]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다
@@ -299,16 +308,13 @@ checks:
     type: again
     task: 4
     on: node4
-    moves: "{vip.mariadb}"
+    service: *database
     checks: [sql, together, listens]
     requires: [survives]
     point:
-      en: The data is available whichever node runs the service
-      ko: 서비스가 어느 노드에서 실행되든 데이터를 읽을 수 있습니다
+      en: The same rows are there whichever node runs the service
+      ko: 서비스가 어느 노드에서 실행되든 같은 행이 있습니다
     look: labctl exec node1 -- pcs status --full
-  - type: intact
-    requires: [fencing]
-    strict: true
 at_start: [xfs, address]
 also_right:
   - why:
@@ -340,6 +346,16 @@ also_right:
             GRANT ALL ON course.* TO course@'%' IDENTIFIED BY 'course'"
         timeout: 300
 near_miss:
+  - why:
+      en: The server was tuned to write its log only once a second, so it confirms rows that are not on the disk.
+      ko: 로그를 1초에 한 번만 기록하도록 서버를 튜닝해서, 디스크에 없는 행도 커밋되었다고 응답합니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: mariadb -e 'SET GLOBAL innodb_flush_log_at_trx_commit = 0'
+        unless: "! mountpoint --quiet {path.mariadb_data}"
+    fails: survives
+    says: confirmed writes are missing
   - why:
       en: The user can read and write rows, but cannot do everything.
       ko: 사용자가 행을 읽고 쓸 수는 있지만 모든 작업을 할 수는 없습니다.

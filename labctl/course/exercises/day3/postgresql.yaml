@@ -32,11 +32,11 @@ tasks:
       id(자동 증가)와 note 열이 있는 visits 테이블을 만드세요. 이 사용자가 {subnet.internal}에서 암호로 로그인할 수
       있게 하세요.
   - en: >-
-      Make sure that all committed rows are still there after the group has moved to another node. Do not let
-      systemd start the server or mount sdb at boot.
+      Make sure that all committed rows are still there after the node of the server is fenced. Do not let systemd
+      start the server or mount sdb at boot.
     ko: >-
-      그룹을 다른 노드로 옮긴 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나 sdb를
-      마운트하면 안 됩니다.
+      서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나
+      sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
       Prepare the disk before you create the resources: create the file system, mount it at /mnt, and change its
@@ -142,6 +142,7 @@ checks:
     look: labctl exec node4 -- blkid --probe {disk.sdb}
   - id: agent
     type: cib
+    effective: true
     task: 1
     xpath: //primitive[@class='ocf'][@type='pgsql']
     point:
@@ -150,6 +151,7 @@ checks:
     look: labctl exec node1 -- pcs resource config
   - id: group
     type: cib
+    effective: true
     task: 1
     requires: [agent]
     xpath: >-
@@ -214,6 +216,7 @@ checks:
     look: labctl exec {node} -- psql postgresql://course:course@{vip.mariadb}/course -c '\conninfo'
   - id: configuration
     type: cib
+    effective: true
     task: 2
     requires: [agent]
     xpath: //primitive[@type='pgsql']//nvpair[@name='config'][not(starts-with(@value, '{path.postgresql_data}/'))]
@@ -276,37 +279,43 @@ checks:
       en: Only the cluster mounts the shared disk
       ko: 공유 디스크는 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - type: intact
+    id: fencing  # a stable id
+    strict: true
   - id: survives
     type: again
     task: 4
     on: node4
-    script: scripts/postgresql-proof-survives.sh
-    undo: |
-      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
-        crm_standby --node $node --lifetime reboot --delete
-      done
-      crm_resource --wait --timeout={pace.operation}
-      psql postgresql://course:course@{vip.mariadb}/course -c "DELETE FROM visits WHERE note = 'a proof of labctl'"
+    timeout: 120
+    service: &database
+      address: "{vip.mariadb}"
+      write: |
+        sed -u "s/.*/INSERT INTO visits (note) VALUES ('labctl &'); SELECT &;/" |
+          psql postgresql://course:course@{vip.mariadb}/course -qAt -v ON_ERROR_STOP=1
+      read: psql postgresql://course:course@{vip.mariadb}/course -At -c "SELECT note FROM visits WHERE note LIKE 'labctl %'"
+      remove: |
+        sql() { psql postgresql://course:course@{vip.mariadb}/course -c "$1"; }
+        sql "DELETE FROM visits WHERE note ~ '^labctl [0-9]+$'" || exit
+        # The user need not be allowed to reset the counter.
+        sql "SELECT setval(pg_get_serial_sequence('visits', 'id'), COALESCE(MAX(id), 0) + 1, false) FROM visits" || true
+    failover: fencing
     checks: [sql, together]
-    requires: [agent, boot, fstab]
+    requires: [xfs, group, starts, schema, login, configuration, watched, boot, fstab, fencing]
     point:
-      en: When its node is put into standby, the service moves, and the committed rows are still there
-      ko: 노드를 standby로 바꾸면 서비스가 옮겨 가고, 커밋한 행이 그대로 있습니다
+      en: After the node of the server is fenced, the committed rows are still there
+      ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다
     look: labctl exec node1 -- pcs status --full
   - id: everywhere
     type: again
     task: 4
     on: node4
-    moves: "{vip.mariadb}"
+    service: *database
     checks: [sql, together]
     requires: [survives]
     point:
-      en: The data is available whichever node runs the service
-      ko: 서비스가 어느 노드에서 실행되든 데이터를 읽을 수 있습니다
+      en: The same rows are there whichever node runs the service
+      ko: 서비스가 어느 노드에서 실행되든 같은 행이 있습니다
     look: labctl exec node1 -- pcs status --full
-  - type: intact
-    id: fencing  # a stable id
-    strict: true
 at_start: [xfs, agent]
 also_right:
   - why:
@@ -338,6 +347,15 @@ also_right:
           psql postgresql://course:course@{vip.mariadb}/course
           -c 'CREATE TABLE visits (id BIGINT GENERATED ALWAYS AS IDENTITY, note TEXT)'
 near_miss:
+  - why:
+      en: With synchronous_commit off, the server confirms rows before they are on the disk.
+      ko: synchronous_commit을 끄면 서버는 행이 디스크에 기록되기 전에 커밋되었다고 응답합니다.
+    after: solution
+    steps:
+      - on: node4
+        run: psql postgresql://course:course@{vip.mariadb}/course -c 'ALTER DATABASE course SET synchronous_commit = off'
+    fails: survives
+    says: confirmed writes are missing
   - why:
       en: A last line in pg_hba.conf, left from a test, trusts every other user.
       ko: 테스트용으로 넣고 지우지 않은 pg_hba.conf의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.

@@ -119,8 +119,9 @@ solution:
 checks:
   - id: address
     type: cib
+    effective: true
     task: 1
-    xpath: //primitive[@type='IPaddr2']/instance_attributes/nvpair[@name='ip'][@value='{vip.web}']
+    xpath: //primitive[starts-with(@type, 'IPaddr')]/instance_attributes/nvpair[@name='ip'][@value='{vip.web}']
     found:
       en: the cluster has no resource for this address
       ko: 클러스터에 이 주소의 리소스가 없습니다
@@ -142,9 +143,11 @@ checks:
         [ "$(date +%s)" -lt $((${began:-0} + {pace.start})) ] || break
         sleep 1
       done
-      vip=$(cibadmin --query --xpath "//primitive[@type='IPaddr2'][instance_attributes/nvpair[@value='{vip.web}']]" |
-        sed -n '1s/.* id="\([^"]*\)".*/\1/p')
-      echo; echo "at: $(crm_resource --resource "$vip" --locate --quiet)"
+      echo
+      for id in $(crm_mon --output-as=xml | sed -n 's/.*<resource id="\([^"]*\)" resource_agent="[^"]*:IPaddr.*/\1/p'); do
+        [ "$(crm_resource --resource "$id" --get-parameter ip)" != {vip.web} ] ||
+          echo "at: $(crm_resource --resource "$id" --locate --quiet)"
+      done
     timeout: 180
     matches: '\b(node\d+\.[\w.-]+\w)\b.*^at: \1$'
     found:
@@ -177,6 +180,7 @@ checks:
     look: labctl exec {node} -- systemctl is-enabled {unit.tomcat}
   - id: server
     type: cib
+    effective: true
     task: 3
     requires: [address]
     xpath: //primitive[@id='tomcat'][starts-with(@type, 'tomcat')]
@@ -209,19 +213,23 @@ checks:
       en: The address can run on node1, node2 and node3
       ko: 주소가 node1, node2, node3 어디에서나 실행될 수 있습니다
     look: labctl exec node1 -- pcs constraint config --full
+  - type: intact
+    strict: true
   - id: everywhere
     type: again
     task: 2
     on: node4
-    moves: "{vip.web}"
+    timeout: 120
+    service:
+      address: "{vip.web}"
+      parts: tomcat
+      read: curl -sS --max-time 25 http://{vip.web}:8080/course/
     checks: [page]
-    requires: [page, boot, free]
+    requires: [dynamic, boot, watched, free, intact]
     point:
       en: The page is available whichever node has the address
       ko: 주소가 어느 노드에 있든 페이지가 나옵니다
     look: labctl exec node1 -- pcs status --full
-  - type: intact
-    strict: true
 at_start: [address]
 also_right:
   - why:
@@ -262,9 +270,21 @@ near_miss:
     after: solution
     steps:
       - on: [node1, node2, node3]
-        run: crm_resource --resource tomcat --locate --quiet | grep -qx "$(uname -n)" || rm -r {path.tomcat_webapps}/course
+        run: |
+          rm -f {path.tomcat_webapps}/course/index.html
+          crm_resource --resource tomcat --locate --quiet | grep -qx "$(uname -n)" || rm -r {path.tomcat_webapps}/course
     fails: everywhere
     says: does not answer with the full name of the node
+  - why:
+      en: With critical=false, the group stays on a node where the server cannot run.
+      ko: critical=false이면 서버가 실행될 수 없는 노드에도 그룹이 그대로 남습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: pcs resource meta tomcat critical=false && pcs resource meta tomcat_vip resource-stickiness=100
+        settle: true
+    fails: everywhere
+    says: clients get no service
   - why:
       en: With on-fail=block the cluster notices a failure, but leaves the server stopped.
       ko: on-fail=block이면 클러스터가 장애를 알아차리기는 하지만 서버를 다시 시작하지 않습니다.

@@ -10,10 +10,8 @@ for pair; do
     problem "$name: no enabled fence device has $node in its pcmk_host_list" \
       "$name: pcmk_host_list에 $node 이름이 있는 활성 펜스 장치가 없습니다"
   for device in $found; do
-    primitive="//primitive[@id='$device'][@type='fence_ipmilan']"
-    cibadmin --query --xpath "${primitive}[instance_attributes/nvpair[@name='ipport'][@value='$port']]\
-      [not(instance_attributes/nvpair[@name='pcmk_reboot_action'][@value!='reboot'])]" &>/dev/null && continue
-    cibadmin --query --xpath "$primitive" &>/dev/null ||
+    definition=$(crm_resource --resource "$device" --query-xml 2>/dev/null)  # with its template
+    grep -q '<primitive.* type="fence_ipmilan"' <<<"$definition" ||
       problem "$name: its device $device does not use the agent fence_ipmilan" \
         "$name: 이 노드의 $device 장치가 fence_ipmilan 에이전트를 쓰지 않습니다"
     given=$(option ipport)

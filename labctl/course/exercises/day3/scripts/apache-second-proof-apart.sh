@@ -1,9 +1,7 @@
 # all nodes but the one of the first site go into standby
 fails() { crm_mon -1 --include=none,failures | grep -c '^ *\* '; }
-at=$(cibadmin --query --xpath "//primitive[@type='IPaddr2'][instance_attributes/nvpair[@value='{vip.web}']]" |
-  sed -n '1s/.* id="\([^"]*\)".*/\1/p')
-last=$(crm_resource --resource "$at" --locate --quiet)
-[ -n "$last" ] || problem "no resource of the cluster holds {vip.web}" "{vip.web} 주소를 가진 클러스터 리소스가 없습니다"
+last=$(crm_resource --resource website --locate --quiet)
+[ -n "$last" ] || problem "the resource website is not running" "website 리소스가 실행 중이 아닙니다"
 last_call() {
   cibadmin --query --xpath "//node_state[@uname='$last']//lrm_rsc_op[@id='website_last_0']" | grep -o ' call-id="[0-9]*"'
 }

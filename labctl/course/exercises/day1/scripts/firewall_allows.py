@@ -1,0 +1,48 @@
+"""Prints a service's name if firewalld's default zone allows it.  Arguments: the service, and options.
+
+The zone may allow the service itself or all its ports, also in rich rules (firewalld.richlanguage(5)).
+If firewalld is not running, its stored configuration counts.
+"""
+
+import re
+import subprocess
+import sys
+
+NOT_RUNNING = 252  # firewall-cmd(1), "Exit codes"
+wanted, *options = sys.argv[1:]
+
+
+def firewall(query):
+    answer = subprocess.run(["firewall-cmd", *options, query], capture_output=True, text=True, check=False)
+    if answer.returncode == NOT_RUNNING:
+        answer = subprocess.run(["firewall-offline-cmd", query], capture_output=True, text=True, check=False)
+    if answer.returncode:
+        sys.exit(answer.stderr or answer.stdout)
+    return answer.stdout
+
+
+def listed(text, key):
+    return " ".join(re.findall(rf"^\s*{key}:(.*)", text, re.MULTILINE)).split()
+
+
+def expand(ranges):
+    """5404-5405/udp is (5404, "udp") and (5405, "udp")."""
+    ports = set()
+    for first, last, protocol in re.findall(r"(\d+)(?:-(\d+))?/(\w+)", " ".join(ranges)):
+        ports.update((port, protocol) for port in range(int(first), int(last or first) + 1))
+    return ports
+
+
+def ports_of(service):
+    text = firewall(f"--info-service={service}")
+    return expand(listed(text, "ports")).union(*map(ports_of, listed(text, "includes")))
+
+
+zone = firewall("--list-all")
+rules = "\n".join(re.findall(r"^\s*rule .* accept\b.*", zone, re.MULTILINE))
+services = listed(zone, "services") + re.findall(r'service name="([^"]+)"', rules)
+ranges = listed(zone, "ports") + [
+    "/".join(port) for port in re.findall(r' port port="(.+?)" protocol="(\w+)"', rules)
+]
+if wanted in services or ports_of(wanted) <= expand(ranges).union(*map(ports_of, services)):
+    sys.stdout.write(wanted)

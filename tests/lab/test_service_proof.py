@@ -1,0 +1,61 @@
+"""The proof of a service leaves the lab as the student had it. Its verdicts are tested by the near misses."""
+
+import pytest
+
+from labctl import Context, Lab
+from labctl.base.context import Cancellation
+from labctl.base.errors import Cancelled
+from tests.rig.driver import Driver
+
+pytestmark = pytest.mark.minutes(5)
+
+STATE = """
+cibadmin --query --scope configuration
+crm_resource --resource mariadb_vip --locate
+crm_mon -1 --include=none,nodes,failures
+mariadb -h 192.168.90.240 -ucourse -pcourse -N course -e 'SELECT * FROM visits; SHOW CREATE TABLE visits'
+systemctl is-active labctl-client; ls -d /run/labctl-client; true
+"""
+
+
+@pytest.fixture(scope="module")
+def lab(image):
+    driver = Driver("t-service-proof")
+    try:
+        driver.up()
+        course = Lab(driver.name).course()
+        course.start("day3/mariadb")
+        course.solve()
+        # With stickiness, the service does not return to its node by itself.
+        driver.on(
+            "node1", "crm_attribute", "--type=rsc_defaults", "--name=resource-stickiness", "--update=100"
+        )
+        insert = "INSERT INTO visits (note) VALUES ('labctl is my tool')"
+        driver.on("node4", "mariadb", "-h192.168.90.240", "-ucourse", "-pcourse", "-e", insert, "course")
+        yield driver
+    finally:
+        driver.down()
+
+
+def state(lab):
+    return lab.on("node4", "sh", "-c", STATE).stdout
+
+
+def test_after_a_pass(lab):
+    before = state(lab)
+    assert "labctl is my tool" in before
+    grade = Lab(lab.name).course().check()
+    assert grade.done, [check.message for check in grade.checks if check.status != "passed"]
+    assert state(lab) == before
+
+
+def test_after_an_interruption_during_the_failover(lab):
+    before, cancel = state(lab), Cancellation()
+
+    def on_event(event):
+        if "recover the service" in getattr(event, "message", ""):
+            cancel.cancel()
+
+    with pytest.raises(Cancelled):
+        Lab(lab.name, Context(cancel=cancel, on_event=on_event)).course().check()
+    assert state(lab) == before

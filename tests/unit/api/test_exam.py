@@ -436,3 +436,10 @@ def test_a_repaired_mistake_costs_its_part_once_even_if_the_grading_is_repeated(
     [graded] = exam.submit().tasks
     assert [(loss.check, loss.points, str(loss.expected)) for loss in graded.lost] == [("safe", 1, "runs")]
     assert (graded.points, nodes.log.count("prepare")) == (2, 1)
+
+
+def test_a_paper_that_reads_the_effective_configuration_has_its_own_format(nodes, tmp_path, paths):
+    actual = {"actual.vip": {"expected": "vip", "xpath": "//primitive", "effective": True}}
+    Lab("x").exam().start(write_exam(tmp_path, small_exam(actual=actual)))
+    assert json.loads(paths.exam.read_text())["format"] == 4
+    assert Lab("x").exam().status().sitting

@@ -9,7 +9,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
-from pydantic import TypeAdapter
+from pydantic import TypeAdapter, ValidationError
 
 from labctl.base.errors import ActionFailed
 from labctl.base.language import load
@@ -625,6 +625,21 @@ def test_the_cib_is_asked_by_xpath(
     [result] = ask(env(engine), observed(), check("cib", xpath="//a", **words))
     assert told in result.message
     assert (result.status is CheckStatus.PASSED) is (told == "")
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"on": "node4", "service": {"address": "vip", "read": "true", "write": "cat"}},
+        {"on": ["node1", "node4"], "service": {"address": "vip", "read": "true"}},
+        {"on": "node4", "service": {"address": "vip", "read": "true"}, "moves": "vip"},
+        {"on": "node4", "moves": "vip", "failover": "fencing"},
+    ],
+)
+def test_an_incomplete_service_is_refused(keys: dict[str, Any]) -> None:
+    check("again", checks=["other"], on="node4", service={"address": "vip", "read": "true"})
+    with pytest.raises(ValidationError):
+        check("again", checks=["other"], **keys)
 
 
 def test_an_xpath_of_several_lines_is_sent_as_one(engine: FakeEngine) -> None:

@@ -5,6 +5,8 @@ import pytest
 from labctl import Context, Lab
 from labctl.base.context import Cancellation
 from labctl.base.errors import Cancelled
+from labctl.course.grade import grade
+from tests.rig.course import COURSE, place
 from tests.rig.driver import Driver
 
 pytestmark = pytest.mark.minutes(5)
@@ -44,8 +46,8 @@ def state(lab):
 def test_after_a_pass(lab):
     before = state(lab)
     assert "labctl is my tool" in before
-    grade = Lab(lab.name).course().check()
-    assert grade.done, [check.message for check in grade.checks if check.status != "passed"]
+    result = Lab(lab.name).course().check()
+    assert result.done, [check.message for check in result.checks if check.status != "passed"]
     assert state(lab) == before
 
 
@@ -58,4 +60,18 @@ def test_after_an_interruption_during_the_failover(lab):
 
     with pytest.raises(Cancelled):
         Lab(lab.name, Context(cancel=cancel, on_event=on_event)).course().check()
+    assert state(lab) == before
+
+
+def test_a_client_that_gets_too_few_confirmations_gives_no_verdict(lab):
+    exercise = COURSE.find("day3/mariadb")
+    checks = {check.id: check for check in exercise.checks}
+    service = checks["survives"].service
+    only_once = service.model_copy(update={"write": f"mkdir /run/written || exit\n{service.write}"})
+    proof = checks["survives"].model_copy(
+        update={"service": only_once, "timeout": 2, "requires": (), "checks": ("address",)}
+    )
+    before = state(lab)
+    results = grade(place(lab), exercise.model_copy(update={"checks": (checks["address"], proof)}))
+    assert results[-1].not_judged.code == "exercise.too_few_writes"
     assert state(lab) == before

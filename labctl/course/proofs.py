@@ -59,14 +59,13 @@ class Prover:
         self._service: ServiceProof | None = None
 
     def prove(self, check: Proof) -> PointResult:
-        is_first = not self._number
-        self._number = self._proofs.index(check.id) + 1
-        if is_first:
+        if not self._number:
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):
             self._end_service()
             recovered(self._env, self._exercise, self._before, check, self._say)
+        self._number = self._proofs.index(check.id) + 1
         if check.service:
             return self._prove_service(check, check.service)
         return _prove(self._env, self._exercise, check, self._again, self._say)

@@ -33,7 +33,13 @@ def untied(
         changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
         ban(changed, banned, node)
         where = simulate(runner, changed).where
-        if alone := where.get(address, frozenset()) - where.get(banned, frozenset()):
+        alone = where.get(address, frozenset()) - where.get(banned, frozenset())
+        if alone and not where.get(banned):
+            # If the part has no other node to go to, the address has no reason to move.
+            ban(changed, _clone_or_itself(cib, address), node)
+            if not simulate(runner, changed).where.get(banned):
+                continue
+        if alone:
             yield Text(
                 "if {part} cannot run on {node}, the address {resource} runs on {found} without it, and"
                 " clients get no service",

@@ -256,6 +256,16 @@ also_right:
         settle: true
 near_miss:
   - why:
+      en: With critical=false, the group stays on a node where the server cannot run.
+      ko: critical=false이면 서버가 실행될 수 없는 노드에도 그룹이 그대로 남습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: pcs resource meta tomcat critical=false && pcs resource meta tomcat_vip resource-stickiness=100
+        settle: true
+    fails: everywhere
+    says: clients get no service
+  - why:
       en: Each node has a page in which its name is written.
       ko: 노드마다 자기 이름을 직접 적은 페이지를 두었습니다.
     after: solution
@@ -269,22 +279,13 @@ near_miss:
       ko: 애플리케이션이 Tomcat이 실행 중인 노드에만 있습니다.
     after: solution
     steps:
+      - {on: node1, run: pcs resource meta tomcat critical=true, settle: true}
       - on: [node1, node2, node3]
         run: |
           rm -f {path.tomcat_webapps}/course/index.html
           crm_resource --resource tomcat --locate --quiet | grep -qx "$(uname -n)" || rm -r {path.tomcat_webapps}/course
     fails: everywhere
     says: does not answer with the full name of the node
-  - why:
-      en: With critical=false, the group stays on a node where the server cannot run.
-      ko: critical=false이면 서버가 실행될 수 없는 노드에도 그룹이 그대로 남습니다.
-    after: solution
-    steps:
-      - on: node1
-        run: pcs resource meta tomcat critical=false && pcs resource meta tomcat_vip resource-stickiness=100
-        settle: true
-    fails: everywhere
-    says: clients get no service
   - why:
       en: With on-fail=block the cluster notices a failure, but leaves the server stopped.
       ko: on-fail=block이면 클러스터가 장애를 알아차리기는 하지만 서버를 다시 시작하지 않습니다.

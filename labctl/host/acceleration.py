@@ -1,4 +1,4 @@
-"""Chooses between KVM and software emulation (TCG) by booting a test VM.
+"""Chooses between KVM and software emulation (TCG), and the kernel's format, by booting a test VM.
 
 Under nested virtualization /dev/kvm may open although every guest hangs. The result is cached until the host
 reboots, or QEMU, the image or the timeout changes.
@@ -19,7 +19,7 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import Busy, HostLacks, TimedOut
 from labctl.base.paths import vm_images
 from labctl.base.text import Joined, ProgressCallback, Text
-from labctl.host.trial_guest import Bootable, Kind, Trial, attempt, emulator, version
+from labctl.host.trial_guest import BootFiles, Kind, Trial, attempt, emulator, version
 
 # Seconds on the wall that a guest may take to begin. Emulated, on a busy small machine, it takes 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
@@ -29,11 +29,28 @@ BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
 @dataclass(frozen=True)
 class Acceleration:
-    """kind: kvm or tcg.  reason: why, a whole sentence.  boot_seconds: see Trial."""
+    """kind: kvm or tcg.  reason: why, a whole sentence.  boot_seconds: see Trial.
+
+    unpacked: the test VM booted the image's unpacked kernel, so the nodes can.
+    """
 
     kind: Kind
     reason: str
     boot_seconds: float
+    unpacked: bool = False
+
+
+class Bootable(Protocol):
+    """What a guest is started from; labctl.image.vm.VmImage is one."""
+
+    @property
+    def id(self) -> str: ...
+    @property
+    def kernel(self) -> Path: ...
+    @property
+    def unpacked_kernel(self) -> Path | None: ...
+    @property
+    def initramfs(self) -> Path: ...
 
 
 def cache_file() -> Path:
@@ -51,7 +68,7 @@ class TrialVmRunner(Protocol):
     def version(self) -> str: ...
     @property
     def unusable(self) -> str: ...
-    def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial: ...
+    def attempt(self, kind: Kind, image: BootFiles, limit: float) -> Trial: ...
 
 
 class QemuRunner:
@@ -68,7 +85,7 @@ class QemuRunner:
     def unusable(self) -> str:
         return unusable(self._device)
 
-    def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
+    def attempt(self, kind: Kind, image: BootFiles, limit: float) -> Trial:
         return attempt(self._program, kind, image, limit=limit)
 
 
@@ -131,14 +148,14 @@ def _try(
                 seconds=limits["kvm"],
             )
         )
-        trial = by.attempt("kvm", image, limits["kvm"])
+        trial, unpacked = _boot(by, "kvm", image, limits["kvm"])
         if trial.boot_seconds is not None:
             reason = Text(
                 "VMs use hardware acceleration through {device} (the test VM booted in {seconds:.1f} s).",
                 device=device,
                 seconds=trial.boot_seconds,
             )
-            return Acceleration("kvm", reason, round(trial.boot_seconds, 2))
+            return Acceleration("kvm", reason, round(trial.boot_seconds, 2), unpacked)
         why = Text("{device} does not work on this host: {trial}", device=device, trial=trial.why)
         if trial.still_booting:
             hint = Text(
@@ -151,7 +168,7 @@ def _try(
             seconds=limits["tcg"],
         )
     )
-    trial = by.attempt("tcg", image, limits["tcg"])
+    trial, unpacked = _boot(by, "tcg", image, limits["tcg"])
     if trial.boot_seconds is None:
         raise HostLacks(
             Text("This host cannot run virtual machines, not even with software emulation."),
@@ -166,7 +183,20 @@ def _try(
         seconds=trial.boot_seconds,
         emulated=why,
     )
-    return Acceleration("tcg", reason, round(trial.boot_seconds, 2))
+    return Acceleration("tcg", reason, round(trial.boot_seconds, 2), unpacked)
+
+
+def _boot(by: TrialVmRunner, kind: Kind, image: Bootable, limit: float) -> tuple[Trial, bool]:
+    """Boot the test VM with the fastest kernel that QEMU accepts. Also returns whether that is unpacked.
+
+    On Enterprise Linux 9, the machine type `pc` has no PVH boot (qemu-kvm's patch "Add x86_64 machine
+    types"), and QEMU exits if it is given an unpacked kernel.
+    """
+    if image.unpacked_kernel:
+        trial = by.attempt(kind, BootFiles(image.unpacked_kernel, image.initramfs), limit)
+        if trial.boot_seconds is not None or trial.timed_out:
+            return trial, True
+    return by.attempt(kind, BootFiles(image.kernel, image.initramfs), limit), False
 
 
 def _key(image: Bootable, qemu: str, factor: float) -> str:
@@ -179,7 +209,9 @@ def _entries(cache: Path) -> dict[str, Acceleration]:
     try:
         kept = json.loads(cache.read_text())
         return {
-            str(key): Acceleration(entry["kind"], str(entry["reason"]), float(entry["boot_seconds"]))
+            str(key): Acceleration(
+                entry["kind"], str(entry["reason"]), float(entry["boot_seconds"]), bool(entry.get("unpacked"))
+            )
             for key, entry in kept.items()
             if key.startswith(boot) and entry["kind"] in ("kvm", "tcg")
         }

@@ -1,7 +1,7 @@
 """Boots a small test VM to find out whether, and how fast, this host runs VMs.
 
-It uses the lab's kernel and initramfs, without disk or network, and writes its serial console to a file. The
-test succeeds when the kernel starts the initramfs's init. The VM is always killed afterwards.
+It uses the nodes' machine type, kernel and initramfs, without disk or network, and writes its serial console
+to a file. The test succeeds when the kernel starts the initramfs's init. The VM is always killed afterwards.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, Protocol
+from typing import Literal
 
 from labctl.base import files
 from labctl.base.deadline import Deadline
@@ -28,6 +28,8 @@ Kind = Literal["kvm", "tcg"]
 MARKER = "Run /init as init process"
 # RHEL and its kin keep the program outside PATH, under KVM's name; it emulates as well.
 EMULATORS = ("qemu-system-x86_64", "/usr/libexec/qemu-kvm", "qemu-kvm")
+# Of every VM. q35's many PCI bridges cost an emulated machine seconds; this board has all that a node needs.
+MACHINE_TYPE = "pc"
 MEMORY_MIB = 512
 # panic=-1 with -no-reboot: a guest that cannot continue ends immediately.
 CMDLINE = "console=ttyS0 loglevel=7 panic=-1 mitigations=off"
@@ -36,15 +38,10 @@ PROCESSORS: dict[Kind, str] = {"kvm": "host", "tcg": "max"}
 KILL_SECONDS = 10.0
 
 
-class Bootable(Protocol):
-    """What a guest is started from; labctl.image.vm.VmImage is one."""
-
-    @property
-    def id(self) -> str: ...
-    @property
-    def kernel(self) -> Path: ...
-    @property
-    def initramfs(self) -> Path: ...
+@dataclass(frozen=True)
+class BootFiles:
+    kernel: Path
+    initramfs: Path
 
 
 @dataclass(frozen=True)
@@ -52,11 +49,13 @@ class Trial:
     """boot_seconds: the CPU time until the marker appeared; None on failure, with the reason in `why`.
 
     Wall time is not used: a temporarily busy host would be cached as slow until it reboots.
+    timed_out: QEMU neither refused the VM nor exited.
     still_booting: the time ran out after the kernel had started, so a longer timeout may help.
     """
 
     boot_seconds: float | None
     why: str = ""
+    timed_out: bool = False
     still_booting: bool = False
 
 
@@ -88,19 +87,20 @@ def option_value(path: Path) -> str:
     return str(path).replace(",", ",,")  # qemu(1): a comma in a value is written twice
 
 
-def command(program: Path, kind: Kind, image: Bootable, serial: Path) -> list[str]:
+def command(program: Path, kind: Kind, image: BootFiles, serial: Path) -> list[str]:
     """The argv of the test VM."""
     # fmt: off
     return [
         *command_prefix(program),
-        "-machine", "q35", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", "1", "-m", str(MEMORY_MIB),
+        "-machine", MACHINE_TYPE, "-accel", kind, "-cpu", PROCESSORS[kind],
+        "-smp", "1", "-m", str(MEMORY_MIB),
         "-chardev", f"file,id=serial,path={option_value(serial)}", "-serial", "chardev:serial",
         "-kernel", str(image.kernel), "-initrd", str(image.initramfs), "-append", CMDLINE,
     ]
     # fmt: on
 
 
-def attempt(program: Path, kind: Kind, image: Bootable, *, limit: float) -> Trial:
+def attempt(program: Path, kind: Kind, image: BootFiles, *, limit: float) -> Trial:
     """Start the guest and wait for its marker, at most limit seconds. Never raises for a guest that fails."""
     with tempfile.TemporaryDirectory(prefix="labctl-trial-") as folder:
         serial, log = Path(folder, "serial"), Path(folder, "emulator")
@@ -139,13 +139,14 @@ def timed_out(serial: str, limit: float) -> Trial:
     """The result for a test VM that did not boot within the limit. serial: its console output."""
     last = _last(serial)
     if not last:
-        return Trial(None, Text("the test VM's kernel printed nothing within {seconds:.0f} s", seconds=limit))
+        silent = Text("the test VM's kernel printed nothing within {seconds:.0f} s", seconds=limit)
+        return Trial(None, silent, timed_out=True)
     why = Text(
         "the test VM did not boot within {seconds:.0f} s; last console output: {said}",
         seconds=limit,
         said=last,
     )
-    return Trial(None, why, still_booting=True)
+    return Trial(None, why, timed_out=True, still_booting=True)
 
 
 def _last(text: str) -> str:

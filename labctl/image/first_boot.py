@@ -17,7 +17,15 @@ from labctl.base.run import kill_group, spawn
 from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.base.wait import wait_until
 from labctl.host.acceleration import cache_file, remembered, unusable
-from labctl.host.trial_guest import KILL_SECONDS, Kind, await_exit, command_prefix, emulator, option_value
+from labctl.host.trial_guest import (
+    KILL_SECONDS,
+    MACHINE_TYPE,
+    Kind,
+    await_exit,
+    command_prefix,
+    emulator,
+    option_value,
+)
 from labctl.image.cloud import Work
 from labctl.image.watchdog import BuildStalled, watching
 
@@ -102,7 +110,8 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
     """The argv of the VM."""
     argv = [
         *command_prefix(program), "-sandbox", "on",
-        "-machine", "pc", "-accel", kind, "-cpu", PROCESSORS[kind], "-smp", str(CPUS), "-m", str(MEMORY_MIB),
+        "-machine", MACHINE_TYPE, "-accel", kind, "-cpu", PROCESSORS[kind],
+        "-smp", str(CPUS), "-m", str(MEMORY_MIB),
         "-chardev", f"file,id=serial,path={option_value(work.serial)}", "-serial", "chardev:serial",
         "-device", "virtio-rng-pci", "-device", "virtio-scsi-pci",
         "-drive", f"if=none,id=system,format=raw,cache=unsafe,discard=unmap,file={option_value(work.disk)}",

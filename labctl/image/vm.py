@@ -40,6 +40,7 @@ CMDLINE = (
 # Counted up when the packing itself changes.
 _FORMAT = 1
 _DISK, _KERNEL, _INITRAMFS = "disk.img", "vmlinuz", "initramfs"  # as labctl.image.disk.pack() names them
+_UNPACKED = "vmlinux"
 
 
 @dataclass(frozen=True)
@@ -48,6 +49,7 @@ class VmImage:
 
     id: 16 hex digits over everything it was made from.  disk: raw, sparse, DISK_MIB large, never written
     to.  All paths are absolute.  cmdline: the kernel's.  source: the cloud image's file that it was made of.
+    kernel: the distribution's file, which every QEMU loads.
     """
 
     id: str
@@ -57,6 +59,12 @@ class VmImage:
     initramfs: Path
     cmdline: str = CMDLINE
     source: str = ""
+
+    @property
+    def unpacked_kernel(self) -> Path | None:
+        """The same kernel for PVH boot, which is faster, but which not every QEMU supports."""
+        path = self.kernel.with_name(_UNPACKED)
+        return path if path.is_file() else None
 
 
 def vm_tag(family: str) -> str:
@@ -206,10 +214,11 @@ def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
 
 
 def complete(folder: Path) -> None:
-    """Unpack the kernel of a new disk for QEMU if possible, and make the files read-only."""
+    """Add an unpacked copy of a new disk's kernel if possible, and make the files read-only."""
     kernel = startable((folder / _KERNEL).read_bytes())
     if kernel is not None:
-        (folder / _KERNEL).write_bytes(kernel)
+        (folder / _UNPACKED).write_bytes(kernel)
+        (folder / _UNPACKED).chmod(0o444)
     for name in (_DISK, _KERNEL, _INITRAMFS):
         (folder / name).chmod(0o444)
 

@@ -96,7 +96,7 @@ def choose(
     arguments = "" if fast.kind == "kvm" else f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
     hardware = Hardware(
         disk=base.disk,
-        kernel=base.kernel,
+        kernel=base.unpacked_kernel if fast.unpacked and base.unpacked_kernel else base.kernel,
         initramfs=base.initramfs,
         cmdline=f"{base.cmdline} {arguments}".strip(),
         kind=fast.kind,

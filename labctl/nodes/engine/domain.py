@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
+from labctl.host.trial_guest import MACHINE_TYPE
 from labctl.nodes.engine.container import bridge_name, mac
 
 if TYPE_CHECKING:
@@ -110,8 +111,7 @@ def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
     about = {"role": machine.role, "spec": machine.spec, "image": machine.image}
     ET.SubElement(_add(domain, "metadata"), f"{{{NAMESPACE}}}machine", about)
     system = _add(domain, "os")
-    # q35's many PCI bridges cost an emulated machine seconds; the older board has all that a node needs.
-    _add(system, "type", "hvm", arch="x86_64", machine="pc")
+    _add(system, "type", "hvm", arch="x86_64", machine=MACHINE_TYPE)
     _add(system, "kernel", str(hardware.kernel))
     _add(system, "initrd", str(hardware.initramfs))
     _add(system, "cmdline", f"{hardware.cmdline} {machine.kernel_arguments}".strip())

@@ -18,9 +18,8 @@ from labctl.base.files import tail
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.host import acceleration, capacity
-from labctl.host.acceleration import Acceleration
+from labctl.host.acceleration import Acceleration, Bootable
 from labctl.host.libvirt_binding import binding
-from labctl.host.trial_guest import Bootable
 from labctl.nodes.engine import domain, libvirtd
 
 CONSOLE_BYTES = 16384

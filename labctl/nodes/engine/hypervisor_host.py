@@ -22,9 +22,8 @@ from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, LabError,
 from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.host import acceleration
-from labctl.host.acceleration import Acceleration
+from labctl.host.acceleration import Acceleration, Bootable
 from labctl.host.libvirt_binding import binding
-from labctl.host.trial_guest import Bootable
 from labctl.nodes.engine import domain, libvirt_host, trial_domain
 from labctl.nodes.engine.container import mac
 from labctl.nodes.engine.hypervisor import Hypervisor, undefine

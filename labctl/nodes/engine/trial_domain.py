@@ -23,7 +23,16 @@ from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import vm_images
 from labctl.base.text import Text
 from labctl.host.libvirt_binding import binding
-from labctl.host.trial_guest import CMDLINE, MEMORY_MIB, Bootable, Kind, Trial, boots, timed_out
+from labctl.host.trial_guest import (
+    CMDLINE,
+    MACHINE_TYPE,
+    MEMORY_MIB,
+    BootFiles,
+    Kind,
+    Trial,
+    boots,
+    timed_out,
+)
 from labctl.nodes.engine.libvirt_host import QemuAccount, confine, forget_log
 from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
@@ -47,11 +56,11 @@ class GuestFiles:
     said: Callable[[], str]
 
 
-PrepareGuest = Callable[[Bootable, QemuAccount], AbstractContextManager[GuestFiles]]
+PrepareGuest = Callable[[BootFiles, QemuAccount], AbstractContextManager[GuestFiles]]
 
 
 @contextlib.contextmanager
-def here(image: Bootable, account: QemuAccount) -> Iterator[GuestFiles]:
+def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
     """Prepare the test VM's files for a libvirtd on this host."""
     for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
         if folder.is_relative_to(vm_images()):
@@ -67,7 +76,7 @@ def here(image: Bootable, account: QemuAccount) -> Iterator[GuestFiles]:
 
 
 @contextlib.contextmanager
-def there(ssh: SshConnection, image: Bootable, account: QemuAccount) -> Iterator[GuestFiles]:
+def there(ssh: SshConnection, image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
     """Prepare the test VM's files for a libvirtd on a remote host."""
     folder = str(FOLDER / f"labctl-trial-{secrets.token_hex(4)}")
     try:
@@ -107,7 +116,7 @@ class LibvirtRunner:
         """The part of the cache key that identifies the hypervisor."""
         return f"{self._connection.getVersion()} {self._connection.getLibVersion()} {self._account.uid}"
 
-    def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
+    def attempt(self, kind: Kind, image: BootFiles, limit: float) -> Trial:
         """Start the guest and wait for its marker, at most limit seconds."""
         with self._prepare_guest(image, self._account) as guest_files:
             return self._attempt(kind, guest_files, limit)
@@ -148,7 +157,7 @@ class LibvirtRunner:
         ET.SubElement(domain, "name").text = self._name
         ET.SubElement(domain, "memory", unit="MiB").text = str(MEMORY_MIB)
         system = ET.SubElement(domain, "os")
-        ET.SubElement(system, "type", arch="x86_64", machine="pc").text = "hvm"
+        ET.SubElement(system, "type", arch="x86_64", machine=MACHINE_TYPE).text = "hvm"
         for tag, value in (
             ("kernel", guest_files.kernel),
             ("initrd", guest_files.initramfs),

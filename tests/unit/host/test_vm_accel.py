@@ -18,12 +18,14 @@ EMULATOR = r"""#!/bin/sh
 here=$(dirname "$0")
 [ "$1" != --version ] || { cat "$here/version"; exit 0; }
 while [ $# -gt 0 ]; do
-    case $1 in -accel) kind=$2 ;; -chardev) serial=${2#*path=} ;; esac
+    case $1 in -accel) kind=$2 ;; -chardev) serial=${2#*path=} ;; -kernel) kernel=$2 ;; esac
     shift
 done
 echo "$kind $$" >>"$here/log"
 case $(cat "$here/$kind") in
     boots) printf 'SeaBIOS\r\n[    0.9] Run /init as init process\r\n' >"$serial" ;;
+    lacks-pvh) [ "${kernel##*/}" = vmlinuz ] || { echo "qemu: linux kernel too old" >&2; exit 1; }
+        printf '[    0.9] Run /init as init process\r\n' >"$serial" ;;
     waits) sleep 1; printf '[    0.9] Run /init as init process\r\n' >"$serial" ;;
     stalls) printf '[    0.1] Linux version 6\r\n[    0.2] x86/fpu: enabled\r\n\n' >"$serial" ;;
     slow) printf '[    0.1] Linux version 6\r\n' >"$serial"; sleep 3
@@ -42,6 +44,7 @@ class Image:
     id: str = "0123456789abcdef"
     kernel: Path = Path("/nonexistent/vmlinuz")
     initramfs: Path = Path("/nonexistent/initramfs")
+    unpacked_kernel: Path | None = None
 
 
 @dataclass
@@ -91,6 +94,21 @@ def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
     made.behave(kvm="boots")
     monkeypatch.setattr(trial_guest, "EMULATORS", (str(program),))
     return made
+
+
+@pytest.mark.parametrize(
+    ("kvm", "tcg", "tried", "unpacked"),
+    [
+        ("boots", "boots", ["kvm"], True),
+        ("lacks-pvh", "boots", ["kvm", "kvm"], False),
+        ("hangs", "lacks-pvh", ["kvm", "tcg", "tcg"], False),
+    ],
+)
+def test_the_unpacked_kernel_is_used_only_if_it_boots(bench, kvm, tcg, tried, unpacked):
+    image = Image(unpacked_kernel=Path("/nonexistent/vmlinux"))
+    bench.behave(kvm=kvm, tcg=tcg)
+    assert [bench.ask(image).unpacked for _ in range(2)] == [unpacked, unpacked]
+    assert bench.tried() == tried
 
 
 def test_kvm_that_works_is_taken(bench: Bench) -> None:

@@ -17,7 +17,7 @@ from labctl.base.errors import USAGE, ActionFailed, HostLacks, NotPermitted, Usa
 from labctl.base.paths import LabPaths
 from labctl.bubble import wires
 from labctl.host import acceleration
-from labctl.host.trial_guest import Bootable, Kind, Trial
+from labctl.host.trial_guest import BootFiles, Kind, Trial
 from labctl.image.vm import VmImage
 from labctl.lab import down
 from labctl.labfile.load import load_lab
@@ -404,7 +404,7 @@ class Runner:
     def __init__(self) -> None:
         self.asked: list[str] = []
 
-    def attempt(self, kind: Kind, image: Bootable, limit: float) -> Trial:
+    def attempt(self, kind: Kind, image: BootFiles, limit: float) -> Trial:
         self.asked.append(kind)
         return Trial(None, "libvirt reported: no") if kind == "kvm" else Trial(3.5)
 

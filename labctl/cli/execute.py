@@ -10,7 +10,7 @@ from labctl import api
 from labctl.base.paths import DEFAULT_LAB
 from labctl.cli import console
 from labctl.cli.help import add
-from labctl.cli.options import LabOption, NodeArgument, open_lab
+from labctl.cli.options import LabOption, NodeArgument, mention_active_lab, open_lab
 from labctl.cli.passed_command import PassingCommand
 
 CommandArgument = Annotated[
@@ -49,4 +49,5 @@ def ssh(
     context: typer.Context, node: NodeArgument, command: CommandArgument = None, lab: LabOption = DEFAULT_LAB
 ) -> int:
     """Log in to a node as root over ssh, using the lab's key."""
+    mention_active_lab(open_lab(lab), f"labctl ssh {node}")
     return api.terminal.ssh(open_lab(lab), node, [*(command or []), *context.args])

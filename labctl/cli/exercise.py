@@ -44,6 +44,10 @@ OtherLabOption = Annotated[
         callback=lambda name: None if name is None else valid_lab_name(name),
     ),
 ]
+PowerOffOption = Annotated[
+    bool,
+    typer.Option("--power-off", help="As --yes, and power off your other labs if memory is short."),
+]
 
 
 class ExerciseGroup(DefaultingGroup):
@@ -160,30 +164,42 @@ def start(
     wait: WaitOption = 0,
     yes: YesOption = False,
     other_lab: OtherLabOption = None,
+    power_off: PowerOffOption = False,
 ) -> None:
     """Reset the lab to the start of an exercise and print its tasks.
 
     If the exercise is already active, the tasks are printed and the lab is not changed. If it needs virtual
     machines or another scenario, labctl offers a second lab, where the other course commands then find it.
+    On a terminal, labctl also offers to create the lab, or to start it if it is powered off.
     """
     session = open_course(lab, course, lang)
+    agreed = yes or power_off or bool(other_lab)
+    can_ask = console.can_ask() and not as_json
+    if can_ask and name and not session.lab.exists and session.active_lab() == lab:
+        if not second_lab.create_first_lab(session, name, yes=agreed):
+            return
+        session = open_course(lab, course, lang)  # the new lab stores the language
 
-    def begin(target: str | None) -> Started:
-        with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
-            chosen = session.with_context(on_event=context.on_event)
-            return chosen.start(name, reset=reset, other_lab=target, lock_timeout=wait)
-
-    def agree() -> str | None:
-        return second_lab.agree(session, name, reset=reset, yes=yes, other_lab=other_lab, quiet=as_json)
-
+    offer = (
+        second_lab.find_offer(session, name, reset=reset, other_lab=other_lab) if agreed or can_ask else None
+    )
+    if offer and can_ask and (not agreed or (offer.power_off and not power_off)):
+        if not second_lab.ask(offer, session):
+            return
+        power_off = bool(offer.power_off)
+    elif offer and offer.forecast and not as_json:
+        console.note(offer.forecast)
     try:
-        result = begin(None)
+        with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
+            result = session.with_context(on_event=context.on_event).start(
+                name,
+                reset=reset,
+                other_lab=offer.lab if offer else None,
+                power_off=power_off,
+                lock_timeout=wait,
+            )
     except LabError as error:
-        if error.code not in second_lab.REFUSALS or not (target := agree()):
-            raise
-        result = begin(target)
-    if result.exercise is None and result.skipped and (target := agree()):
-        result = begin(target)
+        raise second_lab.reported(error, offer) from None
     if as_json:
         course_output.document(result)
     elif result.exercise is None:
@@ -197,7 +213,7 @@ def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Te
     if result.lab != lab:
         yield Text(
             "This exercise runs in lab {lab}. The course's commands find it there; others need the lab's"
-            " name, as in `{status}`. Lab {home} is not changed.",
+            " name, as in `{status}`. Your work in lab {home} is kept.",
             lab=result.lab,
             status=f"labctl status{flag}",
             home=lab,

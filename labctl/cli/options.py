@@ -15,6 +15,7 @@ from labctl.api import handle
 from labctl.api.lab import Lab
 from labctl.base.context import Context
 from labctl.base.language import known
+from labctl.base.text import Text
 from labctl.cli import console
 
 
@@ -85,6 +86,21 @@ def showing_progress(title: str, *, quiet: bool = False, stages: Sequence[str] =
     """A context whose progress is shown, too, until the block ends."""
     with console.ProgressDisplay(title, quiet=quiet, stages=stages) as steps:
         yield replace(cli_context(), on_event=steps.show_event)
+
+
+def mention_active_lab(lab: Lab, command: str) -> None:
+    """For a command that stays in this lab: say so if the active exercise is in a second one."""
+    from labctl.api.course.links import active_elsewhere
+
+    if other := active_elsewhere(lab):
+        console.note(
+            Text(
+                "This is lab {lab}. The active exercise is in lab {other}: `{command}`",
+                lab=lab.name,
+                other=other,
+                command=f"{command} --lab {other}",
+            )
+        )
 
 
 def open_lab(name: str, context: Context | None = None) -> Lab:

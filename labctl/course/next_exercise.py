@@ -60,6 +60,12 @@ def next_day(course: Catalog, known: CourseProgress, lab: LabSpec, day: str) -> 
     return ""
 
 
+def instead_of(course: Catalog, known: CourseProgress, lab: LabSpec, declined: Exercise) -> Exercise | None:
+    """The next exercise that the lab can run, for a learner who declines a second lab."""
+    day = next_day(course, known, lab, declined.day)
+    return of_day(course.of_day(day), known, lab).exercise
+
+
 def following(course: Catalog, known: CourseProgress, lab: LabSpec, chosen: Exercise) -> str:
     """The argument of `labctl exercise` to suggest next: a day or the beginners' path; "" at the end.
 

@@ -58,6 +58,10 @@ class HostCapacity:
         keeps = max(HOST_KEEPS_MIB, round(self.memory_mib * HOST_KEEPS_SHARE))
         return max(0, self.available_mib - keeps)
 
+    def with_freed(self, mib: int) -> HostCapacity:
+        """The host after this much memory has been freed."""
+        return replace(self, available_mib=self.available_mib + mib)
+
 
 @dataclass(frozen=True)
 class Fit:
@@ -140,14 +144,14 @@ def fit(guests: Sequence[Guest], host: HostCapacity, kind: str, *, disk: Path, d
     return Fit(given, Joined(" ", reasons), translations)
 
 
-def require_memory(memory: Mapping[str, int], host: HostCapacity, overhead: int, lab: str) -> None:
-    """Whether machines whose sizes were chosen earlier can be started now. memory: MiB by name.
+def require_memory(memory: Mapping[str, int], host: HostCapacity, lab: str) -> None:
+    """Whether machines whose sizes were chosen earlier can be started now.
 
-    overhead: what QEMU takes besides, for each.
+    memory: MiB by name, including QEMU's own.
     Half of what the host keeps may go: what once got all that was to spare must start again next to a
     little more of other programs.  Raises HostLacks.
     """
-    needed = sum(memory.values()) + overhead * len(memory)
+    needed = sum(memory.values())
     there = (host.available_mib + host.spare_mib) // 2
     if memory and needed > there:
         raise HostLacks(

@@ -184,10 +184,15 @@ def require_memory(
     from labctl.host import capacity
 
     seen = {**engine.observe(), **engine.appliances()} if runs else {}
-    memory = {node.name: node.memory_mib for node in nodes(lab)}
-    if lab.storage.driver != NONE:
-        memory[TARGET] = capacity.TARGET_MIB
+    memory = host_memory(lab, hardware)
     off = {name: mib for name, mib in memory.items() if name not in seen or seen[name].state is State.OFF}
     if off:
-        overhead = capacity.DEVICES_MIB + (0 if hardware.kind == "kvm" else hardware.translations_mib)
-        capacity.require_memory(off, hypervisor.host(), overhead, lab.name)
+        capacity.require_memory(off, hypervisor.host(), lab.name)
+
+
+def host_memory(lab: LabSpec, hardware: Hardware) -> dict[str, int]:
+    """The MiB that each VM of a lab can take of the host, including QEMU's own."""
+    from labctl.host import capacity
+
+    overhead = capacity.DEVICES_MIB + (0 if hardware.kind == "kvm" else hardware.translations_mib)
+    return {guest.name: guest.memory_mib + overhead for guest in guests_of(lab)[0]}

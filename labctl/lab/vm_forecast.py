@@ -56,9 +56,12 @@ class VmForecast:
         return Joined(" ", [memory, kvm, duration])
 
 
-def forecast(lab: LabSpec, directory: Path) -> VmForecast:
-    """directory: on the file system of the lab's disks. Raises HostLacks if the machines do not fit."""
-    host, (guests, disks_mib) = capacity.read_host(directory), guests_of(lab)
+def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
+    """Raises HostLacks if the machines do not fit.
+
+    directory: on the file system of the lab's disks.  freed_mib: memory that will be freed first.
+    """
+    host, (guests, disks_mib) = capacity.read_host(directory).with_freed(freed_mib), guests_of(lab)
     emulated = acceleration.Acceleration("tcg", "", EMULATED_BOOT_SECONDS)
     known = acceleration.remembered(acceleration.cache_file()) or (
         emulated if acceleration.unusable() else None

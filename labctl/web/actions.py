@@ -241,12 +241,13 @@ class ContinueElsewhere(ExerciseAction):
     """Like course.start, but it creates or resets the second lab that the exercise needs."""
 
     action: Literal["course.continue"]
+    power_off: bool = False
 
     def words(self) -> list[str]:
-        return [*super().words(), "--yes"]
+        return [*super().words(), "--yes", *_options(power_off=self.power_off)]
 
     def run(self, _: Lab, course: Course) -> Result:
-        return start_anywhere(course, self.name, reset=self.reset)
+        return start_anywhere(course, self.name, reset=self.reset, power_off=self.power_off)
 
 
 class SolveExercise(PageAction):

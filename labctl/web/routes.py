@@ -12,6 +12,7 @@ from starlette.routing import Route
 
 import labctl
 from labctl.api.course import offline
+from labctl.api.course.following import lab_change
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.result import Result
@@ -43,6 +44,7 @@ QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
     "course/exercises": lambda _, course, __: course.exercises(),
     "course/current": lambda _, course, query: course.current(query.node or None),
     "course/offer": lambda _, course, query: course.offer(query.name or None),
+    "course/lab-change": lambda _, course, query: lab_change(course, query.name or None),
     "course/hints": lambda _, course, __: course.hints(),
     "course/debrief": lambda _, course, query: course.debrief(query.name or None),
     "course/next": lambda _, course, query: course.next_steps(query.name or None),

@@ -7,9 +7,10 @@ from collections.abc import Collection
 
 from pydantic import Field
 
-from labctl.api.course import other_labs, selection
-from labctl.api.course.results import Started
+from labctl.api.course import other_labs, selection, starting
+from labctl.api.course.results import LabOffer, Started
 from labctl.api.course.session import Course
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
 from labctl.base.times import epoch
@@ -53,7 +54,26 @@ def course_labs(home: LabHandle, earlier: Collection[str] = ()) -> list[str]:
 
 
 @operation
-def start_anywhere(course: Course, name: str | None, *, reset: bool) -> Started:
-    """Start an exercise, if necessary in the second lab that the course offers."""
-    offer = course.offer(name, reset=reset)
-    return course.start(name, reset=reset, other_lab=offer.lab if offer else None)
+def require_known(course: Course, name: str) -> None:
+    """Raises LabError unless `labctl exercise` accepts the name. The lab need not exist."""
+    exercises = selection.load_catalog(course.context, course.directories, only=[name])
+    if not exercises.is_day(name):
+        exercises.find(name)
+
+
+@operation
+def lab_change(
+    course: Course, name: str | None, *, reset: bool = False, other_lab: str | None = None
+) -> LabOffer | None:
+    """The lab that must be created or started for an exercise: a second lab, or its own if that is off."""
+    refuse_during_exam(course.lab)
+    choice = starting.choose(course.lab, course.directories, name, reset=reset)
+    second = starting.offer(choice, reset=reset, other_lab=other_lab)
+    return second or starting.restart_offer(choice, reset=reset)
+
+
+@operation
+def start_anywhere(course: Course, name: str | None, *, reset: bool, power_off: bool = False) -> Started:
+    """Start an exercise, if necessary in the lab that lab_change() offers."""
+    offer = lab_change(course, name, reset=reset)
+    return course.start(name, reset=reset, other_lab=offer.lab if offer else None, power_off=power_off)

@@ -9,41 +9,32 @@ import contextlib
 from collections.abc import Iterator
 from typing import Any
 
-from labctl.api.handle import LAB_NAME, LabHandle
-from labctl.base.errors import HostLacks, LabError, UsageError
-from labctl.base.paths import LabPaths, lab_paths, labs_root
-from labctl.base.text import Joined, Text
+from labctl.api.course.links import other_names
+from labctl.api.handle import LabHandle
+from labctl.base.errors import LabError, UsageError
+from labctl.base.paths import lab_paths, labs_root
+from labctl.base.text import Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.lab import resolved
-from labctl.labfile.kernel_features import all_limits
 from labctl.labfile.model import LabSpec
 
 
-def states(lab: LabHandle, *, mentioning: str = "") -> Iterator[tuple[LabHandle, CourseProgress]]:
-    """The other labs of this host with their course state, as far as it can be read.
-
-    mentioning: skip, without parsing it, a state that lacks this text. Every open page asks once a second.
-    """
-    for directory in sorted(labs_root().glob("*/")):
-        if directory.name != lab.name and LAB_NAME.fullmatch(directory.name):
-            try:
-                if (
-                    mentioning
-                    and mentioning.encode() not in LabPaths(directory.name, directory).course.read_bytes()
-                ):
-                    continue
-                other = LabHandle(directory.name, lab.context)
-                state = progress.of_lab(other.paths)
-            except (LabError, OSError):
-                continue
-            yield other, state
+def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle, CourseProgress]]:
+    """The other labs with their course state, as far as it can be read. linked: see other_names()."""
+    for name in other_names(lab, linked=linked):
+        other = LabHandle(name, lab.context)
+        try:
+            state = progress.of_lab(other.paths)
+        except (LabError, OSError):
+            continue
+        yield other, state
 
 
 def working_lab(home: LabHandle) -> LabHandle:
     """The lab that holds the active exercise: a second lab that continues the course, or else this one."""
-    linked = states(home, mentioning=f'"{home.name}"')
+    linked = states(home, linked=True)
     return next((other for other, state in linked if state.active and state.home == home.name), home)
 
 
@@ -81,50 +72,25 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
     return labs
 
 
-def provide(home: LabHandle, exercise: Exercise, student: str, name: str, lock_timeout: float) -> bool:
-    """Create or start the named lab for an exercise. Returns whether it is new. Raises LabError."""
+def require_usable(home: LabHandle, exercise: Exercise, student: str, name: str) -> None:
+    """Raises UsageError if a lab of this name exists, and the student cannot do the exercise there."""
+    existing = candidates(home, student)
+    if name not in existing:
+        return
+    if (description := existing[name]) is None:
+        raise UsageError(
+            Text("Lab {lab} is damaged or holds another student's work.", lab=name),
+            fix=f"labctl exercise {exercise.id} --yes{home.flag}",
+            code="exercise.lab_unusable",
+        )
+    needs.require(exercise, description, existing)
+
+
+def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeout: float) -> bool:
+    """Create the second lab. Returns False if another labctl was faster. Raises LabError."""
     from labctl.api.up import up
 
-    other, existing = LabHandle(name, home.context), candidates(home, student)
-    if name in existing:
-        if (description := existing[name]) is None:
-            raise UsageError(
-                Text("Lab {lab} is damaged or holds another student's work.", lab=name),
-                fix=f"labctl exercise {exercise.id} --yes{home.flag}",
-                code="exercise.lab_unusable",
-            )
-        needs.require(exercise, description, existing)
-    if other.running:
-        return False
-    plan = needs.other_lab(exercise, home.description(), existing, name)
-    vm_forecast(home, exercise, plan)
-    home.context.say(Text("starting lab {lab} for {id}", lab=name, id=exercise.id))
+    home.context.say(Text("starting lab {lab} for {id}", lab=plan.name, id=exercise.id))
     options: dict[str, Any] = dict(plan.options)
-    return up(other, **options, keep_on_error=False, lock_timeout=lock_timeout).summary.created
-
-
-def vm_forecast(home: LabHandle, exercise: Exercise, plan: needs.OtherLab) -> str:
-    """Why a new second lab has VMs, and what they take; "" for other labs.
-
-    Raises HostLacks if its VMs, new or powered off, would not fit next to this lab.
-    """
-    from labctl.lab.options import LabOptions
-    from labctl.lab.vm_forecast import forecast
-
     other = LabHandle(plan.name, home.context)
-    if not (needs.needs_vms(exercise) or plan.options.get("mode") == "vm") or other.running:
-        return ""
-    lab = LabOptions.checked(**plan.options).describe(plan.name) if plan.options else other.description()
-    try:
-        expected = forecast(lab, home.paths.root)
-    except HostLacks as error:
-        raise HostLacks(
-            Text(
-                "Exercise {id} needs virtual machines, but this host lacks the free resources for them.",
-                id=exercise.id,
-            ),
-            details=Joined(" ", filter(None, [error.message, error.details])),
-            fix=f"labctl down --keep{home.flag} && {plan.command(exercise)}",
-            code="exercise.no_capacity",
-        ) from None
-    return Joined(" ", [all_limits(), expected.text]) if plan.options else ""
+    return up(other, **options, keep_on_error=False, lock_timeout=lock_timeout).summary.created

@@ -122,13 +122,19 @@ class LabOffer(Result):
     """A second lab for an exercise that this lab cannot run."""
 
     exercise: str
-    needs: Message
+    needs: Message = Field(description="Empty if the exercise's own lab only has to be started again.")
     lab: str = Field(description="Its name; pass it to start() as `other_lab`.")
-    exists: bool = Field(description="It exists already, and would be reset.")
+    exists: bool = Field(description="It exists already, and would be reset unless `resumes` is set.")
+    resumes: bool = Field(default=False, description="The exercise is active there, and would be resumed.")
     machines: bool = Field(description="It is to be created with virtual machines.")
     forecast: Message = Field(default="", description="For new virtual machines: memory, KVM and duration.")
     up: list[str] = Field(description="The arguments of labctl that create or start it.")
     command: str = Field(description="Starts that lab and the exercise.")
+    power_off: list[str] = Field(
+        default_factory=list, description="Labs that must be powered off for it, because memory is short."
+    )
+    instead: str | None = Field(default=None, description="The next exercise that this lab can run.")
+    instead_title: Message = ""
 
 
 class Started(Result):

@@ -69,10 +69,12 @@ class Course:
     ) -> results.LabOffer | None:
         """The second lab that start() would need for these arguments, if any. Changes nothing.
 
-        Raises HostLacks (exercise.no_capacity) if its virtual machines would not fit on this host.
+        Raises HostLacks (exercise.no_capacity) if its virtual machines would not fit on this host, even with
+        the student's other labs powered off.
         """
         refuse_during_exam(self.lab)
-        return starting.offer(starting.choose(self.lab, self.directories, name, reset=reset), other_lab)
+        choice = starting.choose(self.lab, self.directories, name, reset=reset)
+        return starting.offer(choice, reset=reset, other_lab=other_lab)
 
     @operation
     def start(
@@ -81,6 +83,7 @@ class Course:
         *,
         reset: bool = False,
         other_lab: str | None = None,
+        power_off: bool = False,
         lock_timeout: float = 0,
     ) -> results.Started:
         """Bring the lab to the start of an exercise, or resume it if it is active.
@@ -89,10 +92,13 @@ class Course:
         active exercise.  reset: restart an active exercise; for a day, also clear the day's progress.
         other_lab: if this lab cannot run the exercise, create or reuse the lab of this name and start it
         there. A day moves there when this lab can run nothing more of it.
+        power_off: if memory is too short for the exercise's lab, power off the student's other labs.
         """
         refuse_during_exam(self.lab)
         choice = starting.choose(self.lab, self.directories, name, reset=reset)
-        return starting.start(choice, reset=reset, other_lab=other_lab, lock_timeout=lock_timeout)
+        return starting.start(
+            choice, reset=reset, other_lab=other_lab, power_off=power_off, lock_timeout=lock_timeout
+        )
 
     @operation
     def current(self, node: str | None = None) -> results.Assignment:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from labctl.api.course import convert, other_labs, results, selection
@@ -79,28 +80,101 @@ def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, 
     return Choice(home, home, student, directories, found.exercise, name, day, skipped)
 
 
-def offer(choice: Choice, other_lab: str | None) -> results.LabOffer | None:
+def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabOffer | None:
+    """The second lab for the choice, if it needs one."""
     if (exercise := choice.elsewhere) is None:
         return None
-    plan = choice.plan(exercise, other_lab)
+    home = choice.home
+    course = selection.load_catalog(home.with_context(on_event=None).context, choice.directories)
+    record = selection.load_record(home, choice.student)
+    instead = next_exercise.instead_of(course, record, home.description(), exercise)
+    if other_lab:
+        other_labs.require_usable(home, exercise, choice.student, other_lab)
+    offered = _offer(choice, exercise, choice.plan(exercise, other_lab), reset=reset)
+    if instead is None:
+        return offered
+    return offered.model_copy(update={"instead": instead.id, "instead_title": instead.title.text})
+
+
+def restart_offer(choice: Choice, *, reset: bool) -> results.LabOffer | None:
+    """The choice's own lab, if it can run the exercise but is powered off."""
+    if choice.exercise is None or choice.elsewhere or choice.lab.running:
+        return None
+    return _offer(choice, choice.exercise, needs.OtherLab(choice.lab.name, {}), reset=reset)
+
+
+def _offer(choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: bool) -> results.LabOffer:
+    from labctl.api.course.room import room_for
+
+    room = room_for(choice.home, choice.student, exercise, plan)
+    lab = LabHandle(plan.name, choice.home.context)
     return results.LabOffer(
         exercise=exercise.id,
         needs=needs.unmet(exercise, choice.lab.description()),
         lab=plan.name,
         exists=not plan.options,
+        resumes=_resumes(lab, exercise, reset=reset),
         machines=plan.options.get("mode") == "vm",
-        forecast=other_labs.vm_forecast(choice.home, exercise, plan),
+        forecast=room.forecast,
         up=plan.up,
         command=plan.command(exercise),
+        power_off=list(room.power_off),
     )
 
 
-def start(choice: Choice, *, reset: bool, other_lab: str | None, lock_timeout: float) -> results.Started:
+def _resumes(lab: LabHandle, exercise: Exercise, *, reset: bool) -> bool:
+    return not reset and lab.exists and cases.is_active(exercise, selection.load_record(lab))
+
+
+def _provide(
+    choice: Choice, exercise: Exercise, plan: needs.OtherLab, *, reset: bool, power_off: bool, wait: float
+) -> bool:
+    """Make room for a lab, and create or start it as far as the exercise needs. Returns whether it is new."""
+    from labctl.api.course import room as rooms
+
+    home = choice.home
+    lab = LabHandle(plan.name, home.context)
+    if lab.running:
+        return False
+    room = rooms.room_for(home, choice.student, exercise, plan)
+    if room.power_off and not power_off:
+        if plan.options or lab.description().has_machines:
+            raise rooms.refusal(home, exercise, plan, room)
+        room = rooms.Room()  # the memory of containers is only estimated
+    with rooms.made(home, room, wait):
+        if plan.options:
+            return other_labs.create(home, exercise, plan, wait)
+        if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
+            rooms.power_on(lab, wait)
+    return False
+
+
+def _refuse(choice: Choice, exercise: Exercise) -> None:
+    """Raises UsageError with the offer of a second lab, or HostLacks if there is no room for that."""
+    from labctl.api.course import room as rooms
+
+    plan = choice.plan(exercise)
+    room = rooms.room_for(choice.home, choice.student, exercise, plan)
+    if room.power_off and needs.needs_vms(exercise):
+        raise rooms.refusal(choice.home, exercise, plan, room)
+    existing = other_labs.candidates(choice.home, choice.student)
+    needs.require(exercise, choice.lab.description(), existing, room.forecast)
+
+
+def start(
+    choice: Choice, *, reset: bool, other_lab: str | None, power_off: bool, lock_timeout: float
+) -> results.Started:
     home, lab, exercise, created = choice.home, choice.lab, choice.exercise, False
     skipped = choice.skipped
+    provide = partial(_provide, choice, reset=reset, power_off=power_off, wait=lock_timeout)
     if other_lab and (elsewhere := choice.elsewhere):
-        created = other_labs.provide(home, elsewhere, choice.student, other_lab, lock_timeout)
+        other_labs.require_usable(home, elsewhere, choice.student, other_lab)
+        created = provide(elsewhere, choice.plan(elsewhere, other_lab))
         lab, exercise, skipped = LabHandle(other_lab, home.context), elsewhere, ()
+    elif exercise and choice.elsewhere:
+        _refuse(choice, exercise)
+    elif exercise and (power_off or other_lab == lab.name):
+        provide(exercise, needs.OtherLab(lab.name, {}))
     existing = other_labs.candidates(home, choice.student) if skipped else {}
     result = results.Started(
         lab=lab.name,
@@ -110,9 +184,6 @@ def start(choice: Choice, *, reset: bool, other_lab: str | None, lock_timeout: f
     )
     if exercise is None:
         return result
-    if needs.unmet(exercise, lab.description()):
-        forecast = other_labs.vm_forecast(lab, exercise, choice.plan(exercise))
-        needs.require(exercise, lab.description(), other_labs.candidates(home, choice.student), forecast)
 
     record = selection.load_record(lab)
     link = _link(choice, exercise, lab, record)

@@ -92,6 +92,13 @@ def copy_lab(
     return StateDuringCopy(machines, quorate, frozen)
 
 
+def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
+    """Write what the machines have cached to their disks, so that a power-off does not lose it."""
+    _observe(engine, say, fast=False)
+    if vms := machines_of_lab.names(lab):
+        _sync_vms(engine, vms, say)
+
+
 def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
     """Make virtual machines flush their caches, so that their disk images are complete."""
     say(Text("flushing the disk caches of the VMs"))

@@ -39,7 +39,7 @@ def test_an_exercise_continues_in_a_second_lab(lab: Driver, monkeypatch: pytest.
     before = lab.started("node1")
     try:
         refused(lab("exercise", name, check=False), USAGE, error="exercise.needs_unmet", fix=second.name)
-        assert on_a_terminal(lab, ["exercise", name], "n\n").rc == USAGE
+        assert on_a_terminal(lab, ["exercise", name], "n\n").ok
         assert not second.paths.root.exists()
         agreed = on_a_terminal(lab, ["exercise", name], "y\n")
         assert agreed.ok, agreed.describe()

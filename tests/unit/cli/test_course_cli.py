@@ -19,7 +19,6 @@ from labctl.cli.outcome import how_to_go_on
 from labctl.course import catalog, guide, progress
 from labctl.course.environment import ExerciseEnv
 from labctl.course.record import ExerciseRecord
-from labctl.host import capacity
 from labctl.labfile.load import load_lab
 from labctl.labfile.sections import Mode
 from tests.fakes.course import FakeHost
@@ -141,17 +140,6 @@ def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.
     assert not {exercise["id"] for exercise in result["skipped"]}.intersection(IN_CONTAINERS)
     assert run(["exercise", "day3"]) == OK
     assert "labctl exercise day3 --yes" in capsys.readouterr().out
-
-
-def test_the_launcher_creates_a_lab_of_machines(known, capsys, monkeypatch, tmp_path):
-    known(*IN_CONTAINERS)
-    launcher = tmp_path / "lab"
-    launcher.write_text('#!/bin/sh\necho "$@" >"$0.arguments"; exit 69\n')
-    launcher.chmod(0o755)
-    monkeypatch.setenv("LABCTL_INVOKED_AS", str(launcher))
-    monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.HostCapacity(32_000, 24_000, 99_000, 2))
-    refuses(capsys, ["exercise", "day3", "--yes"], FAILED, "exercise.lab_not_started")
-    assert (tmp_path / "lab.arguments").read_text().startswith("up --lab vm --mode vm ")
 
 
 def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.CaptureFixture[str]) -> None:

@@ -143,13 +143,13 @@ def test_sizes_chosen_earlier_start_again_beside_a_little_more() -> None:
     """What got all that was to spare is not refused for a few MiB that went meanwhile."""
     there = host(8 * 1024)
     sizes = {guest.name: guest.memory_mib for guest in fitted(course(), there).guests}
-    capacity.require_memory(sizes, host(8 * 1024 - 512), 128, "x")
-    capacity.require_memory({}, host(0), 128, "x")
+    capacity.require_memory({name: mib + 128 for name, mib in sizes.items()}, host(8 * 1024 - 512), "x")
+    capacity.require_memory({}, host(0), "x")
 
 
 def test_machines_that_have_no_room_any_more_are_refused_by_name() -> None:
     with pytest.raises(HostLacks) as caught:
-        capacity.require_memory({"node2": 2048, "target": 512}, host(3 * 1024), 384, "x")
+        capacity.require_memory({"node2": 2048 + 384, "target": 512 + 384}, host(3 * 1024), "x")
     assert "node2, target" in caught.value.message
     assert "labctl ls" in caught.value.fix
     assert "labctl down --lab x" in caught.value.fix

@@ -2,13 +2,12 @@
 import { confirm } from "../actions/confirm.js";
 import { openLab } from "../state/connection.js";
 import { t } from "../state/language.js";
-import { useQuery } from "../state/query.js";
-import { ofLab } from "../state/server.js";
-import { state } from "../state/store.js";
+import { ofLab, request } from "../state/server.js";
+import { state, update } from "../state/store.js";
 import { showView } from "../state/views.js";
 import { LABCTL, showTerminal } from "../terminal/terminals.js";
+import { Button, Notice } from "../ui/controls.js";
 import { html } from "../ui/html.js";
-import { Loaded } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
 
 export const STARTING = ["course.start", "course.continue"];
@@ -16,53 +15,93 @@ export const STARTING = ["course.start", "course.continue"];
 // Any earlier, the view would ask for the exercise that the start is ending.
 const onStart = () => showView("exercise");
 
-/** What a new lab of virtual machines takes, or why it does not fit on this host. */
-function Offer({ name }) {
-  const offer = useQuery(ofLab("course/offer"), { query: { name } });
+/** What the other lab takes, and what the student can do without it. */
+function Offer({ offer }) {
+  const instead = { id: offer.instead, title: offer.instead_title };
   return html`
-    <${Loaded} query=${offer}>
-      ${({ forecast, up }) =>
-        forecast &&
-        html`
-          <p data-forecast><${Prose} text=${forecast} /></p>
-          <p><code>${`labctl ${up.join(" ")}`}</code></p>
-        `}
-    <//>
+    ${offer.forecast &&
+    html`
+      <p data-forecast><${Prose} text=${offer.forecast} /></p>
+      <p><code>${`labctl ${offer.up.join(" ")}`}</code></p>
+    `}
+    ${offer.power_off.length > 0 &&
+    html`
+      <${Notice} tone="warn" data-power-off=${offer.power_off.join(" ")}>
+        <p>
+          ${t(
+            "There is enough memory only if lab {labs} is powered off first. Its disks, snapshots and active exercise are kept, and it is started again when an exercise needs it.",
+            { labs: offer.power_off.join(", ") },
+          )}
+        </p>
+      <//>
+    `}
+    ${instead.id &&
+    html`
+      <div>
+        <${Button} data-do="instead" onClick=${() => startExercise(instead)}>
+          ${t("Not now; do “{title}”", instead)}
+        <//>
+      </div>
+    `}
   `;
 }
+
+function offerText(offer, title) {
+  const values = { title, needs: offer.needs, lab: offer.lab };
+  if (offer.resumes) return t("“{title}” is in progress in lab {lab}, and continues there.", values);
+  if (offer.exists)
+    return t(
+      "“{title}” runs in lab {lab}, which is reset to its starting state. Your progress in the course is kept.",
+      values,
+    );
+  return t(
+    "“{title}” cannot run in this lab. Requirement: {needs}. labctl can start a suitable lab next to this one and continue there. That may take several minutes; your progress is kept.",
+    values,
+  );
+}
+
+function continueElsewhere(offer, name, title) {
+  const powerOff = offer.power_off.length > 0;
+  return confirm(
+    { action: "course.continue", name, power_off: powerOff },
+    {
+      title: t("This exercise needs another lab"),
+      text: offerText(offer, title),
+      details: html`
+        <${Offer} offer=${offer} />
+      `,
+      verb: powerOff ? t("Power off and continue") : t("Continue in that lab"),
+      kind: "primary",
+      onStart,
+    },
+  );
+}
+
+const startHere = (name, title) =>
+  confirm(
+    { action: "course.start", name },
+    {
+      title: t("Start “{title}”?", { title }),
+      text: t("The lab is reset to the starting state of this exercise. Your progress in the course is kept."),
+      verb: t("Start"),
+      kind: "primary",
+      onStart,
+    },
+  );
 
 /** Takes an entry of the course's listing, or the result of nextOf(). */
 export async function startExercise({ id, title, needs, track }) {
   if (id === state.course.active) return showView("exercise");
-  const started = needs
-    ? await confirm(
-        { action: "course.continue", name: id },
-        {
-          title: t("This exercise needs another lab"),
-          text: t(
-            "“{title}” cannot run in this lab. Requirement: {needs}. labctl can start a suitable lab next to this one and continue there. That may take several minutes; your progress is kept.",
-            { title, needs },
-          ),
-          details: html`
-            <${Offer} name=${id} />
-          `,
-          verb: t("Continue in that lab"),
-          kind: "primary",
-          onStart,
-        },
-      )
-    : await confirm(
-        { action: "course.start", name: track ?? id },
-        {
-          title: t("Start “{title}”?", { title }),
-          text: t(
-            "The lab is reset to the starting state of this exercise. Your progress in the course is kept.",
-          ),
-          verb: t("Start"),
-          kind: "primary",
-          onStart,
-        },
-      );
+  let offer = null;
+  // While the page shows a second lab, the first may be powered off.
+  if (needs || state.lab !== state.session.lab) {
+    try {
+      offer = await request("GET", ofLab("course/lab-change"), { query: { name: id } });
+    } catch ({ problem }) {
+      return update({ toast: { problem } });
+    }
+  }
+  const started = await (offer ? continueElsewhere(offer, id, title) : startHere(track ?? id, title));
   if (!started?.exercise) return;
   if (started.lab !== state.lab) openLab(started.lab);
   showTerminal(started.exercise.on_host ? LABCTL : started.exercise.node);

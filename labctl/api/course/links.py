@@ -1,0 +1,38 @@
+"""Finds the labs that may continue a lab's course. It imports little, because `ssh` and `status` ask, too."""
+
+from __future__ import annotations
+
+from labctl.api.handle import LAB_NAME, LabHandle, operation
+from labctl.base.paths import LabPaths, labs_root
+
+
+def other_names(lab: LabHandle, *, linked: bool = False) -> list[str]:
+    """The other labs of this host.
+
+    linked: only those whose course state mentions this lab. It is not parsed: open pages ask once a second.
+    """
+    names = []
+    for directory in sorted(labs_root().glob("*/")):
+        if directory.name == lab.name or not LAB_NAME.fullmatch(directory.name):
+            continue
+        if not linked or _mentions(LabPaths(directory.name, directory), lab.name):
+            names.append(directory.name)
+    return names
+
+
+def _mentions(paths: LabPaths, name: str) -> bool:
+    try:
+        return f'"{name}"'.encode() in paths.course.read_bytes()
+    except OSError:
+        return False
+
+
+@operation
+def active_elsewhere(lab: LabHandle) -> str | None:
+    """The second lab that holds the active exercise of this lab's course, if there is one."""
+    if not other_names(lab, linked=True):
+        return None
+    from labctl.api.course.other_labs import working_lab
+
+    name = working_lab(lab).name
+    return None if name == lab.name else name

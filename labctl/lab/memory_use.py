@@ -1,0 +1,40 @@
+"""How much of the host's memory a running lab holds, and whether a powered-off lab would fit."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from labctl.base import files
+from labctl.base.paths import LabPaths
+from labctl.host import capacity, cgroups, processes
+from labctl.lab import machines
+from labctl.lab.resolved import ResolvedLab
+
+CONTAINER_MIB = 300  # an idle node with its cluster (docs/reference/performance.md)
+# proc_pid_smaps(5). Pages of files are left out, because MemAvailable counts them already.
+_UNRECLAIMABLE = re.compile(r"^Pss_(?:Anon|Shmem): +(\d+) kB", re.MULTILINE)
+
+
+def held_mib(paths: LabPaths) -> int:
+    """The memory that powering the lab off would make available.
+
+    It is summed over the lab's processes, because its cgroup may lack the memory controller.
+    """
+    pids: set[str] = set()
+    for root in cgroups.cgroup2_mounts():
+        for members in (root / paths.cgroup).glob("**/cgroup.procs"):
+            pids.update(files.read(members).split())
+    kib = 0
+    for pid in pids:
+        kib += sum(map(int, _UNRECLAIMABLE.findall(files.read(processes.PROC / pid / "smaps_rollup"))))
+    return kib // 1024
+
+
+def require_room(record: ResolvedLab, directory: Path, freed_mib: int = 0) -> None:
+    """Raise HostLacks if an existing lab does not fit, even after freed_mib have been freed."""
+    lab, host = record.lab, capacity.read_host(directory).with_freed(freed_mib)
+    memory = {node.name: CONTAINER_MIB for node in lab.nodes}
+    if record.machines:
+        memory |= machines.host_memory(lab, record.machines)
+    capacity.require_memory(memory, host, lab.name)

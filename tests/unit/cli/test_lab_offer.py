@@ -1,0 +1,126 @@
+"""The questions that `exercise` asks before it creates or powers off a lab. No lab is started."""
+
+import pytest
+
+from labctl import Lab
+from labctl.api import up
+from labctl.api.course import room
+from labctl.api.handle import LabHandle
+from labctl.base.errors import FAILED, HOST_LACKS, OK, USAGE, HostLacks
+from labctl.base.paths import lab_paths
+from labctl.cli import console
+from labctl.cli.main import run
+from labctl.course import progress
+from labctl.host import acceleration, capacity
+from labctl.lab import memory_use
+from tests.rig.errors import refuses
+
+GFS2 = ["exercise", "day3/gfs2"]
+
+
+class Host:
+    """A host with KVM, on which every lab holds 1200 MiB, and a new one fails to start."""
+
+    def __init__(self):
+        self.available, self.running, self.events, self.answer = 16_000, set(), [], None
+
+    def add_lab(self, name, **state):
+        lab_paths(name).root.mkdir(parents=True)
+        progress.update(lab_paths(name), **state)
+        self.running.add(name)
+
+    def confirm(self, _question):
+        self.events.append("asked")
+        return self.answer
+
+    def power_off(self, lab, _timeout):
+        self.events.append(f"off {lab.name}")
+
+    def power_on(self, lab, _timeout):
+        self.events.append(f"on {lab.name}")
+
+    def up(self, lab, **_options):
+        self.events.append(f"up {lab.name}")
+        raise HostLacks("No QEMU.", code="host.program_missing")
+
+
+@pytest.fixture
+def host(tmp_path, monkeypatch):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
+    for name in ("LABCTL_COURSE", "LABCTL_LAB", "LABCTL_INVOKED_AS"):
+        monkeypatch.delenv(name, raising=False)
+    fake = Host()
+    monkeypatch.setattr(
+        capacity, "read_host", lambda _: capacity.HostCapacity(8000, fake.available, 99_000, 4)
+    )
+    monkeypatch.setattr(acceleration, "unusable", lambda: "")
+    monkeypatch.setattr(memory_use, "held_mib", lambda _: 1200)
+    monkeypatch.setattr(LabHandle, "running", property(lambda lab: lab.name in fake.running))
+    monkeypatch.setattr(console, "can_ask", lambda: fake.answer is not None)
+    monkeypatch.setattr(console, "confirm", fake.confirm)
+    monkeypatch.setattr(room, "_power_off", fake.power_off)
+    monkeypatch.setattr(room, "power_on", fake.power_on)
+    monkeypatch.setattr(up, "up", fake.up)
+    return fake
+
+
+def test_only_a_terminal_is_offered_a_first_lab(host, capsys):
+    refuses(capsys, [*GFS2, "--yes"], USAGE, "lab.not_found")
+    host.answer = False
+    refuses(capsys, ["exercise", "day3/gsf2"], USAGE, "exercise.not_found")
+    assert host.events == []
+    assert run(GFS2) == OK
+    assert host.events == ["asked"]
+
+
+def test_no_is_an_answer_and_names_an_exercise_for_this_lab(host, capsys):
+    host.add_lab("default")
+    host.answer, host.available = False, 4500
+    assert run(GFS2) == OK
+    assert host.events == ["asked"]
+    assert "day3/apache" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("available", "power_off"), [(6000, []), (4500, ["vm-2"]), (3300, ["vm-2", "default"])]
+)
+def test_as_few_labs_as_possible_are_powered_off_and_only_the_students(host, available, power_off):
+    host.add_lab("default")
+    host.add_lab("vm-2", owner="root")
+    host.add_lab("vm-3", owner="lee")
+    host.add_lab("work", owner="root")
+    host.available = available
+    assert Lab().course().offer("day3/gfs2").power_off == power_off
+
+
+def test_yes_alone_powers_nothing_off(host, capsys):
+    host.add_lab("default")
+    host.available = 4500
+    refuses(capsys, [*GFS2, "--yes"], HOST_LACKS, "exercise.no_capacity")
+    host.available = 2000
+    refuses(capsys, [*GFS2, "--power-off"], HOST_LACKS, "exercise.no_capacity")
+    assert host.events == []
+
+
+def test_one_question_covers_the_power_off_which_a_failure_undoes(host, capsys):
+    host.add_lab("default")
+    host.answer, host.available = True, 4500
+    refuses(capsys, GFS2, HOST_LACKS, "host.program_missing")
+    assert host.events == ["asked", "off default", "up vm", "on default"]
+
+
+def test_the_launcher_has_one_code_for_machines_that_do_not_start(host, capsys, monkeypatch):
+    host.add_lab("default")
+    monkeypatch.setenv("LABCTL_INVOKED_AS", "./lab")
+    refuses(capsys, [*GFS2, "--yes"], FAILED, "exercise.lab_not_started")
+
+
+def test_ssh_names_the_lab_of_the_active_exercise(host, capsys):
+    host.add_lab("default")
+    host.add_lab("vm", home="default", active="day3/gfs2")
+    host.running.clear()
+    run(["ssh", "node2"])
+    assert "ssh node2 --lab vm" in capsys.readouterr().err
+    progress.update(lab_paths("vm"), active="")
+    run(["ssh", "node2"])
+    assert "--lab vm" not in capsys.readouterr().err

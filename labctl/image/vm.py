@@ -20,11 +20,12 @@ from labctl.image import store as images
 from labctl.image.build import BuiltImage
 from labctl.image.build_log import BuildLog
 from labctl.image.disk import pack
-from labctl.image.inputs import below, family_files, hashed, read_files, stage
+from labctl.image.inputs import Files, below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
 from labctl.image.vm_kernel import startable
 from labctl.labfile.family import load_family, sources
 
+LAYER_LABEL = "labctl.vm-inputs"
 BUILD_SECONDS = 1800.0
 DISK_MIB = 16384
 # Layer and disk; both are mostly what the packages unpack to.
@@ -117,10 +118,9 @@ def build_vm_image(
                 fix="labctl down --all",
                 code="image.in_use",
             )
-        on_line(Text("Adding a kernel to the {family} node image.", family=image.family))
         if force:
             store.podman("rmi", "--force", vm_tag(image.family), timeout=120, check=False)
-        _add_kernel(image, source, store, on_line)
+        provide_layer(image, store, on_line)
         on_line(Text("Creating the base disk for virtual machines."))
         _pack(store, image.family, folder / identity, source)
         remove_unused(folder, keep=identity, labs=paths.labs_root())
@@ -147,21 +147,32 @@ def image_id(node_image: str, source: Path, family: str) -> str:
     return hashed(f"{_FORMAT} {DISK_MIB} {node_image}", files)[:16]
 
 
-def _add_kernel(image: BuiltImage, source: Path, store: ImageStore, on_line: ProgressCallback) -> None:
-    of_family = family_files(source, load_family(image.family), "vm/prepare.sh", "vm/packages.txt")
-    text = f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
-    tag, log = vm_tag(image.family), BuildLog(on_line)
+def _layer_files(family: str) -> Files:
+    of_family = family_files(sources(), load_family(family), "vm/prepare.sh", "vm/packages.txt")
+    return below(of_family, "vm") | read_files(sources() / "images/vm", "add-kernel")
+
+
+def layer_inputs(image: BuiltImage) -> str:
+    """The value of LAYER_LABEL in an up-to-date kernel layer of this node image."""
+    return hashed(image.id, _layer_files(image.family))[:16]
+
+
+def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallback) -> None:
+    """Build vm_tag() unless the store has it, e.g. from an archive. The caller must hold the store's lock."""
+    tag, log, inputs = vm_tag(image.family), BuildLog(on_line), layer_inputs(image)
+    stored = store.inspect(tag) or {}
+    if (stored.get("Labels") or {}).get(LAYER_LABEL) == inputs:
+        return
+    on_line(Text("Adding a kernel to the {family} node image.", family=image.family))
+    text = (
+        f"FROM {image.id}\nCOPY . /usr/lib/labctl/vm/\nRUN sh /usr/lib/labctl/vm/add-kernel\n"
+        f"LABEL {LAYER_LABEL}={inputs}\n"
+    )
     store.prepare()
     with store.temporary_directory() as folder:
-        stage(below(of_family, "vm") | read_files(source / "images/vm", "add-kernel"), folder)
-        result = store.build(
-            tag,
-            text,
-            timeout=BUILD_SECONDS,
-            on_line=log.line,
-            context=folder,
-            suite=load_family(image.family).suite,
-        )
+        stage(_layer_files(image.family), folder)
+        suite = load_family(image.family).suite
+        result = store.build(tag, text, timeout=BUILD_SECONDS, on_line=log.line, context=folder, suite=suite)
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")

@@ -53,6 +53,10 @@ def up(
     family: FamilyOption = None,
     storage: StorageOption = None,
     mode: ModeOption = None,
+    vm_memory: Annotated[
+        int | None,
+        typer.Option("--vm-memory", metavar="MIB", min=768, help="Memory of each node's VM, in MiB."),
+    ] = None,
     vm_image: Annotated[
         Path | None,
         typer.Option(
@@ -103,6 +107,7 @@ def up(
             family=family,
             storage=storage,
             mode=mode,
+            vm_memory=vm_memory,
             vm_image=vm_image,
             libvirt_uri=libvirt_uri,
             until=until,

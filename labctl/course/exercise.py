@@ -10,7 +10,8 @@ from pydantic import Field
 from labctl.course.bilingual import Bilingual, NonEmpty
 from labctl.course.check_types import ID, Check, CheckId, IntactCheck, Nodes, On, Seconds
 from labctl.course.experiment import OBSERVED, Experiment
-from labctl.labfile.sections import Frozen
+from labctl.labfile.sections import MIN_VM_MIB, Frozen
+from labctl.labfile.values import Size
 
 HOST: Final = "host"
 ALL: Final = "all"
@@ -134,6 +135,7 @@ class Exercise(Frozen):
     notes: tuple[ExerciseNote, ...] = ()
     needs: tuple[Need, ...] = ()
     nodes: Nodes
+    memory: Annotated[Size, Field(ge=MIN_VM_MIB)] | None = None
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start
     prepare: tuple[ExerciseStep, ...] = ()

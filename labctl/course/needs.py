@@ -6,7 +6,7 @@ A capability comes from the lab's mode, its nodes' family, its storage driver or
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 
@@ -29,6 +29,7 @@ NEED_SCENARIO = {
 # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
 MACHINES = {"mode": "vm", "storage": "auto"}
 FOUR_NODES = frozenset({"node1", "node2", "node3", "node4"})  # the cluster of the built-in lab
+MIN_NODES = 2
 NUMBERED_NODE = re.compile(r"node\d+")
 # The labs of this host by name; None for one that cannot be used.
 Labs = Mapping[str, LabSpec | None]
@@ -75,19 +76,28 @@ class OtherLab:
     def up(self) -> list[str]:
         """The arguments of labctl that create or start it."""
         pairs = {"lab": self.name, **self.options}.items()
-        return ["up", *(word for key, value in pairs for word in (f"--{key}", str(value)))]
+        return ["up", *(word for key, value in pairs for word in (f"--{key.replace('_', '-')}", str(value)))]
 
     def command(self, exercise: Exercise) -> str:
         return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}"
 
 
-def other_lab(exercise: Exercise, lab: LabSpec, existing: Labs = NO_LABS, name: str = "") -> OtherLab:
+def other_lab(
+    exercise: Exercise,
+    lab: LabSpec,
+    existing: Labs = NO_LABS,
+    name: str = "",
+    course: Iterable[Exercise] = (),
+) -> OtherLab:
     """The lab for an exercise that this one cannot run. name: instead of the suggested one.
 
     Capabilities are fixed when a lab is created, and this lab holds the learner's work. An existing lab with
     the suggested name is reused if it fits; otherwise that name is skipped, because `up` would not change it.
+    course: all exercises. A new lab of VMs is sized for those of the same day, so that they can share it.
     """
     kind, options = _options(exercise, lab)
+    if needs_vms(exercise) and not _scenario(exercise):
+        options = {**MACHINES, **_shared_size(exercise, course)}
     options["family"] = family_with(exercise.needs, lab.family)
     stem = name_next_to(lab.name, kind)
     taken = {**existing, lab.name: lab}
@@ -105,8 +115,8 @@ def options_for(exercise: Exercise, lab: LabSpec) -> dict[str, str | int]:
     return _options(exercise, lab)[1]
 
 
-def require(exercise: Exercise, lab: LabSpec, existing: Labs = NO_LABS, forecast: str = "") -> None:
-    """Raises UsageError, naming the command, if the lab lacks something. forecast: for the second lab."""
+def require(exercise: Exercise, lab: LabSpec, plan: OtherLab | None = None, forecast: str = "") -> None:
+    """Raises UsageError if the lab lacks something. plan, forecast: the second lab that the error offers."""
     if what := unmet(exercise, lab):
         offer = Text(
             "The command below runs it in a second lab, and so does the option --yes. Lab {lab} is not"
@@ -118,7 +128,7 @@ def require(exercise: Exercise, lab: LabSpec, existing: Labs = NO_LABS, forecast
                 "Exercise {id} needs {what}, which lab {lab} lacks.", id=exercise.id, what=what, lab=lab.name
             ),
             details=Joined(" ", filter(None, [offer, forecast])),
-            fix=other_lab(exercise, lab, existing).command(exercise),
+            fix=(plan or other_lab(exercise, lab)).command(exercise),
             code="exercise.needs_unmet",
         )
 
@@ -130,6 +140,8 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     if needs_vms(exercise):
         names.append("vm")
         options |= MACHINES
+        if exercise.memory:
+            options["vm_memory"] = exercise.memory
     elif _lacks_disks(exercise, lab):
         names.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
@@ -144,6 +156,23 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     if not names and _undefined_variables(exercise, lab):
         names.append("built-in")
     return next(iter(names), ""), options
+
+
+def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, int]:
+    """The options of `up` for the smallest VMs that can run the exercise and the others of its day."""
+    same_day = [other for other in course if other.day == exercise.day]
+    sharing = [exercise, *(other for other in same_day if needs_vms(other) and not _scenario(other))]
+    count = max(MIN_NODES, *map(_nodes_up_to, sharing))
+    size = {"nodes": _nodes_up_to(exercise) if _counts_four_members(exercise) else count}
+    memory = [other.memory for other in sharing if other.memory]
+    if len(memory) == len(sharing):  # any other exercise was written for the lab file's memory
+        size["vm_memory"] = max(memory)
+    return size
+
+
+def _counts_four_members(exercise: Exercise) -> bool:
+    checks = [check for check in exercise.checks if isinstance(check, ClusterCheck)]
+    return any(set(check.members) == FOUR_NODES for check in checks)
 
 
 def _lacks_disks(exercise: Exercise, lab: LabSpec) -> bool:
@@ -174,9 +203,7 @@ def _missing_cluster(exercise: Exercise, lab: LabSpec) -> str:
     if exercise.start == "nodes":
         return ""
     wanted = set(filter(NUMBERED_NODE.fullmatch, _nodes(exercise)))
-    exact = any(
-        isinstance(check, ClusterCheck) and set(check.members) == FOUR_NODES for check in exercise.checks
-    )
+    exact = _counts_four_members(exercise)
     for cluster in lab.clusters:
         members = {node.name for node in cluster.members}
         if members == FOUR_NODES if exact else wanted <= members:

@@ -17,7 +17,7 @@ from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
 from labctl.labfile.family import valid_family
 from labctl.labfile.model import LabSpec
-from labctl.labfile.sections import Frozen
+from labctl.labfile.sections import MIN_VM_MIB, Frozen
 
 Mode = Literal["container", "vm"]
 Storage = Literal["auto", "lio", "userspace", "none"]
@@ -46,9 +46,11 @@ class LabOptions(BasicLabOptions):
     """The options that describe a lab. They are stored with it, and apply to every later `up`.
 
     variables: environment variables of earlier calls, used by the files if they are no longer set.
+    vm_memory: MiB for each node that is a VM. Stored only if it is set, so that older versions read the rest.
     """
 
     mode: Mode | None = None
+    vm_memory: StrictInt | None = Field(default=None, ge=MIN_VM_MIB, exclude_if=lambda mib: mib is None)
     overrides: tuple[AnyPath, ...] = ()
     variables: Mapping[str, str] = Field(default_factory=dict)
 
@@ -123,6 +125,9 @@ class LabOptions(BasicLabOptions):
         )
         if self.mode:
             described = described.with_mode(self.mode)
+        if self.vm_memory:
+            nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in described.nodes)
+            described = described.model_copy(update={"nodes": nodes})
         described = _without_extras(described, say)
         described = settled(
             described, self.family or described.family, self.storage or described.storage.driver
@@ -154,6 +159,7 @@ class UpKeywords(TypedDict, total=False):
     family: str | None
     storage: Storage | None
     mode: Mode | None
+    vm_memory: int | None
     overrides: Sequence[str | Path]
     until: UntilName | None
     vm_image: str | Path | None

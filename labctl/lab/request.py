@@ -137,12 +137,13 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
         ("mode", options.mode, mode_of(lab)),
         ("nodes", options.nodes, len(lab.members)),
         ("storage", options.storage, lab.storage.driver),
+        ("vm-memory", options.vm_memory, before.options.vm_memory),
         ("vm-image", image and str(image.absolute()), before.machines.source if before.machines else ""),
         ("libvirt-uri", uri and absolute(uri), hypervisor.uri),
     ):
         if wanted in (None, "auto", has):
             continue
-        vm = "--mode vm " if option in ("vm-image", "libvirt-uri") else ""
+        vm = "--mode vm " if option in ("vm-memory", "vm-image", "libvirt-uri") else ""
         raise UsageError(
             Text("Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=has)
             if has
@@ -157,7 +158,11 @@ def _require_machines(lab: LabSpec, options: UpOptions) -> None:
     """Raises UsageError for an option that the lab's nodes cannot have."""
     if options.libvirt_uri:
         require_usable(options.libvirt_uri)
-    for option, value in (("vm-image", options.vm_image), ("libvirt-uri", options.libvirt_uri)):
+    for option, value in (
+        ("vm-memory", options.vm_memory),
+        ("vm-image", options.vm_image),
+        ("libvirt-uri", options.libvirt_uri),
+    ):
         if value and not lab.has_machines:
             raise UsageError(
                 Text("--{option} requires virtual machines, but this lab has none.", option=option),

@@ -142,10 +142,10 @@ def slide(topic: str) -> Text:
 
 
 def unavailable(
-    exercises: Iterable[Exercise], lab: LabSpec, existing: needs.Labs
+    exercises: Iterable[Exercise], lab: LabSpec, existing: needs.Labs, course: Sequence[Exercise]
 ) -> list[results.Unavailable]:
     def entry(exercise: Exercise) -> results.Unavailable:
-        other, lacking = needs.other_lab(exercise, lab, existing), needs.unmet(exercise, lab)
+        other, lacking = needs.other_lab(exercise, lab, existing, course=course), needs.unmet(exercise, lab)
         command = other.command(exercise)
         return results.Unavailable(id=exercise.id, needs=lacking, lab=other.name, command=command)
 

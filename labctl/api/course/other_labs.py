@@ -72,7 +72,9 @@ def candidates(home: LabHandle, student: str) -> dict[str, LabSpec | None]:
     return labs
 
 
-def require_usable(home: LabHandle, exercise: Exercise, student: str, name: str) -> None:
+def require_usable(
+    home: LabHandle, exercise: Exercise, student: str, name: str, suggested: needs.OtherLab
+) -> None:
     """Raises UsageError if a lab of this name exists, and the student cannot do the exercise there."""
     existing = candidates(home, student)
     if name not in existing:
@@ -83,7 +85,7 @@ def require_usable(home: LabHandle, exercise: Exercise, student: str, name: str)
             fix=f"labctl exercise {exercise.id} --yes{home.flag}",
             code="exercise.lab_unusable",
         )
-    needs.require(exercise, description, existing)
+    needs.require(exercise, description, suggested)
 
 
 def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeout: float) -> bool:

@@ -273,7 +273,9 @@ class Course:
         return results.NextSteps(
             day=exercise.day,
             day_complete=complete,
-            skipped=convert.unavailable(choice.skipped if complete else (), description, existing),
+            skipped=convert.unavailable(
+                choice.skipped if complete else (), description, existing, course.exercises
+            ),
             suggestions=[results.Suggestion(target=target, command=f"labctl exercise {target}{options}")]
             if target
             else [],

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 
 from labctl.api.course import convert, other_labs, results, selection
@@ -40,9 +40,14 @@ class Choice:
         exercise = self.exercise or next(iter(self.skipped), None)
         return exercise if exercise and needs.unmet(exercise, self.lab.description()) else None
 
+    @cached_property
+    def course(self) -> catalog.Catalog:
+        """All exercises. choose() may have read only one, and has reported any invalid files."""
+        return selection.load_catalog(self.home.with_context(on_event=None).context, self.directories)
+
     def plan(self, exercise: Exercise, name: str | None = None) -> needs.OtherLab:
         existing = other_labs.candidates(self.home, self.student)
-        return needs.other_lab(exercise, self.home.description(), existing, name or "")
+        return needs.other_lab(exercise, self.home.description(), existing, name or "", self.course.exercises)
 
 
 def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, reset: bool) -> Choice:
@@ -85,11 +90,10 @@ def offer(choice: Choice, *, reset: bool, other_lab: str | None) -> results.LabO
     if (exercise := choice.elsewhere) is None:
         return None
     home = choice.home
-    course = selection.load_catalog(home.with_context(on_event=None).context, choice.directories)
     record = selection.load_record(home, choice.student)
-    instead = next_exercise.instead_of(course, record, home.description(), exercise)
+    instead = next_exercise.instead_of(choice.course, record, home.description(), exercise)
     if other_lab:
-        other_labs.require_usable(home, exercise, choice.student, other_lab)
+        other_labs.require_usable(home, exercise, choice.student, other_lab, choice.plan(exercise))
     offered = _offer(choice, exercise, choice.plan(exercise, other_lab), reset=reset)
     if instead is None:
         return offered
@@ -157,8 +161,7 @@ def _refuse(choice: Choice, exercise: Exercise) -> None:
     room = rooms.room_for(choice.home, choice.student, exercise, plan)
     if room.power_off and needs.needs_vms(exercise):
         raise rooms.refusal(choice.home, exercise, plan, room)
-    existing = other_labs.candidates(choice.home, choice.student)
-    needs.require(exercise, choice.lab.description(), existing, room.forecast)
+    needs.require(exercise, choice.lab.description(), plan, room.forecast)
 
 
 def start(
@@ -168,20 +171,18 @@ def start(
     skipped = choice.skipped
     provide = partial(_provide, choice, reset=reset, power_off=power_off, wait=lock_timeout)
     if other_lab and (elsewhere := choice.elsewhere):
-        other_labs.require_usable(home, elsewhere, choice.student, other_lab)
+        other_labs.require_usable(home, elsewhere, choice.student, other_lab, choice.plan(elsewhere))
         created = provide(elsewhere, choice.plan(elsewhere, other_lab))
         lab, exercise, skipped = LabHandle(other_lab, home.context), elsewhere, ()
     elif exercise and choice.elsewhere:
         _refuse(choice, exercise)
     elif exercise and (power_off or other_lab == lab.name):
         provide(exercise, needs.OtherLab(lab.name, {}))
-    existing = other_labs.candidates(home, choice.student) if skipped else {}
-    result = results.Started(
-        lab=lab.name,
-        exercise=None,
-        student=choice.student,
-        skipped=convert.unavailable(skipped, lab.description(), existing),
-    )
+    result = results.Started(lab=lab.name, exercise=None, student=choice.student)
+    if skipped:
+        existing = other_labs.candidates(home, choice.student)
+        later = convert.unavailable(skipped, lab.description(), existing, choice.course.exercises)
+        result = result.model_copy(update={"skipped": later})
     if exercise is None:
         return result
 

@@ -41,9 +41,11 @@ class LabChoice(LabOptions):
 
     def options_for(self, exercise: Exercise) -> dict[str, Any]:
         given = self.model_dump(exclude_defaults=True)
+        needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
             given |= needs.MACHINES
-        return given | needs.options_for(exercise, self._default_lab)
+            needed.pop("vm_memory", None)  # all exercises share one lab, with the lab file's memory
+        return given | needed
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:
         """Why the exercise cannot run with these options; "" if it can. family: what `auto` chose."""

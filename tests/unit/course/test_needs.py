@@ -27,12 +27,13 @@ def lab_with(lab="first", **options):
     return LabOptions(**options).describe(lab)
 
 
-def advised(exercise, lab, existing=needs.NO_LABS):
+def advised(exercise, lab, existing=needs.NO_LABS, course=()):
     """The options of the `up` that the refusal names."""
     with pytest.raises(UsageError) as refusal:
-        needs.require(exercise, lab, existing)
+        needs.require(exercise, lab, needs.other_lab(exercise, lab, existing, course=course))
     up, begin = (shlex.split(command) for command in refusal.value.fix.split(" && "))
-    options = {key[2:]: int(v) if v.isdigit() else v for key, v in zip(up[2::2], up[3::2], strict=True)}
+    pairs = zip(up[2::2], up[3::2], strict=True)
+    options = {key[2:].replace("-", "_"): int(value) if value.isdigit() else value for key, value in pairs}
     assert up[:2] == ["labctl", "up"]
     assert begin == ["labctl", "exercise", exercise.id, "--lab", options["lab"]]
     assert options["lab"] != lab.name, "that lab holds the learner's work"
@@ -70,6 +71,27 @@ def test_an_existing_lab_is_used_only_if_it_fits():
     existing = {"vm": lab_with("vm", family="centos", mode="vm"), "vm-2": None}
     assert advised(LVM, first, existing) == {"lab": "vm"}
     assert advised(DRBD, first, existing)["lab"] == "vm-3"
+
+
+@pytest.mark.parametrize("name", ["multipath", "ha-lvm"])
+def test_the_exercises_of_a_day_share_one_lab_of_small_machines(name):
+    first = COURSE.find(name)
+    lab = lab_with(**advised(first, lab_with(family="debian"), course=COURSE.exercises))
+    sharing = filter(needs.needs_vms, COURSE.of_day(first.day))
+    assert [exercise.id for exercise in sharing if needs.unmet(exercise, lab)] == []
+    assert {node.memory_mib for node in lab.nodes} == {1536}
+    assert [node.memory_mib for node in lab_with(mode="vm").nodes] == [4096] * 4
+
+
+def test_machines_are_sized_for_the_largest_exercise_of_the_day():
+    def size(*others):
+        small = COURSE.find("multipath")
+        options = advised(small, lab_with(), course=[small.model_copy(update=other) for other in others])
+        return options["nodes"], options.get("vm_memory")
+
+    assert size() == size({"id": "day9/x", "nodes": ("node4",)}) == (2, 1536)
+    assert size({"nodes": ("node3",)}, {"memory": 2048}) == (3, 2048)
+    assert size({"memory": None}) == (2, None)
 
 
 def test_students_on_one_host_are_never_offered_the_same_lab():

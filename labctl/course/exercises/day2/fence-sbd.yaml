@@ -114,6 +114,7 @@ notes:
         --timeout 초` 명령을 쓰세요.
 needs: [block, vm]
 nodes: [node1, node2, node3, node4]
+memory: 1536MiB
 start: fresh
 solution:
   - on: all

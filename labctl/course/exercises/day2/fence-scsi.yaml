@@ -71,6 +71,7 @@ notes:
         있습니다.
 needs: [block, pr]
 nodes: [node1, node2, node3, node4]
+memory: 1536MiB
 start: fresh
 solution:
   - on: all

@@ -66,6 +66,7 @@ notes:
         네트워크가 하나뿐이기 때문입니다. `labctl check` 명령은 테스트로 경로를 하나씩 끊고 node1을 재부팅합니다.
 needs: [block, vm]
 nodes: [node1, node2]
+memory: 1536MiB
 start: nodes
 prepare:
   - on: node2

@@ -52,6 +52,7 @@ hints:
     tasks: [2, 3, 4]
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
+memory: 1536MiB
 start: fresh
 keep: true
 prepare:

@@ -69,6 +69,7 @@ notes:
         않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
+memory: 1536MiB
 start: fresh
 solution:
   - on: all

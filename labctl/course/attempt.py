@@ -39,7 +39,7 @@ def start(
     previous: Exercise | None = None,
     reset: bool = False,
     folders: Iterable[Path] = (),
-    backup: bool = True,
+    is_new: bool = False,
     student: str = "",
     lab_state: Mapping[str, object] | None = None,
     say: ProgressCallback = lambda _: None,
@@ -49,11 +49,12 @@ def start(
     previous: the active exercise, which is cleaned up first.
     reset: restore the start state even if the lab seems to be in it.
     folders: the teacher's course directories.
-    backup: save the lab as a snapshot if this is its first exercise. Returns that snapshot's name, else "".
+    is_new: the lab was just created in the exercise's start state. Any other is saved as a snapshot before
+    its first exercise; that snapshot's name is returned, else "".
     student: who does the exercise; by default the caller.  lab_state: more fields of CourseProgress to set.
     """
     student = student or progress.student_of(progress.of_lab(paths))
-    saved = reset_for(env, paths, exercise, previous=previous, reset=reset, backup=backup, say=say)
+    saved = reset_for(env, paths, exercise, previous=previous, reset=reset, is_new=is_new, say=say)
 
     def activate(now: CourseProgress) -> CourseProgress:
         started = now.with_record(exercise.id, **record.started(now.of(exercise.id)))
@@ -73,14 +74,14 @@ def reset_for(
     *,
     previous: Exercise | None,
     reset: bool,
-    backup: bool = True,
+    is_new: bool = False,
     say: ProgressCallback,
 ) -> str:
     """The part of start() that changes the lab. It leaves no exercise active."""
     require(exercise, env.lab)
     state = progress.of_lab(paths)
     saved = ""
-    if backup and not state.owner and not state.exercises and BACKUP not in env.host.snapshots():
+    if not is_new and not state.owner and not state.exercises and BACKUP not in env.host.snapshots():
         say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
         env.host.create_snapshot(BACKUP, Text("the lab before the course"))
         saved = BACKUP
@@ -92,7 +93,7 @@ def reset_for(
     try:
         prepared = bool(snapshot) and _try_restore(env, snapshot)
         clean = state.at == exercise.start and not state.active and not reset
-        if not prepared and not (clean and is_unchanged(env, state.rest)):
+        if not prepared and not is_new and not (clean and is_unchanged(env, state.rest)):
             # A preparation that waits for an idle cluster also waits for the fence devices.
             env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
             env.disconnect()

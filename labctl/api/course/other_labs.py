@@ -89,10 +89,11 @@ def require_usable(
 
 
 def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeout: float) -> bool:
-    """Create the second lab. Returns False if another labctl was faster. Raises LabError."""
+    """Create the second lab in the exercise's start state. Returns False if another labctl was faster."""
     from labctl.api.up import up
+    from labctl.lab.snapshots.starts import STARTS
 
     home.context.say(Text("starting lab {lab} for {id}", lab=plan.name, id=exercise.id))
-    options: dict[str, Any] = dict(plan.options)
+    options: dict[str, Any] = {**plan.options, "until": STARTS[exercise.start].value}
     other = LabHandle(plan.name, home.context)
     return up(other, **options, keep_on_error=False, lock_timeout=lock_timeout).summary.created

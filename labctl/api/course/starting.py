@@ -213,7 +213,7 @@ def start(
             previous=selection.find_previous(choice.directories, record),
             reset=reset,
             folders=choice.directories,
-            backup=not created,
+            is_new=created,
             student=choice.student,
             lab_state={"assigned": record.assigned, **link}
             | ({"assigned": True} if students.named() else {}),

@@ -119,11 +119,11 @@ def build(
 
 
 @operation
-def save(context: Context, file: Path | str, family: str = AUTO) -> ImageSaved:
-    """Write a node image to a compressed archive."""
+def save(context: Context, file: Path | str, family: str = AUTO, *, mode: Mode | None = None) -> ImageSaved:
+    """Write a node image to a compressed archive. mode: with "vm", include the layer for virtual machines."""
     began, path = time.monotonic(), Path(file)
     with _store() as store:
-        image, size = archive.save(_preferred(family), path, store, context.say)
+        image, size = archive.save(_preferred(family), path, store, context.say, with_kernel=mode == "vm")
     return ImageSaved.of(image, time.monotonic() - began, file=str(path.absolute()), file_size=size)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
@@ -41,12 +41,20 @@ def register(app: typer.Typer) -> None:
         add(group, command.__name__, command, result=f"labctl.api.images:{model}", examples=examples)
 
 
-def save(file: FileArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
+def save(
+    file: FileArgument,
+    family: FamilyOption = "auto",
+    mode: Annotated[
+        Literal["container", "vm"] | None,
+        typer.Option("--mode", help="With vm, include the kernel and packages for virtual machines."),
+    ] = None,
+    as_json: JsonOption = False,
+) -> None:
     """Write a node image to a compressed archive."""
     from labctl.api import images
 
     with showing_progress("labctl image save") as context:
-        result = images.save(context, file, family or "auto")
+        result = images.save(context, file, family or "auto", mode=mode)
     size = result.file_size / 1e6
     done = Text("Saved {image} to {path} ({size:.0f} MB).", image=result.image, path=file, size=size)
     if output_file.is_standard_output(file):  # more output would damage the archive

@@ -1,4 +1,7 @@
-"""A node image as a file: a docker-archive (containers-transports(5)), compressed with Zstandard."""
+"""A node image as a file: a docker-archive (containers-transports(5)), compressed with Zstandard.
+
+The node image may be followed by a second image, which adds the kernel layer for virtual machines.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,7 @@ import hashlib
 import os
 import tarfile
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
 
@@ -15,12 +19,14 @@ import zstandard
 from labctl.base import output_file
 from labctl.base.errors import BadFile, CommandFailed, UsageError
 from labctl.base.text import Measured, ProgressCallback, Text
+from labctl.image import vm
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage
 from labctl.image.identity import require_image, require_usable
+from labctl.image.stages import staged
 from labctl.image.store import ImageStore
-from labctl.image.transaction import transaction
-from labctl.image.transfer import drain, transfer
+from labctl.image.transaction import Transaction, transaction
+from labctl.image.transfer import DEADLINE_SECONDS, drain, transfer
 
 CHUNK = 4 * 1024**2
 FRAGMENT = 8 * 1024  # of compressed data at a time: it can expand by a factor of 32,768
@@ -45,15 +51,35 @@ class _Config(pydantic.BaseModel):
     )
 
 
-def save(family: str, path: Path, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, int]:
+@dataclass(frozen=True)
+class _Archived:
+    """An image in an archive. described: as by `podman image inspect`.  source: how podman names it."""
+
+    described: dict[str, Any]
+    names: list[str]
+    source: str
+
+
+def save(
+    family: str, path: Path, store: ImageStore, say: ProgressCallback, *, with_kernel: bool = False
+) -> tuple[BuiltImage, int]:
     """Write a family's image to path. Returns the image, and the archive's size in bytes.
 
-    Raises UsageError, HostLacks (the disk of path is full), CommandFailed, OSError.
+    with_kernel: also write the layer for virtual machines, which is built if the store lacks it.
+    Raises UsageError, HostLacks (the disk of path is full), ActionFailed, OSError.
     """
     output_file.require_paths(path)
     with transaction(store, say) as current:
         image, tar = require_image(family, store), current.scratch / "image.tar"
-        transfer(current, lambda images: images.save(image.tag, tar), Text("exporting the image"), say)
+        step = Text("exporting the image")
+        if with_kernel:
+            with staged(store, say) as on_line:
+                vm.provide_layer(image, store, on_line)
+            say(step)  # python-on-whales cannot pass the first option
+            both = ("--multi-image-archive", "--output", str(tar), image.tag, vm.vm_tag(image.family))
+            store.podman("save", "--quiet", *both, timeout=DEADLINE_SECONDS)
+        else:
+            transfer(current, lambda images: images.save(image.tag, tar), step, say)
         parameters = zstandard.ZstdCompressionParameters.from_level(
             3, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
         )
@@ -72,21 +98,41 @@ def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
         tar = current.scratch / "image.tar"
         try:
             _decompress(path, tar, say)
-            described, names = _describe(tar)
+            node, *layers = _describe(tar)
         except (zstandard.ZstdError, tarfile.TarError, ValueError) as error:
             raise _bad_archive(path, str(error)) from None
-        image = require_usable(described, str(path))
-        if store.inspect(image.id) is None:
-            current.begin_changes(*(name for name in names if name != image.tag))
-            source, step = f"docker-archive:{tar}", Text("importing the image")
-            try:
-                transfer(current, lambda images: drain(images.pull(source, stream_logs=True)), step, say)
-            except CommandFailed as error:
-                if "digest" not in error.details.lower():
-                    raise
-                raise _bad_archive(path, pull_reason(error.details)) from None
-        store.podman("tag", image.id, image.tag, timeout=60)
+        image = require_usable(node.described, str(path))
+        wanted = {image.tag: node}
+        for layer in layers:
+            if (layer.described["Labels"] or {}).get(vm.LAYER_LABEL) != vm.layer_inputs(image):
+                raise _bad_archive(path, Text("Its layer for virtual machines is from another labctl."))
+            wanted[vm.vm_tag(image.family)] = layer
+        _import(current, wanted, path, say)
         return require_image(image.family, store)
+
+
+def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say: ProgressCallback) -> None:
+    """Give each image its tag, after copying those that the store lacks."""
+    store = current.store
+    missing = {tag: image for tag, image in wanted.items() if store.inspect(image.described["Id"]) is None}
+    if missing:
+        current.begin_changes(
+            *(name for tag, image in missing.items() for name in image.names if name != tag)
+        )
+    for image in missing.values():
+        try:
+            _pull(current, image.source, say)
+        except CommandFailed as error:
+            if "digest" not in error.details.lower():
+                raise
+            raise _bad_archive(path, pull_reason(error.details)) from None
+    for tag, image in wanted.items():
+        store.podman("tag", image.described["Id"], tag, timeout=60)
+
+
+def _pull(current: Transaction, source: str, say: ProgressCallback) -> None:
+    step = Text("importing the image")
+    transfer(current, lambda images: drain(images.pull(source, stream_logs=True)), step, say)
 
 
 def _chunks(file: IO[bytes], step: str, say: ProgressCallback) -> Iterator[bytes]:
@@ -113,16 +159,20 @@ def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
         raise _bad_archive(path, Text("The file is truncated."))
 
 
-def _describe(tar: Path) -> tuple[dict[str, Any], list[str]]:
-    """The image as `podman image inspect` would describe it, and its names. Raises TarError, ValueError."""
+def _describe(tar: Path) -> list[_Archived]:
+    """The node image, and the image with the kernel layer if there is one. Raises TarError, ValueError."""
+    images = []
     with tarfile.open(tar, "r:") as archive:
         entries = pydantic.TypeAdapter(list[_Entry]).validate_json(_document(archive, "manifest.json"))
-        if len(entries) != 1:
+        if len(entries) not in (1, 2):
             raise ValueError(f"manifest.json: {len(entries)} images")
-        raw = _document(archive, entries[0].config)
-    config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
-    described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
-    return described, entries[0].names or []
+        for index, entry in enumerate(entries):
+            raw = _document(archive, entry.config)
+            config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
+            described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
+            source = f"docker-archive:{tar}" + (f":@{index}" if len(entries) > 1 else "")
+            images.append(_Archived(described, entry.names or [], source))
+    return images
 
 
 def _document(archive: tarfile.TarFile, name: str) -> bytes:

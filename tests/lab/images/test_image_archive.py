@@ -14,6 +14,8 @@ import zstandard
 from labctl.base.errors import BAD_FILE, BUSY, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.base.run import run
 from labctl.base.wait import wait_until
+from labctl.image import vm
+from labctl.image.build import find_image
 from labctl.lab import lock
 from tests.rig.driver import LABCTL, TIMEOUT, refused
 from tests.rig.tiny_images import empty_state, small_state, tar_of, write_archive
@@ -49,6 +51,18 @@ def test_an_image_moves_to_another_host_with_its_id_and_files(host, tmp_path):
         loaded = other.contents()
         other.json("load", file)
         assert other.contents() == loaded
+
+
+def test_the_layer_for_virtual_machines_moves_with_its_image(host, tmp_path):
+    image, file = find_image("debian", store=host.store), tmp_path / "node.tar.zst"
+    tag, labels = vm.vm_tag("debian"), {"vm-inputs": vm.layer_inputs(image)}
+    layer = host.put("previous", {"boot/vmlinuz": b"kernel"}, name=tag, labels=labels)
+    host.json("save", file, "--mode", "vm")
+    with empty_state() as other:
+        assert other.json("load", file)["id"] == other.current() == image.id
+        vm.provide_layer(image, other.store, print)  # a build would fail: the image has no shell
+        assert other.store.inspect(tag)["Id"] == layer
+        assert len(other.contents()["layers"]) == 2
 
 
 def test_podman_itself_loads_the_archive(host, tmp_path):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from pathlib import Path
 
@@ -23,8 +24,8 @@ def held_mib(paths: LabPaths) -> int:
     """
     pids: set[str] = set()
     for root in cgroups.cgroup2_mounts():
-        for members in (root / paths.cgroup).glob("**/cgroup.procs"):
-            pids.update(files.read(members).split())
+        for directory, _, _ in os.walk(root / paths.cgroup):  # unlike glob(), it skips cgroups that vanish
+            pids.update(files.read(Path(directory, "cgroup.procs")).split())
     kib = 0
     for pid in pids:
         kib += sum(map(int, _UNRECLAIMABLE.findall(files.read(processes.PROC / pid / "smaps_rollup"))))

@@ -17,7 +17,7 @@ from labctl.base.errors import Cancelled, HostLacks, LabError
 from labctl.base.text import Joined, Text
 from labctl.course import needs
 from labctl.course.exercise import Exercise
-from labctl.lab import memory_use
+from labctl.lab import memory_use, verdicts
 from labctl.lab.options import LabOptions
 from labctl.lab.vm_forecast import forecast
 from labctl.labfile.kernel_features import all_limits
@@ -45,11 +45,13 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
     if plan.options and plan.options.get("mode") != "vm":
         return Room()
     estimate = partial(_new_machines, home, plan) if plan.options else partial(_existing_lab, lab)
+    running = _running_labs(home, student, but=lab.name)
     try:
-        return _least_room(estimate, _running_labs(home, student, but=lab.name))
+        return _least_room(estimate, running)
     except HostLacks as error:
         if not plan.options and not lab.description().has_machines:
-            return Room()  # the memory of containers is only estimated
+            # The memory of containers is only estimated, so they get what can be freed.
+            return Room(tuple(other.name for other in running))
         fix = Text("close other programs, or power off labs that `labctl ls` lists, and try again")
         details = Joined(" ", filter(None, [error.message, error.details]))
         raise _no_capacity(exercise, details, fix if error.code == NO_MEMORY else error.fix) from None
@@ -76,10 +78,12 @@ def _no_capacity(exercise: Exercise, details: str, fix: str) -> HostLacks:
 def _new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
     lab = LabOptions.checked(**plan.options).describe(plan.name)
     sentences: list[str] = [all_limits(), forecast(lab, home.paths.root, freed_mib).text]
-    if lab.family != home.description().family:
+    tested = [verdict.combination for verdict in verdicts.latest_passed()]
+    if not any((other.family, other.mode) == (lab.family, "vm") for other in tested):
         sentences.append(
             Text(
-                "Its nodes run {family}; building and testing that image the first time takes as long again.",
+                "This first lab of {family} machines takes two to three times as long, because their image is"
+                " built and tested first.",
                 family=lab.family,
             )
         )

@@ -5,6 +5,7 @@ import pytest
 from labctl import Lab
 from labctl.api import up
 from labctl.api.course import room
+from labctl.api.course.following import lab_change
 from labctl.api.handle import LabHandle
 from labctl.base.errors import FAILED, HOST_LACKS, OK, USAGE, HostLacks
 from labctl.base.paths import lab_paths
@@ -91,6 +92,15 @@ def test_as_few_labs_as_possible_are_powered_off_and_only_the_students(host, ava
     host.add_lab("work", owner="root")
     host.available = available
     assert Lab().course().offer("day3/gfs2").power_off == power_off
+
+
+@pytest.mark.parametrize(("available", "power_off"), [(3000, []), (1000, ["vm"]), (100, ["vm"])])
+def test_the_way_back_powers_the_machines_off_if_memory_is_short(host, available, power_off):
+    host.add_lab("default", active="day3/apache")
+    host.add_lab("vm", home="default", active="day3/gfs2")
+    host.available, host.running = available, {"vm"}
+    offer = lab_change(Lab().course(), "day3/apache")
+    assert (offer.lab, offer.resumes, offer.power_off) == ("default", True, power_off)
 
 
 def test_yes_alone_powers_nothing_off(host, capsys):

@@ -90,7 +90,7 @@ def showing_progress(title: str, *, quiet: bool = False, stages: Sequence[str] =
 
 def mention_active_lab(lab: Lab, command: str) -> None:
     """For a command that stays in this lab: say so if the active exercise is in a second one."""
-    from labctl.api.course.links import active_elsewhere
+    from labctl.api.course.active_lab import active_elsewhere
 
     if other := active_elsewhere(lab):
         console.note(

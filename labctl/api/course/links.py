@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from labctl.api.handle import LAB_NAME, LabHandle, operation
+from labctl.api.handle import LAB_NAME, LabHandle
 from labctl.base.paths import LabPaths, labs_root
 
 
@@ -25,14 +25,3 @@ def _mentions(paths: LabPaths, name: str) -> bool:
         return f'"{name}"'.encode() in paths.course.read_bytes()
     except OSError:
         return False
-
-
-@operation
-def active_elsewhere(lab: LabHandle) -> str | None:
-    """The second lab that holds the active exercise of this lab's course, if there is one."""
-    if not other_names(lab, linked=True):
-        return None
-    from labctl.api.course.other_labs import working_lab
-
-    name = working_lab(lab).name
-    return None if name == lab.name else name

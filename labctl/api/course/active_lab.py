@@ -1,0 +1,17 @@
+"""Tells `ssh` and `status` where the active exercise is. It loads the course only if a lab may be linked."""
+
+from __future__ import annotations
+
+from labctl.api.course.links import other_names
+from labctl.api.handle import LabHandle, operation
+
+
+@operation
+def active_elsewhere(lab: LabHandle) -> str | None:
+    """The second lab that holds the active exercise of this lab's course, if there is one."""
+    if not other_names(lab, linked=True):
+        return None
+    from labctl.api.course.other_labs import working_lab
+
+    name = working_lab(lab).name
+    return None if name == lab.name else name

@@ -23,7 +23,7 @@ jobs:
       - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
           python-version: "3.11"
-      - run: python -m pip install --constraint constraints.txt mkdocs mkdocs-material
+      - run: python -m pip install --constraint constraints.txt --editable . mkdocs mkdocs-material
       - run: mkdocs build --strict
         env:
           MANUAL_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}

@@ -1,13 +1,13 @@
 site_name: labctl
 site_description: A real high-availability cluster lab from one command
 strict: true
-hooks: [ci/generate/manual.py] # makes the navigation from docs/README.md
+hooks: [ci/generate/manual.py] # makes the navigation from docs/README.md, and the course's book from the exercises
 
 # The site loads nothing from third parties: no web fonts, and no repo_url, for which the theme calls GitHub's API.
 theme:
   name: material
   font: false
-  features: [content.code.copy, navigation.footer, search.highlight]
+  features: [content.code.copy, content.tabs.link, navigation.footer, search.highlight]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
@@ -19,6 +19,7 @@ extra:
 
 markdown_extensions:
   - pymdownx.superfences
+  - pymdownx.tabbed: {alternate_style: true}
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # GitHub's anchors

@@ -121,12 +121,12 @@ class LabHandle:
 
         return start.find(self.paths) is not None
 
-    def require_exists(self) -> LabPaths:
-        """The lab's paths. Raises UsageError."""
+    def require_exists(self, *, alternative: str = "") -> LabPaths:
+        """The lab's paths. alternative: what the user can do without a lab. Raises UsageError."""
         if not self.exists:
             raise UsageError(
                 Text("There is no lab {lab!r}.", lab=self.name),
-                details=Text("`labctl ls` lists the labs on this host."),
+                details=alternative or Text("`labctl ls` lists the labs on this host."),
                 fix=f"labctl up{self.flag}",
                 code="lab.not_found",
             )

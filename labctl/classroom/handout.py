@@ -1,4 +1,4 @@
-"""Renders tasks and answers as one HTML file to print, with an exercise per page."""
+"""Renders tasks and answers as HTML: the parts of an exercise, and one file of them to print."""
 
 from __future__ import annotations
 
@@ -13,53 +13,74 @@ from labctl.base.text import Text
 
 
 def render(handout: Handout, context: Context) -> str:
-    """A complete document in the context's language. It has no scripts and loads nothing."""
-    page = _Page(context)
-    body = "\n".join(line for sheet in handout.sheets for line in page.sheet(sheet, handout.family))
+    """A complete document with an exercise per page. It has no scripts and loads nothing."""
+    parts = SheetHtml(context, heading_tag="h2")
+    body = "\n".join(line for sheet in handout.sheets for line in _article(parts, sheet, handout.family))
     return html_page.document(Text("Exercises"), body, context)
 
 
-class _Page:
-    def __init__(self, context: Context) -> None:
-        self._context = context
+def _article(parts: SheetHtml, sheet: Sheet, family: str) -> Iterator[str]:
+    yield f"<article>{parts.facts(sheet, family)}<h1>{parts.text(sheet.title)}</h1>"
+    yield from parts.assignment(sheet)
+    if sheet.answers:
+        yield parts.titled_list(Text("Hints"), "ol", map(parts.text, sheet.answers.hints))
+        if sheet.answers.solution:
+            yield parts.section(Text("Reference solution"))
+        yield from parts.solution(sheet, sheet.answers)
+    elif sheet.question:
+        yield parts.section(Text("Question"), sheet.question)
+    yield "</article>"
+
+
+class SheetHtml:
+    """The parts of an exercise in the context's language. heading_tag: for the titles of its sections."""
+
+    def __init__(self, context: Context, *, heading_tag: str) -> None:
+        self._context, self._heading_tag = context, heading_tag
 
     def text(self, words: str) -> str:
         return html_page.inline(words, self._context)
 
-    def sheet(self, sheet: Sheet, family: str) -> Iterator[str]:
+    def facts(self, sheet: Sheet, family: str = "") -> str:
         minutes = Text("{count:.0f} min", count=sheet.minutes) if sheet.minutes else ""
-        facts = filter(None, (sheet.id, minutes, ", ".join(sheet.nodes), family))
-        yield f'<article><p class="facts">{" · ".join(map(self.text, facts))}</p>'
-        yield f"<h1>{self.text(sheet.title)}</h1><p>{self.text(sheet.aim)}</p>"
-        yield self._list(Text("Tasks"), "ol", map(self.text, sheet.tasks))
-        yield self._list(Text("Your prediction"), "ol", map(self.text, sheet.choices))
-        if sheet.answers and sheet.answers.choice:
-            yield self._section(Text("What happened"), sheet.choices[sheet.answers.choice - 1])
-        yield self._list(Text("Notes"), "ul", map(self.text, sheet.notes))
-        if sheet.answers:
-            yield from self._answers(sheet.answers)
-        elif sheet.question:
-            yield self._section(Text("Question"), sheet.question)
-        yield "</article>"
+        needs = Text("Needs: {what}", what=sheet.needs) if sheet.needs else ""
+        facts = filter(None, (sheet.id, minutes, ", ".join(sheet.nodes), family, needs))
+        return f'<p class="facts">{" · ".join(map(self.text, facts))}</p>'
 
-    def _answers(self, answers: Answers) -> Iterator[str]:
-        yield self._list(Text("Hints"), "ol", map(self.text, answers.hints))
-        yield self._list(Text("Reference solution"), "ol", map(self._step, answers.solution))
+    def assignment(self, sheet: Sheet) -> Iterator[str]:
+        yield f"<p>{self.text(sheet.aim)}</p>"
+        if sheet.choices:
+            yield self.section(Text("Your prediction"), *sheet.tasks)
+            yield _list("ol", map(self.text, sheet.choices))
+        else:
+            yield self.titled_list(Text("Tasks"), "ol", map(self.text, sheet.tasks))
+        yield self.titled_list(Text("Notes"), "ul", map(self.text, sheet.notes))
+
+    def solution(self, sheet: Sheet, answers: Answers) -> Iterator[str]:
+        if answers.choice:
+            yield self.section(Text("What happened"), sheet.choices[answers.choice - 1])
+        yield _list("ol", map(self._step, answers.solution))
         for name, steps in answers.cases.items():
-            yield self._list(Text("Case {name}", name=name), "ol", map(self._step, steps))
+            yield self.titled_list(Text("Case {name}", name=name), "ol", map(self._step, steps))
         if lesson := answers.lesson:
-            yield self._section(Text("Key point"), lesson.remember)
-            yield self._section(Text("Question"), lesson.question, lesson.answer)
+            yield self.section(Text("Key point"), lesson.remember)
+            yield self.section(Text("Question"), lesson.question, lesson.answer)
+
+    def section(self, heading: str, *paragraphs: str) -> str:
+        title = f"<{self._heading_tag}>{self.text(heading)}</{self._heading_tag}>"
+        return title + "".join(f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs)
+
+    def titled_list(self, heading: str, tag: str, items: Iterable[str]) -> str:
+        """Empty if there are no items. items: HTML."""
+        listed = _list(tag, items)
+        return self.section(heading) + listed if listed else ""
 
     def _step(self, step: SolutionStep) -> str:
-        where = self.text(", ".join(step.nodes))
-        return f'{self.text(step.why)}<p class="facts">{where}</p><pre>{html.escape(step.command)}</pre>'
+        where = self.text(Text("Run on: {nodes}", nodes=", ".join(step.nodes)))
+        command = html.escape(step.command)
+        return f'{self.text(step.why)}<p class="facts">{where}</p><pre><code>{command}</code></pre>'
 
-    def _section(self, heading: str, *paragraphs: str) -> str:
-        return f"<h2>{self.text(heading)}</h2>" + "".join(
-            f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs
-        )
 
-    def _list(self, heading: str, tag: str, items: Iterable[str]) -> str:
-        joined = "".join(f"<li>{item}</li>" for item in items)
-        return f"{self._section(heading)}<{tag}>{joined}</{tag}>" if joined else ""
+def _list(tag: str, items: Iterable[str]) -> str:
+    joined = "".join(f"<li>{item}</li>" for item in items)
+    return f"<{tag}>{joined}</{tag}>" if joined else ""

@@ -213,7 +213,7 @@ def debrief(result: results.Debrief) -> None:
     for step in result.solution:
         solution_step(step)
     if result.lesson:
-        _lesson(result.lesson)
+        key_point(result.lesson)
         console.prose(Text("Answer: {text}", text=result.lesson.answer), under=2)
 
 
@@ -226,7 +226,7 @@ def success(result: results.Debrief, following: results.NextSteps, lab: str) -> 
             Text("The reference solution"), [f"{_prompt(step)} {step.command}" for step in result.solution]
         )
     if result.lesson:
-        _lesson(result.lesson)
+        key_point(result.lesson)
         command = f"labctl debrief{lab_flag(result.lab)}"
         console.prose(
             Text("`{debrief}` shows the answer and the full solution.", debrief=command)
@@ -259,7 +259,7 @@ def _excerpt(title: Text, lines: list[str]) -> None:
         console.line(Text("  … and {count} more", count=len(lines) - SUMMARY_LINES))
 
 
-def _lesson(lesson: results.Lesson) -> None:
+def key_point(lesson: results.Lesson) -> None:
     console.line("")
     console.prose(Text("Remember: {text}", text=lesson.remember), under=2)
     console.prose(Text("Question: {text}", text=lesson.question), under=2)

@@ -12,7 +12,7 @@ from labctl.api.handle import valid_lab_name
 from labctl.base.errors import BAD_FILE, OK, BadFile, LabError
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Joined, Text
-from labctl.cli import console, course_output, exercise_test, lesson, second_lab
+from labctl.cli import console, course_output, exercise_show, exercise_test, lesson, second_lab
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
@@ -51,7 +51,7 @@ PowerOffOption = Annotated[
 
 
 class ExerciseGroup(DefaultingGroup):
-    """List or start exercises, or check and test exercise files.
+    """List, read or start exercises, or check and test exercise files.
 
     `labctl exercise` alone lists them. `labctl exercise NAME` is short for `labctl exercise start NAME`.
     """
@@ -69,6 +69,7 @@ def register(app: typer.Typer) -> None:
     add(group, "list", list_, result=f"{RESULTS}:ExerciseList")
     examples = ["labctl exercise path", "labctl exercise day2", "labctl exercise day1/names --reset"]
     add(group, "start", start, result=f"{RESULTS}:Started", examples=examples)
+    exercise_show.register(group)
     examples = ["labctl exercise predict 2"]
     add(group, "predict", lesson.predict, result=f"{RESULTS}:ExperimentResult", examples=examples)
     add(group, "lint", lint, result=f"{RESULTS}:LintReport", examples=["labctl exercise lint my-course/"])
@@ -92,6 +93,7 @@ def list_(
     if result.vm_note:
         console.prose(result.vm_note)
     _print_path(result)
+    console.prose(Text("To read one without starting it: `{command}`", command="labctl exercise show NAME"))
     flag = lab_flag(lab)
     if not session.lab.exists:
         console.prose(Text("To begin: `{command}`", command=f"labctl up{flag} && labctl exercise path{flag}"))

@@ -62,6 +62,7 @@ ALLOWED = {
     "guide": "day pager",
     "exercise list": "",
     "exercise start": "name reset yes",
+    "exercise show": "name family",  # hints and solutions go through `hint` and `solve`, which record them
     "exercise predict": "choice",
     "check": "watch every quick",
     "hint": "",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
@@ -52,7 +53,8 @@ class Choice:
 
 def choose(home: LabHandle, directories: tuple[Path, ...], name: str | None, *, reset: bool) -> Choice:
     working = other_labs.working_lab(home)
-    working.require_exists()
+    show = shlex.join(["labctl", "exercise", "show", *filter(None, [name])])
+    working.require_exists(alternative=Text("`{show}` prints the tasks without a lab.", show=show))
     student = selection.student_of(home if home.exists else working)
     record = selection.load_record(working, student)
     name = name or selection.active_id(working, record)

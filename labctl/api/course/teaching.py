@@ -74,6 +74,8 @@ class Sheet(Result):
     notes: list[Message]
     choices: list[Message] = Field(description="In a lesson, the possible answers to its task.")
     question: Message | None
+    needs: Message = Field(description="What the default lab of containers lacks for it; may be empty.")
+    links: list[str]
     answers: Answers | None = optional(description="Only with --answers.")
 
 
@@ -118,10 +120,15 @@ def handout(
     chosen = [
         exercise for name in names for exercise in (groups[name] if name in groups else [course.find(name)])
     ]
+    return handout_of(chosen, family, answers=answers)
+
+
+def handout_of(exercises: Sequence[Exercise], family: str, *, answers: bool) -> Handout:
+    """Raises UsageError for an unknown family."""
     family = load_family(family.lower()).name
-    scenarios = {_scenario(exercise) for exercise in chosen}
+    scenarios = {_scenario(exercise) for exercise in exercises}
     variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
-    unique = {exercise.word: exercise for exercise in chosen}.values()
+    unique = {exercise.word: exercise for exercise in exercises}.values()
     return Handout(
         family=family,
         sheets=[_sheet(exercise, variables[_scenario(exercise)], answers=answers) for exercise in unique],
@@ -158,6 +165,12 @@ def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
 
 def _scenario(exercise: Exercise) -> str | None:
     return next((need for need in exercise.needs if need in NEED_SCENARIO), None)
+
+
+def _needs(exercise: Exercise) -> str:
+    if needs_vms(exercise):
+        return Text("virtual machines")
+    return NEED_SCENARIO.get(_scenario(exercise) or "", "")
 
 
 def _entry(exercise: Exercise) -> TimetableEntry:
@@ -202,5 +215,7 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -
         notes=[text(note.text.text) for note in exercise.notes if note.mode in modes],
         choices=[text(choice.text) for choice in exercise.experiment.choices] if exercise.experiment else [],
         question=lesson.question if lesson else None,
+        needs=_needs(exercise),
+        links=list(exercise.links),
         answers=key if answers else None,
     )

@@ -1,0 +1,95 @@
+"""Reading the course without a lab and without root: single exercises, and the whole course as a book."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from labctl.api.course.selection import load_catalog
+from labctl.api.course.teaching import Handout, Sheet, handout_of
+from labctl.api.handle import LabHandle
+from labctl.base.context import Context
+from labctl.base.errors import LabError
+from labctl.course import catalog, guide
+from labctl.course.exercise import Exercise
+from labctl.course.needs import absent_from
+from labctl.labfile.family import auto_families, load_family
+
+DEFAULT_FAMILY: Final = "debian"  # it can run every exercise
+
+
+@dataclass(frozen=True)
+class Chapter:
+    """The lessons, or one day.
+
+    exercises: each with its sheets by the title of a family. Families with the same text share one sheet.
+    """
+
+    id: str
+    title: str
+    has_guide: bool
+    exercises: list[dict[str, Sheet]]
+
+
+def read(
+    lab: LabHandle,
+    name: str | None = None,
+    *,
+    family: str | None = None,
+    answers: bool = False,
+    courses: Iterable[Path | str] = (),
+) -> Handout:
+    """The text of an exercise, a day or "path"; by default of all exercises. Nothing is changed or recorded.
+
+    family: by default that of the lab, if it exists and the user may read it. Raises UsageError, BadFile.
+    """
+    course = load_catalog(lab.context, [*map(Path, courses)], only=[name or ""])
+    if not name:
+        exercises = course.exercises
+    elif course.is_day(name):
+        exercises = course.of_day(name)
+    else:
+        exercises = (course.find(name),)
+    return handout_of(exercises, family or _family_of(lab), answers=answers)
+
+
+def _family_of(lab: LabHandle) -> str:
+    with contextlib.suppress(LabError, OSError):
+        return lab.description().family
+    return DEFAULT_FAMILY
+
+
+def chapters(context: Context) -> list[Chapter]:
+    """The built-in course with its answers, for each family that `up` may choose."""
+    course = load_catalog(context, [])
+    sheets = _sheets_by_family(course.exercises)
+    return [
+        Chapter(
+            id=day,
+            title=title.text,
+            has_guide=day in guide.days(),
+            exercises=[_merged(sheets[exercise.id], context) for exercise in course.of_day(day)],
+        )
+        for day, title in catalog.TITLES.items()
+    ]
+
+
+def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Sheet]]:
+    """By exercise, then by the title of each family that can run it."""
+    sheets: dict[str, dict[str, Sheet]] = {exercise.id: {} for exercise in exercises}
+    for family in dict.fromkeys([DEFAULT_FAMILY, *auto_families()]):
+        possible = [exercise for exercise in exercises if not absent_from(family, exercise)]
+        for sheet in handout_of(possible, family, answers=True).sheets:
+            sheets[sheet.id][load_family(family).title] = sheet
+    return sheets
+
+
+def _merged(sheets: dict[str, Sheet], context: Context) -> dict[str, Sheet]:
+    """One sheet for all families, if it reads the same for them."""
+    first, *others = sheets.values()
+    if all(other.document(context.language) == first.document(context.language) for other in others):
+        return {", ".join(sheets): first}
+    return sheets

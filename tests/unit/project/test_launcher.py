@@ -348,7 +348,15 @@ def test_no_way_to_root_is_77(clone: Clone) -> None:
 
 
 @pytest.mark.parametrize(
-    "words", [(), ("--version",), ("up", "--help"), ("completion", "bash"), ("class", "handout")]
+    "words",
+    [
+        (),
+        ("--version",),
+        ("up", "--help"),
+        ("completion", "bash"),
+        ("class", "handout"),
+        ("exercise", "show"),
+    ],
 )
 def test_being_told_something_needs_no_root(clone: Clone, words: tuple[str, ...]) -> None:
     clone.put("id", "echo 1000")

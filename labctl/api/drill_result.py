@@ -89,7 +89,7 @@ class DrillFault(Result):
             fencing=_rounded(measured.fencing),
             promoted=_rounded(measured.promoted),
             promotions=_with_rounded_seconds(measured.promotions),
-            gap=round(measured.gap, 2),
+            gap=round(measured.gap, 1),  # as every other view of this outage shows it
             recovered=_rounded(measured.recovered),
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),

@@ -11,7 +11,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.live_state import live_state
 from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline
-from labctl.diagnose.checks.failovers import describe, failovers
+from labctl.diagnose.checks.failovers import KnownResources, describe, failovers
 from labctl.lab.watch.observer import Observer, WatchedLab
 from labctl.nodes.engine.base import State
 
@@ -70,15 +70,19 @@ def unobservable(name: str, problem: str) -> results.Update:
 
 
 def _timeline(seen: WatchedLab) -> results.Timeline:
-    resources = (resource for _, sides in seen.clusters for side in sides for resource in side.view.resources)
-    devices = {resource.id for resource in resources if resource.fences}
+    views = [side.view for _, sides in seen.clusters for side in sides]
+    resources = KnownResources(
+        devices={resource.id for view in views for resource in view.resources if resource.fences},
+        clones={resource.id for view in views for resource in view.resources if view.is_cloned(resource)},
+        outages=seen.history.outages,
+    )
     outside = seen.machines.keys() - {
         name for roster, _ in seen.clusters if roster.found for name in roster.machines
     }
-    events = [event for event in seen.events if event.node not in outside]
-    found = failovers(
-        events, time.time(), ignored=devices, timeout_factor=seen.known.timeout_factor if seen.known else 1.0
-    )
+    events = [event for event in (*seen.history.events, *seen.events) if event.node not in outside]
+    events.sort(key=lambda event: event.at)
+    timeout_factor = seen.known.timeout_factor if seen.known else 1.0
+    found = failovers(events, time.time(), resources, timeout_factor=timeout_factor)
     shown = [event for event in seen.events if event.kind not in ("busy", "idle")]
     return results.Timeline(
         events=[

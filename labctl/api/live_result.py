@@ -8,6 +8,7 @@ from pydantic import Field
 
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result
+from labctl.diagnose.checks.duplicates import Duplicate
 from labctl.diagnose.checks.failovers import Failover
 from labctl.lab.status_result import FailedAction, LabState
 
@@ -106,6 +107,7 @@ class LiveCluster(Result):
     nodes: list[str]
     links: list[Link]
     sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
+    duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
 
 
 class LiveDisk(Result):

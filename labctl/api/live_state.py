@@ -8,6 +8,7 @@ from typing import Literal
 
 from labctl.api import live_result as results
 from labctl.bubble.faults.record import ActiveFault
+from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.status import machine_state, member_state
@@ -123,6 +124,10 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
         nodes=list(roster.machines),
         links=_links(roster, seen.reports),
         sides=[_side(roster, side, seen.reports[side.reference]) for side in sides],
+        duplicates=[
+            found.model_copy(update={"nodes": [roster.machine_of(node) or node for node in found.nodes]})
+            for found in duplicates(roster, seen.reports)
+        ],
     )
 
 

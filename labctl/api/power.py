@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable
 from typing import Literal, get_args
 
@@ -11,7 +12,9 @@ from labctl.api.result import Result
 from labctl.base.errors import ActionFailed, LabError, unknown
 from labctl.base.text import Text
 from labctl.bubble.switch import switch
+from labctl.nodes import fault_history
 from labctl.nodes.engine.base import State
+from labctl.pacemaker.log_events import LogEvent
 
 PowerAction = Literal["off", "on", "cycle"]
 
@@ -49,6 +52,8 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
                 fix=f"labctl up{lab.flag}",
                 code="node.missing",
             )
+    if action != "on" and before is State.ON:
+        fault_history.append(lab.paths, LogEvent(time.time(), "power-off", name, name))
     switch(lab.paths, action, name)
     if action == "on" and before is State.FROZEN:  # it never lost power, so it is still frozen
         report_stopped_nodes(lab, [name])

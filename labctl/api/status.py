@@ -8,6 +8,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, internal, optional
 from labctl.base import crashes
 from labctl.bubble import start as bubble
+from labctl.diagnose.checks.duplicates import Duplicate, duplicates_warning
 from labctl.diagnose.checks.result import after_internal_failure
 from labctl.lab.examine import examine_for_status
 from labctl.lab.status import lab_status
@@ -25,6 +26,7 @@ from labctl.nodes.engine.base import ObservedMachine, State
 __all__ = [
     "CloneStatus",
     "ClusterStatus",
+    "Duplicate",
     "NodeStatus",
     "ResourceStatus",
     "Status",
@@ -40,6 +42,12 @@ class Status(LabStatus):
     events: list[ClusterEvent] | None = optional(description="Only with --events.")
     faults: list[FaultInfo]
     forwards: list[ForwardedPort] = internal(())
+
+    @property
+    def alarm(self) -> str:
+        """The warning about resources that run twice; empty if none does."""
+        clusters = self.clusters or [self.cluster]
+        return duplicates_warning([duplicate for cluster in clusters for duplicate in cluster.duplicates])
 
 
 @operation

@@ -93,6 +93,7 @@ class LabPaths:
     socket = _Child("podman.sock")
     power = _Child("power.sock")
     faults = _Child("faults")  # one file for each that is active (labctl.faults)
+    fault_history = _Child("fault-history.jsonl")  # a snapshot has it, like the nodes' journals
     fault_socket = _Child("faults.sock")
     networks = _Child("networks")
     storage = _Child("storage")  # the containers' file systems

@@ -174,6 +174,11 @@ def heading(text: str) -> None:
     _out().print(_styled((_beside(_out(), "", text), "bold")))
 
 
+def alarm(text: str) -> None:
+    """A heading for the one thing in a result that must not be missed."""
+    _out().print(_styled((_beside(_out(), "", text), "bold red")))
+
+
 def document(value: object) -> None:
     """The result as JSON, untouched by colours or widths."""
     _write(json.dumps(value, indent=2, default=str))

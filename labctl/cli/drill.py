@@ -174,11 +174,12 @@ def _row(fault: DrillFault, codes: Sequence[str]) -> list[str]:
         "noticed": _seconds(fault.noticed),
         "fencing": fenced,
         "promoted": promoted,
-        "gap": _seconds(fault.gap),
+        "gap": Text("ran twice") if fault.twice or fault.overpromoted else _seconds(fault.gap),
         "whole": _seconds(fault.whole),
     }
     for figure, affecting in fault.warnings.items():
-        cells[figure] += f" [{','.join(str(codes.index(code) + 1) for code in affecting)}]"
+        footnotes = ",".join(str(codes.index(code) + 1) for code in affecting)
+        cells[figure] = Joined(" ", [cells[figure], f"[{footnotes}]"])
     return [str(fault.number), fault.test, fault.where, *cells.values()]
 
 

@@ -47,6 +47,7 @@ def status(
         with console.watch() as show:
             while True:
                 lines = [
+                    *filter(None, [result.alarm]),
                     text.headline(result),
                     *fault_lines(lab, result.faults),
                     *text.cluster_lines(result),
@@ -62,6 +63,8 @@ def status(
 
 
 def _print(result: Status) -> None:
+    if result.alarm:
+        console.alarm(result.alarm)
     console.heading(text.headline(result))
     for line in (*fault_lines(result.lab, result.faults), *text.cluster_lines(result)):
         console.line(line)
@@ -70,7 +73,7 @@ def _print(result: Status) -> None:
         console.line(line)
     for cluster in result.clusters or [result.cluster]:
         if cluster.resources:
-            console.table(*text.resource_table(cluster.resources))
+            console.table(*text.resource_table(cluster.resources, cluster.duplicates))
         for clone in cluster.clones:
             console.line(text.clone_line(clone))
     for line in text.storage_lines(result.storage):

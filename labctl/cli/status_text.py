@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from labctl.api.status import (
         CloneStatus,
         ClusterStatus,
+        Duplicate,
         NodeStatus,
         ResourceStatus,
         Status,
@@ -167,11 +168,17 @@ def address_legend(status: Status) -> list[str]:
     return [Text("An address in parentheses is assigned in the lab file, but was not found on the node.")]
 
 
-def resource_table(resources: Sequence[ResourceStatus]) -> tuple[list[str], list[list[str]]]:
+def resource_table(
+    resources: Sequence[ResourceStatus], duplicates: Sequence[Duplicate] = ()
+) -> tuple[list[str], list[list[str]]]:
     """A clone's instances in the same state share a row. Roles are not translated, to match pcs."""
     nodes: dict[tuple[str, str, str], list[str]] = {}
+    twice = {duplicate.resource: duplicate.nodes for duplicate in duplicates if not duplicate.promoted}
     for resource in resources:
-        nodes.setdefault((resource.id, resource.agent, _state(resource)), []).extend(resource.nodes)
+        state = Text("running twice") if resource.id in twice else _state(resource)
+        nodes.setdefault((resource.id, resource.agent, state), []).extend(
+            twice.get(resource.id, resource.nodes)
+        )
     rows = [[*key, _short(sorted(names))] for key, names in nodes.items()]
     return [Text("resource"), Text("agent"), Text("state"), Text("runs on")], rows
 

@@ -55,6 +55,12 @@ def longest_gap(answers: Iterable[ServiceReply], begin: float, end: float) -> Ga
     return max((Gap(*pair) for pair in pairwise(times)), key=lambda gap: gap.seconds)
 
 
+def from_fault(gap: Gap, fault_at: float) -> Gap:
+    """Count an outage from its fault if it follows at once: a fault needs a moment to take effect."""
+    is_immediate = gap.seconds >= OUTAGE_SECONDS and gap.begin - fault_at < OUTAGE_SECONDS
+    return Gap(fault_at, gap.end) if is_immediate else gap
+
+
 def lost(answers: Iterable[ServiceReply], runs: Sequence[Run]) -> list[int]:
     """Return the numbers that were acknowledged but are not on the disk."""
     there: set[int] = set()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Mapping, Sequence
 from pathlib import PurePath
 
+from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.lab.status_result import (
     CloneStatus,
@@ -162,6 +163,7 @@ def _cluster(name: str, roster: Roster, facts: Facts, gone: Container[str]) -> C
         maintenance=bool(view and view.maintenance),
         resources=[_resource(resource, dead) for resource in (view.resources if view else ())],
         clones=clone_statuses(view, facts, dead),
+        duplicates=duplicates(roster, facts),
         failures=[
             FailedAction(
                 resource=failure.resource,

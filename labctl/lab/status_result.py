@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from labctl.base.result_model import Message, Result, optional
+from labctl.diagnose.checks.duplicates import Duplicate
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
 MemberState = Literal["online", "offline", "standby", "maintenance", "pending", "unclean"]
@@ -75,6 +76,10 @@ class ClusterStatus(Result):
     maintenance: bool
     resources: list[ResourceStatus]
     clones: list[CloneStatus]
+    duplicates: list[Duplicate] = Field(
+        default=[],
+        description="The resources that run twice. `resources` has the view of one partition only.",
+    )
     failures: list[FailedAction]
     configured: bool | None = Field(description="Null if no node answers.")
     found: str | None = Field(description="The name of the running cluster.")

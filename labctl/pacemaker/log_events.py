@@ -37,7 +37,7 @@ LogEventKind = Literal[
     "joined", "left", "quorum-lost", "to-fence", "fenced", "not-fenced",
     "started", "stopped", "promoted", "demoted", "failed",
     "active", "inactive", "leaves", "busy", "idle", "logged",
-    "power-on", "power-off", "frozen", "thawed", "fault", "healed",  # from the observer of a lab
+    "power-on", "power-off", "frozen", "thawed", "fault", "healed", "twice",  # from the observer of a lab
 ]  # fmt: skip
 DONE: dict[str, LogEventKind] = {
     "start": "started",

@@ -184,6 +184,10 @@ class ClusterView:
         """The nodes that are gone and not fenced yet. What ran there counts as started until then."""
         return frozenset(node.name for node in self.nodes if node.unclean and not node.online)
 
+    def is_cloned(self, resource: Resource) -> bool:
+        """Whether it is an instance of a clone or bundle."""
+        return not self.groups.issuperset(resource.parents)
+
     def has_failed(self, resource: str) -> bool:
         """Whether the resource has a failure that a cleanup would remove."""
         failed = {action.resource for action in self.failures} | {count.resource for count in self.counts}

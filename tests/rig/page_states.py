@@ -58,10 +58,12 @@ def side(
 
 
 def cluster(
-    name: str, members: Sequence[str], *sides: live.Side, down: Sequence[tuple[str, str]] = ()
+    name: str, members: Sequence[str], *sides: live.Side, down: Sequence[tuple[str, str]] = (), **changes: Any
 ) -> live.LiveCluster:
     links = [live.Link(number=0, network="internal", down=down)] if sides else []
-    return live.LiveCluster(name=name, configured=bool(sides), nodes=members, links=links, sides=sides)
+    return live.LiveCluster(
+        name=name, configured=bool(sides), nodes=members, links=links, sides=sides, **changes
+    )
 
 
 def lab(
@@ -139,7 +141,8 @@ def split_brain() -> live.LiveState:
         for near, other in ((left, right), (right, left))
     ]
     down = [pair for a in left for b in right for pair in ((a, b), (b, a))]
-    return lab(cluster("ha_cluster_lab", members, *sides, down=down), mounts=DISKS)
+    twice = [live.Duplicate(resource="vip", nodes=["node1", "node3"], promoted=False)]
+    return lab(cluster("ha_cluster_lab", members, *sides, down=down, duplicates=twice), mounts=DISKS)
 
 
 def one_link_down() -> live.LiveState:

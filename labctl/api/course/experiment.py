@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import Final
 
 from labctl.api import faults
@@ -12,6 +14,7 @@ from labctl.api.handle import LabHandle
 from labctl.base import files, internal_failures
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, Busy, LabError, TimedOut
+from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
@@ -26,6 +29,9 @@ from labctl.course.steps import run_steps
 from labctl.diagnose import ledger
 from labctl.diagnose.checks.timeline import sentence
 from labctl.lab import lock
+from labctl.nodes import fault_history
+from labctl.nodes.fault_history import MeasuredOutage
+from labctl.pacemaker.log_events import LogEvent
 
 OPENING_SECONDS: Final = 30.0
 STATES: Final = {
@@ -92,8 +98,10 @@ def _observe(
         every=1,
     )
     options = experiment.fault.model_dump(exclude={"kind", "nodes"})
-    began = shop.read(env).now
+    ahead, requested = _clock_offset(env), time.time()
     fault = faults.inject(lab, experiment.fault.kind, *experiment.fault.nodes, **options).fault
+    injections = (event for event in fault_history.read(lab.paths).events if event.about == fault.id)
+    began = next((event.at for event in injections), requested) + ahead
     lab.context.note(Text("The fault is active: {fault}", fault=fault.arguments))
 
     deadline, state, since = Deadline(seconds, env.engine), "stays", began
@@ -115,9 +123,21 @@ def _observe(
                 for name in experiment.unmeasured(observation.measured)
             ]
             if not problems:
+                if state == "moves":
+                    gap = _outage(records, began)
+                    fault_history.append(
+                        lab.paths, MeasuredOutage(shop.RESOURCE, gap.begin - ahead, gap.end - ahead)
+                    )
                 return observation
         if deadline.expired:
             raise ActionFailed(problems[0])
+
+
+def _clock_offset(env: ExerciseEnv) -> float:
+    """The seconds by which the nodes' clock is known to be ahead of the host's; 0 in containers."""
+    before = time.time()
+    now = shop.read(env).now
+    return now - min(max(now, before), time.time())
 
 
 def _events(
@@ -136,31 +156,64 @@ def _events(
     return [record for record in records if record.event.at >= began]
 
 
+def _outage(records: ShopRecords, began: float) -> ledger.Gap:
+    """That of the last customer, who is far from node1."""
+    replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in records.receipts[-1])
+    return ledger.from_fault(ledger.longest_gap(replies, began, records.now), began)
+
+
 def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began: float) -> LessonObservation:
-    """began: the time of the fault. The outage is that of the last customer, who is far from node1."""
+    """began: the time of the fault."""
 
     def times(*kinds: str) -> list[float]:
         return [round(record.event.at - began, 1) for record in events if record.event.kind in kinds]
 
-    replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in records.receipts[-1])
+    gap = _outage(records, began)
     measured = Measurements(
         before=records.servers[0],
         after=records.servers[-1],
         detected=min(times("left", "quorum-lost"), default=None),
         fenced=max(times("fenced"), default=None),
-        outage=round(ledger.longest_gap(replies, began, records.now).seconds, 1),
+        outage=round(gap.seconds, 1),
         confirmed=len(records.confirmed),
         lost=records.lost,
     )
-    noticed = Text("the cluster noticed the failure")
-    timeline = [] if measured.detected is None else [(measured.detected, noticed)]
-    sentences = [
-        (round(event.at - began, 1), sentence(event))
-        for event in (record.event for record in events)
-        if event.kind in ("quorum-lost", "fenced", "not-fenced")
-        or (event.kind != "logged" and event.about == shop.RESOURCE)
+    story = [
+        *_cluster_steps([record.event for record in events], records, began),
+        *_first_answers(records, began),
     ]
-    ordered = sorted([*timeline, *sentences], key=lambda entry: entry[0])
+    if measured.detected is not None:
+        story.insert(0, (measured.detected, Text("the cluster noticed the failure")))
+    story.sort(key=lambda entry: entry[0])
     return LessonObservation(
-        measured=measured, events=tuple((seconds, StoredText.of(text)) for seconds, text in ordered)
+        measured=measured, events=tuple((seconds, StoredText.of(text)) for seconds, text in story)
     )
+
+
+def _cluster_steps(
+    events: Sequence[LogEvent], records: ShopRecords, began: float
+) -> Iterator[tuple[float, str]]:
+    if inquorate := [event for event in events if event.kind == "quorum-lost"]:
+        nodes = ", ".join(sorted({short(event.about) for event in inquorate}))
+        yield round(inquorate[0].at - began, 1), Text("{node} lost quorum", node=nodes)
+    for event in events:
+        if event.kind == "started" and short(event.node) in records.servers[1:]:
+            continue  # Pacemaker reports it up to two seconds after the first answer, which is told instead
+        if event.kind in ("fenced", "not-fenced") or (
+            event.kind != "logged" and event.about == shop.RESOURCE
+        ):
+            yield round(event.at - began, 1), sentence(event)
+
+
+def _first_answers(records: ShopRecords, began: float) -> Iterator[tuple[float, str]]:
+    """For each node that has taken up the shop: when the last customer, or else any, heard from it."""
+    for previous, node in pairwise(records.servers):
+        receipts = (*records.receipts[-1], *records.confirmed)
+        answered = next(receipt.at for receipt in receipts if receipt.node == node)
+        if any(receipt.node == previous and receipt.at > answered for receipt in receipts):
+            text = Text(
+                "a second shop answered from {node}, while {other} kept answering", node=node, other=previous
+            )
+        else:
+            text = Text("the shop answered again, from {node}", node=node)
+        yield round(answered - began, 1), text

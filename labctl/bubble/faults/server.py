@@ -25,6 +25,8 @@ from labctl.base.paths import LabPaths
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
 from labctl.bubble.faults.registry import KINDS
+from labctl.nodes import fault_history
+from labctl.pacemaker.log_events import LogEvent
 
 log = logging.getLogger("labctl.faults")
 
@@ -135,6 +137,7 @@ class FaultServer:
         except Exception:
             self._try_heal(record)
             raise
+        fault_history.append(self._paths, LogEvent(record.since, "fault", record.id, task=fault.words))
         if not kind.lasts:
             remove_record(self._paths, record)
             return record
@@ -158,5 +161,6 @@ class FaultServer:
                     save(self._paths, replace(record, stage="ending", trouble=trouble))
             return trouble
         remove_record(self._paths, record)
+        fault_history.append(self._paths, LogEvent(time.time(), "healed", record.id, task=record.fault.words))
         log.info("healed %s", record.id)
         return ""

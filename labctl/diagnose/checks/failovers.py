@@ -1,12 +1,12 @@
-"""Divides a cluster's history into failovers, and each of those into phases. Pure: no I/O.
+"""Divides a cluster's history into failovers and other recoveries, and each into phases. Pure: no I/O.
 
 Besides the kinds of labctl.pacemaker.log_events, events may be the host's (fault, healed, power-off,
-power-on, frozen, thawed) and those of the DC's controller (busy, idle).
+power-on, frozen, thawed, twice) and those of the DC's controller (busy, idle).
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -15,7 +15,10 @@ from pydantic import Field
 from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
+from labctl.diagnose.checks import recovery
+from labctl.diagnose.checks.recovery import RecoveryOutcome
 from labctl.diagnose.checks.timeline import sentence
+from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.log_events import LogEvent
 
 PhaseKind = Literal["detect", "fence", "stop", "start", "promote"]
@@ -43,11 +46,28 @@ class Phase(Result):
 
 
 class Failover(Result):
+    """The cluster's reaction to a fault or a change. `outcome` says whether it was a failover."""
+
     start: float
     cause: Message
     done: bool
     seconds: float = Field(description="Until the end of the last finished phase.")
     phases: list[Phase]
+    outcome: RecoveryOutcome
+    twice: list[str] = Field(description="The resources that it started while they ran elsewhere.")
+    outage: float | None = Field(description="Seconds. Null unless a service went down and came back.")
+    measured: bool = Field(
+        description="Whether a lesson or drill measured the outage; else the logs give it."
+    )
+
+
+@dataclass(frozen=True)
+class KnownResources:
+    """devices: fence devices, which are no services.  clones: the primitives that have several instances."""
+
+    devices: Container[str] = ()
+    clones: Container[str] = ()
+    outages: Sequence[MeasuredOutage] = ()
 
 
 @dataclass
@@ -84,6 +104,12 @@ class _Episode:
         later = event.at > self.events[0].at + SAME_CAUSE_SECONDS
         return not self.of(CAUSES | DETECTIONS) or (self.is_undetected and later)
 
+    def is_resumed_by(self, event: LogEvent, timeout_factor: float) -> bool:
+        """Each side of a split has a DC, and one may be idle while the other still acts."""
+        if event.kind not in RESULTS or not self.of({"left", "quorum-lost"}):
+            return False
+        return not self.of({"fenced"}) and not self.has_expired(event.at, timeout_factor)
+
     def is_ended_by(self, event: LogEvent) -> bool:
         if event.kind in ("healed", "thawed"):
             return self.is_undetected
@@ -94,11 +120,17 @@ class _Episode:
 
 
 def failovers(
-    events: Sequence[LogEvent], now: float, *, ignored: Container[str] = (), timeout_factor: float = 1.0
+    events: Sequence[LogEvent], now: float, resources: KnownResources, *, timeout_factor: float = 1.0
 ) -> list[Failover]:
-    """The failovers and resource moves in these events, oldest first. ignored: e.g. the fence devices."""
-    relevant = [event for event in events if not (event.kind in RESULTS and event.about in ignored)]
-    found = (_failover(episode) for episode in _episodes(relevant, now, timeout_factor))
+    """The failovers and resource moves in these events, oldest first."""
+    relevant = [event for event in events if not (event.kind in RESULTS and event.about in resources.devices)]
+    episodes = _episodes(relevant, now, timeout_factor)
+    # An observer that came later has seen the two instances outside of any episode.
+    seen_in_time = {event for episode in episodes for event in episode.of({"twice"})}
+    second_starts = recovery.second_starts(
+        [event for event in relevant if event not in seen_in_time], resources.clones
+    )
+    found = (_failover(episode, resources, second_starts) for episode in episodes)
     return [failover for failover in found if failover]
 
 
@@ -111,37 +143,83 @@ def describe(event: LogEvent) -> str:
         "power-on": Text("{node} was powered on", node=event.about),
         "frozen": Text("{node} froze", node=event.about),
         "thawed": Text("{node} resumed", node=event.about),
+        "twice": Text("{resource} runs twice, on {nodes}", resource=event.about, nodes=event.task),
     }
     return sentences.get(event.kind) or sentence(event)
 
 
-def _episodes(events: Sequence[LogEvent], now: float, timeout_factor: float) -> Iterator[_Episode]:
-    current = None
+def _episodes(events: Sequence[LogEvent], now: float, timeout_factor: float) -> list[_Episode]:
+    episodes: list[_Episode] = []
     for event in events:
-        if current and (current.has_expired(event.at, timeout_factor) or current.is_superseded_by(event)):
-            yield _Episode(current.events, done=True)
-            current = None
-        if current is None:
-            current = _Episode([event]) if event.kind in CAUSES | DETECTIONS | {"busy"} else None
-        elif current.is_ended_by(event):
-            yield _Episode(current.events, done=True)
-            current = None
+        last = episodes[-1] if episodes else _Episode(done=True)
+        if not last.done and (last.has_expired(event.at, timeout_factor) or last.is_superseded_by(event)):
+            last.done = True
+        elif last.done and last.is_resumed_by(event, timeout_factor):
+            last.done = False
+        if last.done:
+            if event.kind in CAUSES | DETECTIONS | {"busy"}:
+                episodes.append(_Episode([event]))
+        elif last.is_ended_by(event):
+            last.done = True
         elif event.kind != "idle":
-            current.events.append(event)
-    if current:
-        yield _Episode(current.events, done=current.has_expired(now, timeout_factor))
+            last.events.append(event)
+    if episodes and episodes[-1].has_expired(now, timeout_factor):
+        episodes[-1].done = True
+    return episodes
 
 
-def _failover(episode: _Episode) -> Failover | None:
+def _failover(
+    episode: _Episode, resources: KnownResources, second_starts: Container[LogEvent]
+) -> Failover | None:
     first = next(iter(episode.of(CAUSES | DETECTIONS)), None)
     moved = _moved(episode)
     if moved and (first is None or first.at > moved.at):
-        start = episode.events[0].at
+        start, down = episode.events[0].at, episode.of({"stopped", "demoted"})[0].at
         cause: str = Text("{resource} moved to {node}", resource=moved.about, node=moved.node)
+        outcome: RecoveryOutcome = "move"
     elif first and (episode.of(RESULTS) or not episode.done):
-        start, cause = first.at, describe(first)
+        start = down = first.at
+        cause, outcome = describe(first), recovery.outcome_of(episode.events, resources.clones)
     else:
         return None
+    phases = _phases(episode, start, first)
+    if not phases:
+        return None
+
+    twice = [event.about for event in episode.events if event.kind == "twice" or event in second_starts]
+    arrivals = recovery.arrivals(episode.events, resources.clones)
+    outage = measured = None
+    if twice:
+        outcome = "twice"
+    elif episode.done and arrivals:
+        measured = next(
+            (known for known in resources.outages if known.overlaps(start, arrivals[-1].at)), None
+        )
+        outage = measured.seconds if measured else round(arrivals[-1].at - down, 1)
+    if measured:
+        phases[-1] = _until_answered(phases[-1], round(measured.end - start, 1))
+    return Failover(
+        start=start,
+        cause=cause,
+        done=episode.done,
+        seconds=max(phase.end or phase.start for phase in phases),
+        phases=phases,
+        outcome=outcome,
+        twice=list(dict.fromkeys(twice)),
+        outage=outage,
+        measured=measured is not None,
+    )
+
+
+def _until_answered(phase: Phase, answered: float) -> Phase:
+    """A start ends when the service answers. Pacemaker's report of it may come earlier or later."""
+    if phase.kind in ("start", "promote") and answered > phase.start:
+        return phase.model_copy(update={"end": answered})
+    return phase
+
+
+def _phases(episode: _Episode, start: float, first: LogEvent | None) -> list[Phase]:
+    """first: the episode's first cause or detection."""
     ends: dict[PhaseKind, LogEvent] = {
         RESULTS[event.kind]: event for event in episode.of(RESULTS) if event.at >= start
     }
@@ -149,24 +227,22 @@ def _failover(episode: _Episode) -> Failover | None:
         ends["detect"] = detections[0]
     phases, reached = [], 0.0
     for kind, event in sorted(ends.items(), key=lambda pair: pair[1].at):
-        phases.append(
-            Phase(kind=kind, start=reached, end=round(event.at - start, 2), message=sentence(event))
-        )
-        reached = round(event.at - start, 2)
+        end = round(event.at - start, 1)
+        phases.append(Phase(kind=kind, start=reached, end=end, message=sentence(event)))
+        reached = end
     if not episode.done and (running := _running_phase(episode)):
         phases.append(Phase(kind=running[0], start=reached, end=None, message=running[1]))
-    if not phases:
-        return None
-    return Failover(start=start, cause=cause, done=episode.done, seconds=reached, phases=phases)
+    return phases
 
 
 def _moved(episode: _Episode) -> LogEvent | None:
     """The last start or promotion of a resource that has left another node."""
-    left = {event.about: event.node for event in episode.of({"stopped", "demoted"})}
-    arrivals = reversed(episode.of({"started", "promoted"}))
-    return next(
-        (arrival for arrival in arrivals if left.get(arrival.about, arrival.node) != arrival.node), None
-    )
+    departures = episode.of({"stopped", "demoted"})
+    for arrival in reversed(episode.of({"started", "promoted"})):
+        left = {event.node for event in departures if event.about == arrival.about}
+        if left and arrival.node not in left:
+            return arrival
+    return None
 
 
 def _running_phase(episode: _Episode) -> tuple[PhaseKind, str] | None:

@@ -15,6 +15,7 @@ from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
+from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.partitions import Partition, partitions
 from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.host import processes
@@ -25,8 +26,10 @@ from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
 from labctl.lab.watch.feed import Feed
 from labctl.lab.watch.journal import ReportedJournals
+from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
 from labctl.nodes.facts import NodeFacts
+from labctl.nodes.fault_history import FaultHistory
 from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.log_events import LogEvent, LogEventKind
 
@@ -64,6 +67,7 @@ class WatchedLab:
     reports: Mapping[str, NodeFacts] = field(default_factory=dict)
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
     events: tuple[LogEvent, ...] = ()
+    history: FaultHistory = field(default_factory=FaultHistory)
 
 
 class Observer:
@@ -119,6 +123,7 @@ class _Run:
         self._crashes: dict[str, str] = {}  # by node; they outlast the feed, which is replaced
         self._journal = ReportedJournals()
         self._events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
+        self._twice: set[str] = set()  # the resources that run twice
         self._last: WatchedLab | None = None
         self._listed = 0.0
         self._power_changed = time.monotonic()
@@ -149,11 +154,14 @@ class _Run:
             if seen.machines[name].state is State.ON
         }
         clusters = last.clusters if last.clusters and reports == last.reports else self._clusters(reports)
+        if clusters is not last.clusters:
+            self._note_duplicates([roster for roster, _ in clusters], reports)
         for name, feed in self._feeds.items():
             self._journal.add(name, feed.take_journal())
         events = (*self._journal.events([roster for roster, _ in clusters]), *self._events)
         events = tuple(sorted(events, key=lambda event: event.at))
-        self._last = replace(seen, reports=reports, clusters=clusters, events=events)
+        history = fault_history.read(self._transport.paths)
+        self._last = replace(seen, reports=reports, clusters=clusters, events=events, history=history)
         self._crashes = {
             name: crash
             for name, crash in self._crashes.items()
@@ -232,6 +240,17 @@ class _Run:
             for kind in kinds:
                 self._events.append(LogEvent(went if kind == "power-off" else time.time(), kind, name, name))
                 self._power_changed = time.monotonic()
+
+    def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
+        now = {
+            duplicate.resource: [roster.machine_of(node) or node for node in duplicate.nodes]
+            for roster in rosters
+            for duplicate in duplicates(roster, reports)
+        }
+        for resource, nodes in now.items():
+            if resource not in self._twice:
+                self._events.append(LogEvent(time.time(), "twice", resource, task=", ".join(nodes)))
+        self._twice = set(now)
 
     def _note_faults(
         self, before: tuple[record.ActiveFault, ...], active: tuple[record.ActiveFault, ...]

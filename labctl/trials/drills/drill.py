@@ -13,6 +13,9 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.start import Bubble, await_podman
+from labctl.diagnose import ledger
+from labctl.nodes import fault_history
+from labctl.nodes.fault_history import MeasuredOutage
 from labctl.trials.drills import cleanup, rounds
 from labctl.trials.drills.actions import REJOIN_SECONDS, ClusterActions
 from labctl.trials.drills.members import Members
@@ -21,6 +24,7 @@ from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.steps import STEPS
 from labctl.trials.drills.testbed import Testbed, prepared
 from labctl.trials.drills.verdict import DrillOutcome
+from labctl.trials.drills.watchlist import resource_of
 
 VM_CLOCK_SKEW = 1.0  # seconds
 
@@ -136,7 +140,9 @@ class DrillRun:
         traces, now = reader.look(from_disk=True), time.time()
         clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_machines else 0.0
         known = {number for result in earlier.rounds for number in result.lost}
-        outage = testbed.outage(began, now)
+        outage = ledger.from_fault(testbed.outage(began, now), began)
+        if healthy_after is not None and not unresponsive and outage.seconds >= ledger.OUTAGE_SECONDS:
+            fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))
         measured = replace(
             rounds.figures(
                 step, began, traces, outage, actions.watchlist, service=actions.service, clock_skew=clock_skew
@@ -157,6 +163,8 @@ class DrillRun:
 
 def _summary(measured: Round) -> Text:
     values = {"number": measured.step.number, "test": measured.step.test, "gap": measured.gap}
+    if measured.twice:
+        return Text("fault {number} ({test}): {names} ran twice", names=", ".join(measured.twice), **values)
     if measured.healthy_after is None:
         return Text("fault {number} ({test}): outage of {gap:.1f} s; the cluster did not recover", **values)
     return Text(

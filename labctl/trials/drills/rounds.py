@@ -54,6 +54,15 @@ class Round:
     unresponsive: bool = False
     error: str = ""
 
+    @property
+    def twice(self) -> list[str]:
+        """The resources that ran on two nodes, and the clones that were promoted too often."""
+        names = [
+            *(overlap.resource for overlap in self.overlaps),
+            *(excess.clone for excess in self.excesses),
+        ]
+        return list(dict.fromkeys(names))
+
 
 def figures(
     step: DrillStep,

@@ -116,7 +116,10 @@ def test_sites_have_their_own_resources(server, tab):
 def test_a_split_brain_shows_the_resource_twice(server, tab):
     show(tab, server, states.split_brain())
     for node in ("node1", "node3"):
-        tab.see(resource="vip", on=node, state="started")
+        tab.see(resource="vip", on=node, state="twice")
+    expect(tab.see(summary="twice")).to_contain_text("vip")
+    tab.see(endangered="true")
+    assert tab.page.locator(".frame.good, .disk.good, .belief.good").count() == 0
 
 
 def test_a_broken_link_is_marked_at_its_nodes(server, tab):

@@ -44,6 +44,15 @@ def test_a_mistake_in_the_documented_lesson_is_located(tmp_path, old, new, keys)
     assert [mistake.path[0] for mistake in read_exercise(file, variables=variable_names())[1]] == keys
 
 
+def test_the_story_has_the_outage_as_its_last_time():
+    """Orders are still confirmed while the fault takes effect, and Pacemaker reports the start late."""
+    receipts = [(1, 100.2, "node1"), (9, 113.6, "node3"), (10, 119.9, "node3")]
+    records = ShopRecords(now=120, receipts=[[], receipts], orders={1, 9, 10})
+    started = ExerciseEvent(LogEvent(114.9, "started", "shop", "node3.example.com"), "node3")
+    observation = observation_of(records, [started], 100)
+    assert [seconds for seconds, _ in observation.events] == [observation.measured.outage] == [13.6]
+
+
 def test_an_even_split_is_detected_by_the_loss_of_quorum():
     experiment = COURSE.find("concepts/tie").experiment
     records = ShopRecords(now=120, receipts=[[FIRST]], orders={1})

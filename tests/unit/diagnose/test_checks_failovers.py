@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import pytest
+
 from labctl.api.live_state import live_state
-from labctl.diagnose.checks.failovers import failovers
+from labctl.diagnose.checks.failovers import KnownResources, failovers
 from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import rosters_from
 from labctl.lab.options import LabOptions
@@ -11,6 +13,7 @@ from labctl.lab.resolved import ResolvedLab
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import NodeFacts
+from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.log_events import LogEvent
 from labctl.pacemaker.membership import Membership
@@ -31,7 +34,7 @@ LOSS = [
 
 
 def phases(events, now=1000):
-    found = failovers(events, now, ignored={"fence-node3"})
+    found = failovers(events, now, KnownResources(devices={"fence-node3"}))
     return [
         (failover.done, [(phase.kind, phase.start, phase.end) for phase in failover.phases])
         for failover in found
@@ -93,6 +96,60 @@ def test_a_move_is_shown_and_a_restart_is_not():
 
     assert phases(transition("node2")) == [(True, [("stop", 0, 1), ("start", 1, 3)])]
     assert phases(transition("node1")) == []
+
+
+def outcomes(events, **known):
+    resources = KnownResources(devices={"fence-node3"}, **known)
+    found = failovers(sorted(events, key=lambda event: event.at), 1000, resources)
+    return [(failover.outcome, failover.outage) for failover in found]
+
+
+def test_a_measured_outage_takes_the_place_of_the_logged_one():
+    assert outcomes(LOSS, outages=[MeasuredOutage("web", 10, 20)]) == [("failover", 12)]
+    assert outcomes(LOSS, outages=[MeasuredOutage("web", 100, 110.64)]) == [("failover", 10.6)]
+    [found] = failovers(
+        LOSS, 1000, KnownResources({"fence-node3"}, outages=[MeasuredOutage("web", 100, 110.64)])
+    )
+    assert found.phases[-1].end == found.seconds == 10.6
+
+
+UNFENCED = [
+    LogEvent(100, "fault", "cut-1"),
+    LogEvent(106, "quorum-lost", "node1", "node1"),
+    LogEvent(108, "started", "web", "node3"),
+    LogEvent(108.1, "idle", "node3", "node3"),
+]
+
+
+@pytest.mark.parametrize(
+    ("more", "expected"),
+    [
+        ([], ("failover", 8)),
+        ([LogEvent(107, "twice", "web")], ("twice", None)),
+        ([LogEvent(107, "idle", "node1", "node1"), LogEvent(109, "twice", "web")], ("twice", None)),
+        ([LogEvent(109, "twice", "web")], ("twice", None)),
+        ([LogEvent(300, "stopped", "web", "node1")], ("twice", None)),
+        ([LogEvent(107, "stopped", "web", "node1")], ("failover", 8)),
+        # A failed probe is followed by a stop, although nothing ran there.
+        ([LogEvent(300, "stopped", "web", "node4")], ("failover", 8)),
+        ([LogEvent(107, "fenced", "node1"), LogEvent(300, "stopped", "web", "node1")], ("failover", 8)),
+    ],
+)
+def test_a_second_instance_is_no_failover(more, expected):
+    assert outcomes([*UNFENCED, *more]) == [expected]
+
+
+def test_the_idle_side_of_a_tie_does_not_hide_the_stop_on_the_other():
+    sides = [LogEvent(107, "idle", "node3", "node3"), LogEvent(109, "stopped", "web", "node1")]
+    assert outcomes([*UNFENCED[:2], *sides]) == [("stop", None)]
+
+
+def test_only_a_start_on_another_node_is_a_failover():
+    failure = [LogEvent(100, "failed", "web", "node1"), LogEvent(101, "stopped", "web", "node1")]
+    assert outcomes(failure) == [("stop", None)]
+    assert outcomes([*failure, LogEvent(102, "started", "web", "node1")]) == [("restart", 2)]
+    assert outcomes([*failure, LogEvent(102, "started", "web", "node2")]) == [("failover", 2)]
+    assert outcomes(LOSS, clones={"ip", "web"}) == [("other", None)]
 
 
 def sides(**members):

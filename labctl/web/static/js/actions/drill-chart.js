@@ -20,6 +20,15 @@ export const measures = () => [
 // An outage that never ended has no end time, and is drawn from the fault on.
 const outageEnd = (fault) => Math.max(fault.recovered ?? 0, fault.gap);
 const happened = (fault) => measures().filter(({ key }) => fault[key] !== null);
+/** The resources that ran twice during these faults. */
+export const ranTwice = (faults) => [
+  ...new Set(
+    faults.flatMap((fault) => [
+      ...fault.twice.map(({ resource }) => resource),
+      ...fault.overpromoted.map(({ clone }) => clone),
+    ]),
+  ),
+];
 const titleOf = (fault) => `${fault.number}. ${fault.test} ${fault.where}`;
 
 export function DrillChart({ faults }) {
@@ -68,7 +77,9 @@ function Row({ fault, scale, width, y }) {
     <g transform="translate(0 ${y})" role="listitem" aria-label=${description} data-gap=${fault.gap}>
       <title>${description}</title>
       <text class="label" x=${MARGIN} y="14">${shortened(titleOf(fault), width - 140, 12)}</text>
-      <text class="value" x=${width - MARGIN} y="14">${t("outage")} ${seconds(fault.gap)}</text>
+      <text class="value" x=${width - MARGIN} y="14">
+        ${ranTwice([fault]).length ? t("ran twice") : `${t("outage")} ${seconds(fault.gap)}`}
+      </text>
       <line class="track" x1=${scale.x(0)} x2=${scale.x(fault.whole ?? outageEnd(fault))} y1="30" y2="30" />
       <rect class="outage" x=${start} y="22" width=${scale.x(outageEnd(fault)) - start} height="16" rx="3" />
       ${happened(fault).map(

@@ -9,7 +9,7 @@ import { Panel } from "../ui/panel.js";
 import { Problem } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
 import { CommandPreview, confirm } from "./confirm.js";
-import { DrillChart, measures } from "./drill-chart.js";
+import { DrillChart, measures, ranTwice } from "./drill-chart.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
@@ -176,7 +176,8 @@ function Outcome({ operation }) {
   `;
 }
 
-function Verdict({ result: { failed, interrupted, figures, seed } }) {
+function Verdict({ result: { failed, interrupted, figures, faults, seed } }) {
+  const twice = ranTwice(faults);
   const [tone, text] = failed
     ? ["bad", t("The cluster did not survive the drill.")]
     : interrupted
@@ -185,10 +186,11 @@ function Verdict({ result: { failed, interrupted, figures, seed } }) {
   return html`
     <${Notice} tone=${tone} role="status" data-verdict=${tone}>
       <b>${text}</b>
-      ${figures.gap &&
-      html`
-        <p>${t("Longest outage: {time}", { time: seconds(figures.gap.max) })}</p>
-      `}
+      <p>
+        ${twice.length > 0
+          ? t("Started twice: {names}", { names: twice.join(", ") })
+          : figures.gap && t("Longest outage: {time}", { time: seconds(figures.gap.max) })}
+      </p>
       ${seed !== null &&
       html`
         <p class="small muted">${t("Seed: {seed}", { seed })}</p>

@@ -74,7 +74,7 @@ export function Lesson({ exercise, listing, tools, heading, children }) {
             `}
       ${client().periods.length > 0 &&
       html`
-        <${Periods} periods=${client().periods} />
+        <${Periods} periods=${client().periods} timed=${false} />
         <p class="small muted">
           ${t("These are this page's requests. Unlike a customer, it reaches both sides of a split.")}
         </p>

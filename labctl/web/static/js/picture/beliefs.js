@@ -11,7 +11,7 @@ export function Beliefs({ cluster }) {
         const { tone, icon, text } = quorumLook(side);
         return html`
           <div
-            class="belief stack ${tone}"
+            class="belief stack ${cluster.duplicates.length ? "bad" : tone}"
             data-belief=${side.observers.join(",")}
             data-quorate=${side.quorate}
           >

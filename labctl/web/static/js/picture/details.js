@@ -10,7 +10,7 @@ import { Beliefs, SideFacts } from "./beliefs.js";
 import { Enlarge } from "./enlarge.js";
 import { Journal } from "./journal.js";
 import { Why } from "./why.js";
-import { isSplit, nodeLook, quorumLook, resourceLook } from "./words.js";
+import { duplicatesOf, isSplit, nodeLook, quorumLook, resourceLook, twiceLook } from "./words.js";
 
 const Look = ({ tone, icon, text }) => html`
   <${Badge} tone=${tone} icon=${icon}>${text}<//>
@@ -133,16 +133,20 @@ function Resource({ name, live }) {
   const [{ agent, group, clone }] = instances;
   const placed = instances.filter((instance) => instance.nodes.length);
   const lost = (node) => live.nodes.some((machine) => machine.name === node && machine.power !== "on");
+  const duplicate = duplicatesOf(live).find(({ resource }) => resource === name);
   const lookOf = (instance) => {
     const look = resourceLook(instance, instance.nodes.some(lost));
     return { ...look, text: [instance.nodes.join(", "), look.text].filter(Boolean).join(": ") };
   };
+  const looks = duplicate
+    ? [{ ...twiceLook(), text: `${duplicate.nodes.join(", ")}: ${twiceLook().text}` }]
+    : (placed.length ? placed : [instances[0]]).map(lookOf);
   return html`
     <div class="stack">
       <div class="row wrap">
-        ${(placed.length ? placed : [instances[0]]).map(
-          (instance) => html`
-            <${Look} ...${lookOf(instance)} />
+        ${looks.map(
+          (look) => html`
+            <${Look} ...${look} />
           `,
         )}
       </div>

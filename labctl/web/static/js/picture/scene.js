@@ -2,6 +2,7 @@
 import { t } from "../state/language.js";
 import {
   beingFenced,
+  duplicatesOf,
   formedSides,
   isForming,
   isSplit,
@@ -11,6 +12,8 @@ import {
   numberedSides,
   quorumLook,
   resourceLook,
+  runsTwice,
+  twiceLook,
 } from "./words.js";
 
 export function sceneOf(live) {
@@ -80,10 +83,11 @@ function framesOf(live, cluster) {
     key: `${cluster.name}/${number}`,
     side: number,
     quorate: side.quorate,
-    tone: side.quorate ? "good" : "bad",
+    tone: side.quorate && !cluster.duplicates.length ? "good" : "bad",
     labels: [
       { text: t("Side {number}", { number }), strong: true },
       quorumLook(side),
+      ...(side.fencing_enabled ? [] : [fencingLabel(side)]),
       ...(live.clusters.length > 1 ? [name] : []),
     ],
     cards: cards(nodes.filter((node) => sideOf(cluster, node) === side)),
@@ -132,7 +136,14 @@ function remarkOf(live, node, cluster, look) {
   const { name } = node;
   if (cluster && beingFenced(cluster).includes(name))
     return { tone: "bad", icon: "bolt", text: t("being fenced") };
-  const seen = memberLook(cluster?.sides[0] && memberState(cluster.sides[0], name));
+  // The side with quorum judges the nodes. Of equal sides, each judges the other.
+  const [first] = cluster?.sides ?? [];
+  const rival =
+    cluster &&
+    isSplit(cluster) &&
+    formedSides(cluster).find((side) => side.quorate === first.quorate && !side.observers.includes(name));
+  const judge = rival || first;
+  const seen = memberLook(judge && memberState(judge, name));
   if (seen && seen.state !== look.state)
     return { tone: seen.tone, text: t("seen as {state}", { state: seen.text }) };
   const fault = live.faults.find((candidate) => candidate.nodes.includes(name));
@@ -149,7 +160,7 @@ function remarkOf(live, node, cluster, look) {
 }
 
 function chipOf(cluster, resource, node, unconfirmed) {
-  const look = resourceLook(resource, unconfirmed);
+  const look = runsTwice(cluster, resource.id, node) ? twiceLook() : resourceLook(resource, unconfirmed);
   const { id, clone } = resource;
   return {
     id,
@@ -245,7 +256,8 @@ function busesOf(live) {
   });
 }
 
-function storageOf({ storage, faults }) {
+function storageOf(live) {
+  const { storage, faults } = live;
   // The early exercises start from a lab that has no target yet.
   if (!storage?.disks.length || storage.target === "missing") return null;
   const reachable = storage.target === "on" && !faults.some((fault) => fault.kind === "target-gone");
@@ -254,5 +266,5 @@ function storageOf({ storage, faults }) {
     gone: !reachable || faults.some((fault) => fault.kind === "disk-gone" && fault.disk === disk.name),
     users: Object.keys(disk.mounts).filter((node) => disk.mounts[node].length),
   }));
-  return { reachable, disks };
+  return { reachable, endangered: duplicatesOf(live).length > 0, disks };
 }

@@ -7,6 +7,7 @@ const REBUILDING = /^\S+ (up|down|snapshot|exercise(?! predict)|finish)\b/;
 
 /** Each state's tone and sentence, the most serious first. */
 const states = (values) => ({
+  twice: ["bad", t("Running twice: {names}, on {nodes}. This can destroy data.", values)],
   split: ["bad", t("The cluster is split: its sides cannot reach each other.")],
   fencing: ["bad", t("The cluster is fencing {names}. Resources move only after that.", values)],
   inquorate: ["bad", t("The cluster has no quorum: too few of its nodes are online.")],
@@ -62,7 +63,12 @@ export function summaryOf(live, { connected = true, concealed = false } = {}) {
     const several = cluster && live.clusters.length > 1;
     if (several && code === "healthy") return said(code, "good", t("All clusters are healthy."));
     const names = facts[code] === true ? "" : [...new Set(facts[code])].join(", ");
-    const [tone, text] = states({ names, count: facts.count, fencing: facts.protection })[code];
+    const [tone, text] = states({
+      names,
+      nodes: facts.twiceOn,
+      count: facts.count,
+      fencing: facts.protection,
+    })[code];
     return said(code, tone, several ? `${cluster.name}: ${text}` : text);
   }
 }
@@ -92,6 +98,10 @@ function factsOf(live, cluster) {
   const hasDevice = side.resources.some((resource) => resource.fence_device);
   const lastFencing = (name) => side.fencing.findLast((event) => event.target === name);
   return {
+    twice: cluster.duplicates.map(({ resource: name, promoted }) =>
+      promoted ? t("{name} (promoted)", { name }) : name,
+    ),
+    twiceOn: [...new Set(cluster.duplicates.flatMap((duplicate) => duplicate.nodes))].join(", "),
     split: isSplit(cluster),
     fencing: beingFenced(cluster),
     inquorate: !side.quorate,

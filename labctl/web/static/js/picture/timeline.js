@@ -1,4 +1,4 @@
-// The phases of the last failovers, and the cluster's events.
+// The phases of the last incidents, and the cluster's events.
 import { seconds, t, timeOfDay } from "../state/language.js";
 import { serverTime, state } from "../state/store.js";
 import { Axis, timeScale } from "../ui/axis.js";
@@ -30,6 +30,7 @@ const EVENT_ICONS = {
   "power-on": ["power", "good"],
   frozen: ["pause", "bad"],
   thawed: ["play", "good"],
+  twice: ["alert", "bad"],
   fault: ["bolt", "warn"],
   healed: ["wrench", "good"],
 };
@@ -59,7 +60,7 @@ export function Timeline() {
           <p class="small">${t("Select a node or a resource in the picture for details and actions.")}</p>
         <//>
       `}
-      <${Section} title=${t("Last failover")}>
+      <${Section} title=${t("Last incident")}>
         ${last
           ? html`
               <${Failover} failover=${last} />
@@ -74,7 +75,7 @@ export function Timeline() {
         ${earlier.length > 0 &&
         html`
           <details>
-            <summary class="small muted">${t("Earlier failovers")}</summary>
+            <summary class="small muted">${t("Earlier incidents")}</summary>
             <div class="stack loose">
               ${earlier.map(
                 (earlier) => html`
@@ -128,6 +129,30 @@ function useElapsed({ start, done, seconds: total }) {
   return elapsed;
 }
 
+/** The outcome and its one figure. Only a finished recovery can be called a failover. */
+function headingOf({ outcome, done, twice, outage }, elapsed) {
+  if (outcome === "twice") return t("Started twice: {names}", { names: twice.join(", ") });
+  if (!done) return `${elapsed >= COUNT_UP_SECONDS ? "> " : ""}${seconds(elapsed)}…`;
+  const name = {
+    failover: t("Failover"),
+    move: t("Move"),
+    restart: t("Restart"),
+    stop: t("Resources stopped"),
+    other: t("No resource moved"),
+  }[outcome];
+  return outage === null ? name : t("{outcome}: {time} outage", { outcome: name, time: seconds(outage) });
+}
+
+/** Where the figure comes from. */
+function remarkOf({ outcome, outage, measured }) {
+  if (outcome === "twice")
+    return t("The first instance was still running. Nothing had made sure that it was off.");
+  if (outage === null) return "";
+  if (!measured && outcome === "move") return t("The outage lasts from the first stop until the last start.");
+  if (!measured) return t("Until the cluster reported the last start. No client measured this outage.");
+  return t("The lesson or drill measured this outage at the service.");
+}
+
 function Failover({ failover }) {
   const [element, { width }] = useSize();
   const elapsed = useElapsed(failover);
@@ -143,6 +168,8 @@ function Failover({ failover }) {
     until: Math.max(phase.start, phase.end ?? elapsed),
   }));
   const scale = timeScale(Math.max(elapsed, ...phases.map((phase) => phase.until)), 60, width - 50);
+  const isRecovery = failover.outcome !== "twice"; // with its steps, it would look like one
+  const time = timeOfDay(failover.start);
   const bottom = phases.length * ROW + 2;
   return html`
     <figure
@@ -151,20 +178,24 @@ function Failover({ failover }) {
       data-failover
       data-done=${failover.done}
       data-seconds=${failover.seconds}
+      data-outcome=${failover.outcome}
+      data-outage=${failover.outage}
     >
       <figcaption class="small">
-        <b class="total">
-          ${elapsed >= COUNT_UP_SECONDS && !failover.done && "> "}${seconds(elapsed)}${!failover.done && "…"}
-        </b>
-        <time class="muted">${timeOfDay(failover.start)}</time>
+        <b class="total ${failover.outcome}">${headingOf(failover, elapsed)}</b>
         <p>${failover.cause}</p>
+        <p class="muted">${isRecovery ? t("From {time} to the end of each step:", { time }) : time}</p>
       </figcaption>
       ${width > 0 &&
+      isRecovery &&
       html`
         <svg class="chart" width=${width} height=${bottom + 15} role="list">
           <g aria-hidden="true"><${Axis} scale=${scale} bottom=${bottom} /></g>
           ${phases.map(({ kind, start, end, until, message }, index) => {
-            const description = `${message}: ${seconds(until - start)}`;
+            const description = t("{message} (this step took {time})", {
+              message,
+              time: seconds(until - start),
+            });
             return html`
               <g
                 transform="translate(0 ${index * ROW})"
@@ -182,12 +213,13 @@ function Failover({ failover }) {
                   rx="3"
                   width=${Math.max(3, scale.x(until) - scale.x(start))}
                 />
-                <text class="value" x=${width} y="15">${seconds(until - start)}</text>
+                <text class="value" x=${width} y="15">${seconds(until)}</text>
               </g>
             `;
           })}
         </svg>
       `}
+      <p class="small muted">${remarkOf(failover)}</p>
     </figure>
   `;
 }

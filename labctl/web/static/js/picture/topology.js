@@ -231,8 +231,11 @@ function Chip({ chip: { id, label, node, look, fenceDevice, x, y, width, height 
   `;
 }
 
-function Storage({ storage: { x, y, width, height, disks, reachable } }) {
-  const title = reachable ? t("Shared disks") : t("Shared disks: unreachable");
+function Storage({ storage: { x, y, width, height, disks, reachable, endangered } }) {
+  let title = t("Shared disks");
+  if (endangered) title = t("Shared disks: data at risk");
+  if (!reachable) title = t("Shared disks: unreachable");
+  const tone = reachable && !endangered ? undefined : "bad";
   const use = (disk) =>
     disk.gone ? t("offline") : disk.users.length ? disk.users.join(", ") : bytes(disk.size);
   return html`
@@ -241,15 +244,16 @@ function Storage({ storage: { x, y, width, height, disks, reachable } }) {
       name=""
       x=${x}
       y=${y}
-      tone=${reachable ? "neutral" : "bad"}
+      tone=${tone}
+      data-endangered=${endangered}
       label=${[title, ...disks.map((disk) => `${disk.name} ${use(disk)}`)].join(", ")}
     >
       <rect width=${width} height=${height} rx="8" />
-      <${Label} x=${8} y=${12} room=${width - 14} size=${11} text=${title} />
+      <${Label} x=${8} y=${12} room=${width - 14} size=${11} text=${title} tone=${tone} />
       ${disks.map(
         (disk) => html`
           <g
-            class="disk ${disk.gone ? "bad" : disk.users.length ? "good" : "neutral"}"
+            class="disk ${disk.gone ? "bad" : disk.users.length && !endangered ? "good" : "neutral"}"
             data-disk=${disk.name}
             transform="translate(${disk.x} ${disk.y})"
           >

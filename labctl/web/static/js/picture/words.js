@@ -26,6 +26,13 @@ export function nodeLook(node, side) {
   return look("on", "neutral", "power", t("powered on"));
 }
 
+export const duplicatesOf = (live) => live.clusters.flatMap((cluster) => cluster.duplicates);
+
+export const runsTwice = (cluster, id, node) =>
+  cluster.duplicates.some(({ resource, nodes }) => resource === id && nodes.includes(node));
+
+export const twiceLook = () => look("twice", "bad", "alert", t("running twice"));
+
 /** unconfirmed: the cluster has lost the node on which it last saw the resource. */
 export function resourceLook(resource, unconfirmed = false) {
   const role = resource.role.toLowerCase();

@@ -1,4 +1,5 @@
 // Requests the service's page every second through the server, and records who answers.
+import { duplicatesOf } from "../picture/words.js";
 import { t } from "../state/language.js";
 import { RequestError, ofLab, request } from "../state/server.js";
 import { serverTime, state, update } from "../state/store.js";
@@ -18,7 +19,7 @@ const blank = () => ({
   answer: null, // the latest one
   problem: null, // labctl's own; it says nothing about the service
   page: null, // {url, answer}: what the frame shows, which may be the answer to a form
-  periods: [], // newest first: {node, status, from, to, ended}; status is null without an answer
+  periods: [], // newest first: {node, status, from, to, ended, twice}; status is null without an answer
   cookies: new Map(), // by host, then by name; the browser's own cookies are never involved
 });
 
@@ -92,6 +93,7 @@ function record(periods, { node, status }, began) {
     periods.unshift(period);
     periods.splice(MAX_PERIODS);
   }
+  if (status && duplicatesOf(state.live).some(({ nodes }) => nodes.includes(node))) periods[0].twice = true;
 }
 
 /** The time without requests belongs to no period. */

@@ -1,6 +1,6 @@
 // The learner's own web service: its page, and which node answers.
 import { SERVICE_URL } from "../actions/drill.js";
-import { seconds, t, timeOfDay } from "../state/language.js";
+import { t, timeOfDay } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
 import { labRuns, state } from "../state/store.js";
@@ -128,7 +128,8 @@ function AddressBar({ visitor }) {
   `;
 }
 
-const toneOf = ({ status }) => (!status ? "bad" : status < 400 ? "good" : "warn");
+const toneOf = ({ status, twice }) =>
+  !status || (twice && !isConcealed()) ? "bad" : status < 400 ? "good" : "warn";
 const nodeOf = ({ node }) => (isConcealed() ? null : node);
 
 function Outcome({ visitor: { answer, problem, repeat } }) {
@@ -161,10 +162,15 @@ function Outcome({ visitor: { answer, problem, repeat } }) {
   `;
 }
 
-export function Periods({ periods }) {
+/** timed: with their lengths, which are only as exact as one request a second allows. */
+export function Periods({ periods, timed = true }) {
   const icons = { good: "done", warn: "alert", bad: "failed" };
   const titleOf = (period) =>
-    [nodeOf(period), (period.status !== 200 || !nodeOf(period)) && `HTTP ${period.status}`]
+    [
+      nodeOf(period),
+      (period.status !== 200 || !nodeOf(period)) && `HTTP ${period.status}`,
+      period.twice && nodeOf(period) && t("one of two instances"),
+    ]
       .filter(Boolean)
       .join(" · ");
   return html`
@@ -176,7 +182,8 @@ export function Periods({ periods }) {
               <${Icon} name=${icons[toneOf(period)]} tone=${toneOf(period)} />
               <span class="muted">${timeOfDay(period.from)}</span>
               <b class="grow">${period.status ? titleOf(period) : t("No answer")}</b>
-              <span>${seconds(Math.max(0, period.to - period.from))}</span>
+              ${timed &&
+              t("about {seconds} s", { seconds: Math.max(1, Math.round(period.to - period.from)) })}
             </li>
           `,
         )}

@@ -1,0 +1,77 @@
+"""Resources that run twice, according to the partitions of their cluster. Pure: no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from pydantic import Field
+
+from labctl.base.host_names import short
+from labctl.base.result_model import Result
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.partitions import Partition, partitions
+from labctl.diagnose.checks.roster import Roster
+from labctl.nodes.facts import NodeFacts, ProbeFailure
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.elements import PROMOTED
+from labctl.pacemaker.status import Resource
+
+
+class Duplicate(Result):
+    """A resource that is active on several nodes, or a clone with more promoted instances than allowed."""
+
+    resource: str
+    nodes: list[str]
+    promoted: bool = Field(description="Whether it is about the promoted role of a clone.")
+
+
+def duplicates(roster: Roster, facts: Mapping[str, NodeFacts | ProbeFailure]) -> list[Duplicate]:
+    """Nodes have the names that Pacemaker uses. A node on which Pacemaker does not answer is not counted."""
+    answers = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
+    active: dict[str, set[str]] = {}
+    promoted: dict[str, set[str]] = {}
+    most_promoted: dict[str, int] = {}
+    for side in partitions(roster, {name: answer.membership for name, answer in answers.items()}):
+        for clone in answers[side.reference].clones:
+            most_promoted |= dict.fromkeys(clone.members, clone.most_promoted)
+        for instance, node in _instances(roster, side):
+            if not side.view.is_cloned(instance):
+                active.setdefault(instance.id, set()).add(node)
+            elif instance.role in PROMOTED:
+                promoted.setdefault(primitive_of(instance.id), set()).add(node)
+
+    found = []
+    for name, nodes in active.items():
+        if len(nodes) > 1:
+            found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=False))
+    for name, nodes in promoted.items():
+        if name in most_promoted and len(nodes) > most_promoted[name]:
+            found.append(Duplicate(resource=name, nodes=sorted(nodes), promoted=True))
+    return found
+
+
+def _instances(roster: Roster, side: Partition) -> Iterator[tuple[Resource, str]]:
+    """What runs on the partition's nodes. Its view of the other nodes is outdated or a guess."""
+    inside = {roster.name_of(machine) for machine in side.machines}
+    inside |= {node.name for node in side.view.nodes if node.remote and node.online}
+    connections = {node.name for node in side.view.nodes if node.remote}
+    for instance in side.view.resources:
+        is_harmless = instance.fences or instance.id in connections
+        is_migrating = "Migrating" in (instance.role, instance.pending)
+        if instance.runs and not (instance.failed or is_harmless or is_migrating):
+            yield from ((instance, node) for node in instance.nodes if node in inside)
+
+
+def duplicates_warning(found: Sequence[Duplicate]) -> str:
+    """One sentence about all of them; empty if there are none."""
+    if not found:
+        return ""
+    names = [
+        Text("{name} (promoted)", name=item.resource) if item.promoted else item.resource for item in found
+    ]
+    nodes = sorted({short(node) for item in found for node in item.nodes})
+    return Text(
+        "Running twice: {names}, on {nodes}. This can destroy data.",
+        names=Joined(", ", names),
+        nodes=", ".join(nodes),
+    )

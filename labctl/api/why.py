@@ -25,9 +25,10 @@ from labctl.api.why_result import (
 )
 from labctl.base.errors import ActionFailed, unknown
 from labctl.base.not_judged import NotJudged
-from labctl.base.paths import for_lab
-from labctl.base.text import Text
+from labctl.base.paths import for_lab, lab_paths
+from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
+from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.kernel import limits
 from labctl.diagnose.checks.resource_state import find, stopped
@@ -39,6 +40,7 @@ from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
 from labctl.lab.resolved import ResolvedLab
+from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import xml_or_none
@@ -149,6 +151,12 @@ def _of_resource(
     node, cib = engine.node(machine), xml_or_none(facts.whole_cib)
     account = of_live(live_cib(node) if cib is None else cib, view, facts.scores, name, node)
     account = with_limits(account, limits(roster, facts))
+    fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
+    ids = {resource.id for resource in found}
+    if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:
+        view_only = Text("The following is only the view of {node}.", node=machine)
+        warning = Reason(message=Joined(" ", [duplicates_warning(twice), view_only]), hint="")
+        fields["reasons"] = [warning, *fields["reasons"]]
     return Explanation(
         lab=lab.name,
         name=name,
@@ -158,7 +166,7 @@ def _of_resource(
             for event in concerning(examined.events, name, [resource.id for resource in found])
         ],
         faults=active_faults(lab),
-        **account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv))),
+        **fields,
     )
 
 
@@ -175,8 +183,12 @@ def overview(lab: LabHandle) -> Overview:
         facts = examine_resources(engine, known, since=1.0).facts
         clusters = rosters(known.lab, facts)
         results = [review(_files(engine, roster, facts, missing)) for roster in clusters]
+    warning = duplicates_warning(
+        [duplicate for roster in clusters for duplicate in duplicates(roster, facts)]
+    )
     return Overview(
         lab=lab.name,
+        reasons=[Reason(message=warning, hint="")] if warning else [],
         incidents=ranked([incident for result in results for incident in result.incidents]),
         other_faults=[fault for result in results for fault in result.faults],
         not_judged=None
@@ -233,4 +245,5 @@ def _files(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingFi
     if cib is None and scheduler:
         with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too
             cib = live_cib(scheduler)
-    return live_files([log for log in journals.values() if log], nodes, scheduler, cib)
+    files = live_files([log for log in journals.values() if log], nodes, scheduler, cib)
+    return replace(files, history=fault_history.read(lab_paths(roster.lab.name)))

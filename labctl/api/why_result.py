@@ -166,7 +166,9 @@ class Overview(Result):
     logs: list[NodeLog] = Field(default=[])
     missing: list[MissingFile] = Field(default=[], description="What the files lack.")
     notes: list[Message] = Field(default=[])
-    reasons: list[Reason] = Field(default=[], description="For a saved CIB: the scheduler's decisions.")
+    reasons: list[Reason] = Field(
+        default=[], description="For a saved CIB: the scheduler's decisions. For a lab: what runs twice."
+    )
     stopped: list[str] = Field(default=[], description="For a lab or a saved CIB: what runs nowhere.")
     cib: Source | None = optional(description="Only for a saved CIB.")
 

@@ -75,6 +75,7 @@ class Outage:
     """A time without a running instance, or without a promoted one. end: None if the logs have none.
 
     is_exact: otherwise it may have ended earlier, on a node without a log.
+    is_timed: the lab knows its start, so it is given to a tenth of a second.
     """
 
     resource: str
@@ -83,6 +84,7 @@ class Outage:
     cause: IncidentStep
     is_exact: bool = True
     end: float | None = None
+    is_timed: bool = False
 
 
 @dataclass(eq=False)
@@ -97,6 +99,7 @@ class IncidentDraft:
     steps: list[IncidentStep] = field(default_factory=list)
     plans: list[LoggedPlan] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
+    fault_at: float | None = None  # when labctl caused it in a lab
 
     def of(self, kind: type[E]) -> list[EventRecord[E]]:
         """List the records of the steps whose event is of this type."""

@@ -77,7 +77,7 @@ class IncidentFormatter:
         is_intended = draft.is_intended and not reasons and cause.code != "failed"
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
-            time=stamp(draft.origin.since, zone),
+            time=stamp(draft.fault_at or draft.origin.since, zone),
             nodes=_affected_nodes(draft, cause.node, consequences),
             resources=_affected_resources(draft, cause.resource, consequences),
             summary=self.mask(summary(message, logged_cause.fencing, draft, reasons)),

@@ -15,6 +15,7 @@ from labctl.diagnose.incidents.confirm import SchedulerVerdict, confirm
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.diagnose.why.saved import SavedCluster
+from labctl.nodes.fault_history import FaultHistory
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs.records import LogSource
 
@@ -37,6 +38,7 @@ class ClusterFiles:
     corosync: CorosyncConf | None = None
     zones: Mapping[str, tzinfo] = field(default_factory=dict)
     is_live: bool = False
+    history: FaultHistory = field(default_factory=FaultHistory)
 
 
 class SchedulerInputs:

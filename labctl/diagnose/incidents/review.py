@@ -16,6 +16,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.formatter import IncidentFormatter
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
+from labctl.diagnose.incidents.lab_history import apply_history
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
@@ -95,6 +96,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     faults = [repeats for repeats in all_faults if not name or wanted & _subjects(repeats[:1])]
 
     # The answer in words.
+    apply_history(all_drafts, files.history)
     mask = PasswordMask(configuration)
     formatter = IncidentFormatter(
         index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live

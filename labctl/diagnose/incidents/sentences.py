@@ -163,6 +163,8 @@ def outage_clause(outage: Outage) -> str:
             return Text("the logs show no later promotion of {resource}", resource=outage.resource)
         return Text("the logs show no later start of {resource}", resource=outage.resource)
     time = duration(outage.end - outage.start)
+    if outage.is_timed:
+        time = Text("{seconds} s", seconds=round(outage.end - outage.start, 1))
     if not outage.is_exact and outage.end - outage.start >= 1:
         time = Text("at most {time}", time=time)
     if outage.promoted:

@@ -1,0 +1,52 @@
+"""Lessons, drills, the timeline, `status` and `why` tell the same story about one fault."""
+
+import pytest
+
+from labctl.api.why import overview
+from labctl.base.times import epoch
+from tests.rig.web import serving
+
+pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.minutes(4)]
+
+
+def last_incident(lab):
+    """From a page that is opened only afterwards."""
+    with serving(lab.name) as server, server.events() as events:
+        events.until("state", lambda state: not state["connecting"])
+        timeline = events.until(
+            "timeline", lambda found: any(item["done"] for item in found["failovers"][-1:])
+        )
+        return timeline["failovers"][-1]
+
+
+def assert_the_same_outage(lab, resource, seconds):
+    shown = last_incident(lab)
+    # A drill ends by stopping its service, which is an intended incident.
+    explained = [incident for incident in overview(lab).incidents if not incident.intended][-1]
+    assert (shown["outcome"], shown["outage"]) == ("failover", seconds)
+    assert epoch(explained.time) == pytest.approx(shown["start"], abs=0.002)
+    [downtime] = [downtime for downtime in explained.downtime if downtime.resource == resource]
+    assert downtime.seconds == seconds
+    assert str(seconds) in downtime.message
+
+
+def test_a_lessons_outage(lab):
+    lab.course().start("concepts/failover")
+    assert_the_same_outage(lab, "shop", lab.course().predict(2).measured.outage)
+    assert lab.status().cluster.duplicates == []
+
+
+def test_a_drills_outage(lab):
+    [fault] = lab.drill("failover").faults
+    assert_the_same_outage(lab, "labctl-drill-log", fault.gap)
+
+
+def test_split_brain_is_no_failover(lab):
+    lab.course().start("concepts/two-owners")
+    lab.course().predict(2)
+    status = lab.status()
+    assert {item.resource: len(item.nodes) for item in status.cluster.duplicates} == {"vip": 2, "shop": 2}
+    assert lab.why("shop").reasons[0].message.startswith("Running twice")
+    assert overview(lab).reasons[0].message == status.alarm
+    shown = last_incident(lab)
+    assert (shown["outcome"], shown["outage"]) == ("twice", None)

@@ -174,6 +174,7 @@ def test_the_command_passes_every_option_on(monkeypatch):
     assert caught.value.args[0] == {"dry_run", *UpOptions.keywords()}
 
 
+@pytest.mark.needs("up")
 def test_only_a_new_lab_gets_the_selected_family(monkeypatch):
     monkeypatch.setattr(selection, "select", lambda lab, *_: settled(lab, "debian13", "none"))
     assert up.up(Lab("x"), dry_run=True).summary.family == "debian13"

@@ -15,6 +15,7 @@ def test_a_lab_without_a_way_out_has_no_rules() -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
+@pytest.mark.needs("up")
 def test_nft_takes_the_rules() -> None:
     rules = ruleset(["192.168.122.1/24", "10.1.0.1/16"])
     show = 'printf %s "$0" | nft -f - && nft list ruleset'

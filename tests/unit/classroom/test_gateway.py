@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import csv
 import json
 import signal
@@ -29,9 +30,9 @@ from tests.rig.errors import raises_code
 NAME = "ha"
 
 
-@pytest.fixture(scope="module")
-def context(tmp_path_factory):
-    made = Context(state_dir=tmp_path_factory.mktemp("c"))
+@contextlib.contextmanager
+def running_class(state_dir):
+    made = Context(state_dir=state_dir)
     with made.active():
         store = Store(NAME)
         gateway = GatewaySettings(port=free_port())
@@ -41,6 +42,19 @@ def context(tmp_path_factory):
         process.start(store, record, made.say)
     yield made
     lifecycle.stop_gateway(made, NAME)
+
+
+@pytest.fixture(scope="module")
+def context(tmp_path_factory):
+    with running_class(tmp_path_factory.mktemp("c")) as shared:
+        yield shared
+
+
+@pytest.fixture
+def private_context(tmp_path):
+    """For a test that leaves the class unusable for others."""
+    with running_class(tmp_path) as private:
+        yield private
 
 
 def page(context, student, *, as_=None):
@@ -204,7 +218,8 @@ def test_a_failed_action_names_each_students_error(context):
     assert teacher.act(step="exercise", name="nothing")["error"]["code"] == "exercise.not_found"
 
 
-def test_a_removed_student_has_grades_but_no_link(context):
+def test_a_removed_student_has_grades_but_no_link(private_context):
+    context = private_context
     old = page(context, "03")
     assert lifecycle.down(context, NAME, ["Oh"], dry_run=True).students[0].step == "remove"
     assert old.get("/api/session")
@@ -258,7 +273,8 @@ def test_only_a_gateway_of_another_version_is_restarted(context):
         assert process.find(store).pid != running.pid
 
 
-def test_other_settings_restart_the_gateway_with_tls(context, tmp_path):
+def test_other_settings_restart_the_gateway_with_tls(private_context, tmp_path):
+    context = private_context
     certificate, key = certificate_for("localhost", tmp_path)
     tls = GatewaySettings(
         listen="127.0.0.1", port=free_port(), host="localhost", certificate=certificate, key=key

@@ -9,7 +9,7 @@ from labctl.base.run import run
 from labctl.course.port_check import try_port
 from tests.rig.namespaces import IDLE, enter, ip, isolated, started
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root")
+pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"), pytest.mark.needs("up")]
 
 CLIENT, SERVER, PORT = "192.168.90.4", "192.168.90.1", 80
 ANY = ""  # to bind(), all addresses of the namespace

@@ -113,6 +113,7 @@ def test_what_no_lab_needs_is_removed_with_its_steps(store, tmp_path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="podman's store needs root")
+@pytest.mark.needs("up")
 def test_down_removes_only_unused_images_of_labs_and_none_during_a_build(request, monkeypatch):
     state = tempfile.TemporaryDirectory(prefix="t-")  # podman limits the length of its paths
     request.addfinalizer(state.cleanup)

@@ -100,6 +100,7 @@ def test_ids_of_exercises_and_their_checks():
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="doctor tests the kernel's features only as root")
+@pytest.mark.needs("up")
 def test_finding_ids(tmp_path):
     assert released_ids("finding") - {finding.id for finding in doctor.examine(tmp_path)} == set()
 

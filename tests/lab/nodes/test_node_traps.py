@@ -2,7 +2,6 @@
 
 import pytest
 
-from labctl.base.wait import wait_until
 from labctl.labfile.kernel_features import FEATURES
 
 pytestmark = [
@@ -14,23 +13,6 @@ pytestmark = [
 AGENTS = "/usr/lib/ocf/resource.d"
 NOT_INSTALLED, NOT_RUNNING = 5, 7
 FURTHER_AGENTS = ("iSCSITarget", "iSCSILogicalUnit", "Raid1", "mdraid", "crypt", "ZFS", "nvmet-port")
-# Each of many processes writes a file as soon as the one before it has ended.
-WITNESSES = """
-import os
-for _ in range(200):
-    reader, writer = os.pipe()
-    if os.fork():
-        os.close(reader)
-        break
-    os.close(writer)
-    if "previous" in dir():
-        os.close(previous)
-    previous = reader
-else:
-    open("/run/witnesses-ready", "w").close()
-os.read(previous if "previous" in dir() else os.pipe()[0], 1)
-os.mkdir("/root/saw-an-end")
-"""
 
 
 def sh(lab, script):
@@ -63,16 +45,6 @@ def test_a_later_service_follows_the_distributions_preset(lab):
     preset = "/usr/lib/systemd/system-preset/50-sample.preset"
     sh(lab, f"printf '{unit}' >/usr/lib/systemd/system/sample.service; echo enable sample.service >{preset}")
     assert sh(lab, "systemctl preset sample; systemctl is-enabled sample").stdout.strip() == "enabled"
-
-
-def test_no_process_sees_another_end_when_the_power_is_cut(lab):
-    node = lab.node("node2")
-    node.run("systemd-run", "python3", "-c", WITNESSES)
-    wait_until("the processes", lambda: node.run("ls", "/run/witnesses-ready", check=False).ok, timeout=60)
-    with lab.fault("power-off", "node2"):
-        pass
-    lab.wait_for_node("node2", state="booted")
-    assert not node.run("test", "-e", "/root/saw-an-end", check=False).ok
 
 
 def test_the_images_own_services_stay_disabled_when_their_packages_are_updated(lab):

@@ -23,6 +23,7 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 
 PROXY_PORT = 13128
+RECORD_FORMAT = 1
 VARIABLES = "http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY"
 # Not all programs understand a subnet in no_proxy. The relay connects their requests directly.
 PROFILE = """\
@@ -84,7 +85,7 @@ class HostNetwork:
 
     def update(self, node: NodeSpec, engine: Engine) -> None:
         """Replace the files of a running node whose settings are outdated."""
-        wanted, given = self._contents(node), files.read_object(self._record(node))
+        wanted, given = self._contents(node), files.read_object(self._record(node)).get("digests", {})
         changed = {path: text for path, text in wanted.items() if given.get(path) != _digest(text)}
         # A node keeps its mirror, because it has no other sources.
         changed |= {path: "" for path in given if path not in wanted and "/sources.list" not in path}
@@ -140,7 +141,7 @@ class HostNetwork:
 
     def _remember(self, node: NodeSpec, contents: dict[str, str]) -> None:
         digests = {path: _digest(text) for path, text in contents.items()}
-        self._record(node).write_text(json.dumps(digests))
+        self._record(node).write_text(json.dumps({"format": RECORD_FORMAT, "digests": digests}))
 
 
 def _is_mounted(node: NodeSpec, path: str) -> bool:

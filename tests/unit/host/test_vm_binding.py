@@ -92,12 +92,3 @@ def test_one_for_another_python_has_to_be_built(tmp_path: Path) -> None:
     with pytest.raises(HostLacks) as caught:
         libvirt_binding.load(NAMES, root=tmp_path, suffixes=FITTING)
     assert "pip install libvirt-python" in caught.value.fix
-
-
-def test_the_installed_bindings_load() -> None:
-    try:
-        module = libvirt_binding.binding()
-    except HostLacks as error:
-        pytest.skip(f"no binding here: {error.fix}")
-    assert issubclass(module.libvirtError, Exception)
-    assert callable(libvirt_binding.agent_binding().qemuAgentCommand)

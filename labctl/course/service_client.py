@@ -46,7 +46,7 @@ class ClientRecord(NamedTuple):
         return ledger.longest_gap(self.replies, self.replies[0].at, self.now).seconds if self.replies else 0.0
 
 
-class ServiceClient:
+class ProofClient:
     """Its methods raise LabError if the client's node does not answer.
 
     confirmed: the numbers that the service has confirmed so far.

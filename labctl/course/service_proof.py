@@ -19,7 +19,7 @@ from labctl.course.move_check import MOVE_SECONDS, ResourceTour
 from labctl.course.problem import reason
 from labctl.course.quiescence import RECOVERY_SECONDS
 from labctl.course.resource_names import resource_of
-from labctl.course.service_client import ServiceClient
+from labctl.course.service_client import ProofClient
 from labctl.course.service_parts import untied
 from labctl.pacemaker.scheduler.simulation import live_cib
 
@@ -55,7 +55,7 @@ class ServiceProof:
         self._env = env
         self._members = members
         self._say = say
-        self._client = ServiceClient(env, client, service)
+        self._client = ProofClient(env, client, service)
         self._tour: ResourceTour | None = None
         self._home = ""  # where the student had the service
         self._fenced = ""  # a node that has not rejoined yet

@@ -6,7 +6,6 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
 
 from labctl.api.course.selection import load_catalog
 from labctl.api.course.teaching import Handout, Sheet, handout_of
@@ -17,8 +16,6 @@ from labctl.course import catalog, guide
 from labctl.course.exercise import Exercise
 from labctl.course.needs import absent_from
 from labctl.labfile.family import auto_families, load_family
-
-DEFAULT_FAMILY: Final = "debian"  # it can run every exercise
 
 
 @dataclass(frozen=True)
@@ -59,7 +56,12 @@ def read(
 def _family_of(lab: LabHandle) -> str:
     with contextlib.suppress(LabError, OSError):
         return lab.description().family
-    return DEFAULT_FAMILY
+    return _default_family()
+
+
+def _default_family() -> str:
+    """The family that `up` falls back to. It can run every exercise."""
+    return auto_families()[-1]
 
 
 def chapters(context: Context) -> list[Chapter]:
@@ -80,7 +82,7 @@ def chapters(context: Context) -> list[Chapter]:
 def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Sheet]]:
     """By exercise, then by the title of each family that can run it."""
     sheets: dict[str, dict[str, Sheet]] = {exercise.id: {} for exercise in exercises}
-    for family in dict.fromkeys([DEFAULT_FAMILY, *auto_families()]):
+    for family in dict.fromkeys([_default_family(), *auto_families()]):
         possible = [exercise for exercise in exercises if not absent_from(family, exercise)]
         for sheet in handout_of(possible, family, answers=True).sheets:
             sheets[sheet.id][load_family(family).title] = sheet

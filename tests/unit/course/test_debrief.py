@@ -95,7 +95,7 @@ def test_machines_without_room_are_refused_before_anything_starts(
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     lab_paths("default").root.mkdir(parents=True)
     monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.HostCapacity(8000, 3000, 99_000, 2))
-    fix = "labctl down --keep && labctl up --lab vm --mode vm"
+    fix = "labctl ls"  # no lab is running, so there is none to power off
     refuses(capsys, ["exercise", "day3/gfs2"], HostLacks.exit_code, "exercise.no_capacity", fix=fix)
     monkeypatch.setattr(capacity, "read_host", lambda *_: capacity.HostCapacity(32_000, 24_000, 99_000, 2))
     refuses(capsys, ["exercise", "day3/gfs2"], USAGE, "exercise.needs_unmet")

@@ -6,6 +6,8 @@ its processes, in the order of the collection.
 
 from __future__ import annotations
 
+import contextlib
+import os
 from collections import defaultdict
 
 import pytest
@@ -13,11 +15,13 @@ import pytest
 from labctl.base.paths import state_root
 from tests.rig.record import Record, Recorder
 from tests.rig.releases import SEED
-from tests.rig.tiers import QUICK, RELEASE, TESTS, add_markers
+from tests.rig.tiers import QUICK, RELEASE, TESTS, add_markers, makes_labs
 
 PROCESSES = 2
 # The quick tests have only one lab, and it and many unit tests spend most of their time waiting.
 QUICK_PROCESSES = 3
+NICENESS = os.getpriority(os.PRIO_PROCESS, 0)
+NICENESS_WITHOUT_A_LAB = NICENESS + 6
 # With these options, a run takes fewer tests than its directories have, or does not run them.
 NARROWING = ("keyword", "markexpr", "deselect", "ignore", "ignore_glob", "lf", "stepwise", "setuponly")
 
@@ -78,6 +82,14 @@ def pytest_collection_modifyitems(config, items):
     elif recorder := config.pluginmanager.get_plugin("recorder"):
         recorder.reused = leave_out(config, items, recorder.earlier_passes)
     sort_files(items)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """A lab's steps must follow each other, so they get the CPUs first, and other tests fill their waits."""
+    if hasattr(item.config, "workerinput"):
+        with contextlib.suppress(PermissionError):  # only root may take a higher priority back
+            os.setpriority(os.PRIO_PROCESS, 0, NICENESS if makes_labs(item) else NICENESS_WITHOUT_A_LAB)
 
 
 def leave_out(config, items, passed):

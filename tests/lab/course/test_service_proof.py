@@ -14,7 +14,7 @@ pytestmark = pytest.mark.minutes(5)
 STATE = """
 cibadmin --query --scope configuration
 crm_resource --resource mariadb_vip --locate
-crm_mon -1 --include=none,nodes,failures
+crm_mon -1 --include=none,nodes,failures | grep -v 'last updated'
 mariadb -h 192.168.90.240 -ucourse -pcourse -N course -e 'SELECT * FROM visits; SHOW CREATE TABLE visits'
 systemctl is-active labctl-client; ls -d /run/labctl-client; true
 """
@@ -40,12 +40,12 @@ def lab(image):
 
 
 def state(lab):
-    return lab.on("node4", "sh", "-c", STATE).stdout
+    return lab.on("node4", "sh", "-c", STATE).stdout.splitlines()
 
 
 def test_after_a_pass(lab):
     before = state(lab)
-    assert "labctl is my tool" in before
+    assert "1\tlabctl is my tool" in before
     result = Lab(lab.name).course().check()
     assert result.done, [check.message for check in result.checks if check.status != "passed"]
     assert state(lab) == before

@@ -50,3 +50,11 @@ def student_of_the_tests():
 def pytest_collection_finish():
     """The collected tests stay until the end, where pytest would search them for garbage several times."""
     gc.freeze()
+
+
+@pytest.fixture
+def without_garbage_collection():
+    """For input that exhausts the stack: a finalizer of an earlier test's object would find no room on it."""
+    gc.disable()
+    yield
+    gc.enable()

@@ -37,6 +37,7 @@ def exported(
     gradebook.write({key: value for key, value in document.items() if value != ""}, folder / name)
 
 
+@pytest.mark.usefixtures("without_garbage_collection")
 def test_a_class_is_merged(tmp_path: Path) -> None:
     exported(tmp_path, "a.json", "kim", started="2026-01-01", changes={"exported": "2020-01-01"})
     exported(tmp_path, "b.json", "kim", started="2026-01-01", passed="2026-01-02")

@@ -103,6 +103,7 @@ def test_calls_at_once_lose_nothing(paths: LabPaths) -> None:
     ],
 )
 @pytest.mark.parametrize("whose", ["lab", "student"])
+@pytest.mark.usefixtures("without_garbage_collection")
 def test_a_damaged_record_is_kept_aside_and_told(paths: LabPaths, content: str, whose: str) -> None:
     path = paths.course if whose == "lab" else student.path_of("root")
     path.parent.mkdir(parents=True)

@@ -73,6 +73,7 @@ def test_the_default_lab_has_the_course_facts() -> None:
         (b"#" * (1024 * 1024 + 1), "larger than 1024 KiB"),
     ],
 )
+@pytest.mark.usefixtures("without_garbage_collection")
 def test_a_file_that_is_no_lab(tmp_path: Path, content: bytes, words: str) -> None:
     path = tmp_path / "compose.yaml"
     path.write_bytes(content)

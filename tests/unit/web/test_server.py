@@ -190,6 +190,7 @@ def test_only_its_own_lab_is_served(client):
     ],
     ids=lambda body: repr(body[:70]),
 )
+@pytest.mark.usefixtures("without_garbage_collection")
 def test_an_invalid_action_is_refused(client, body):
     assert refusal(client.request("POST", "operations", data=body)) == (400, "web.invalid_request")
 

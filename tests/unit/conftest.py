@@ -10,7 +10,9 @@ import pytest
 
 from labctl.api import handle
 from labctl.base.paths import LabPaths
+from labctl.base.text import ENGLISH
 from labctl.bubble import start
+from labctl.cli import console
 from labctl.course import student
 from labctl.host import packages
 from labctl.lab import engine, resolved
@@ -44,6 +46,12 @@ def plain_root(monkeypatch: pytest.MonkeyPatch) -> None:
 def no_installation(monkeypatch: pytest.MonkeyPatch) -> None:
     """Commands that run in the tests' process must not install packages on this host."""
     monkeypatch.setattr(packages, "install_missing", lambda groups: None)
+
+
+@pytest.fixture(autouse=True)
+def english_console() -> None:
+    """A command that ran in the tests' process has left its language set."""
+    console.set_language(ENGLISH)
 
 
 @pytest.fixture(autouse=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 
 import pytest
@@ -90,11 +91,13 @@ def solve_in_the_labctl_terminal(client, name):
         course = events.until("course", lambda course: course["marks"])
         assert (course["active"], course["passed"], course["marks"]["ok"]) == (name, False, False)
         assert events.run("course.hint")["hints"] == client.get("course/hints")["hints"] != []
-        for step in events.run("course.solve")["steps"]:
-            prompt.expect(f"{client.lab}> $")
-            on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
-            prompt.type(f"{on_node}{step['command'].strip()}\r")
         prompt.expect(f"{client.lab}> $")
+        for step in events.run("course.solve")["steps"]:
+            on_node = "" if step["nodes"] == ["host"] else f"exec {step['nodes'][0]} -- "
+            command = on_node + step["command"].strip()
+            prompt.type(f"{command}\r")
+            # A resize repeats the prompt, so only one after the echo means that the command has ended.
+            prompt.expect(f"(?s){re.escape(command)}.*\n.*{client.lab}> $")
         events.until("course", lambda course: course["marks"]["ok"])
         events.socket.send(json.dumps({"type": "language", "language": "ko"}))
         events.until("course", lambda course: not course["marks"]["tasks"][0]["text"].isascii())

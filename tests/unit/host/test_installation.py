@@ -11,9 +11,7 @@ import pytest
 from labctl import Cancellation, Context, Lab
 from labctl.api import doctor, images, up
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, OK, USAGE, ActionFailed, HostLacks
-from labctl.base.text import ENGLISH
 from labctl.classroom import lifecycle, serve
-from labctl.cli import console
 from labctl.cli.main import run
 from labctl.host import doctor as host_doctor
 from labctl.host import packages, vm_needs
@@ -91,8 +89,7 @@ def host(tmp_path, monkeypatch):
         (doctor, "_findings"), (lifecycle, "place_of"),
     ):  # fmt: skip
         monkeypatch.setattr(module, name, reached)
-    yield host
-    console.set_language(ENGLISH)
+    return host
 
 
 @pytest.mark.parametrize(

@@ -104,22 +104,24 @@ network.own_network([])
 if init.NETNS in settings.outside:
     network.name_network(Path(init.NETNS), mounts)
 init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(host, mounts, 0))._start("outside")
-wait_until("tap0", lambda: "tap0" in Path("/proc/net/route").read_text(), timeout=10, every=0.05)
-def reached(address):
+routes = Path("/proc/net/route")
+wait_until("a default route", lambda: "tap0\\t00000000" in routes.read_text(), timeout=20, every=0.05)
+def reached(address, seconds):
     try:
-        with socket.create_connection((address, 4711), timeout=2) as caller:
+        with socket.create_connection((address, 4711), timeout=seconds) as caller:
             return caller.recv(99).decode()
     except OSError:
         return ""
+# TCP comes first: a link that has just come up may drop a datagram, which nobody would send again.
+looked = [reached("198.51.100.2", 20), reached("10.0.2.2", 2), reached("127.0.0.1", 2)]
 names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-names.settimeout(3)
+names.settimeout(20)
 question = bytes.fromhex("0007010000010000000000000161026c6200 00010001".replace(" ", ""))
 names.sendto(question, ("10.0.2.3", 53))
 try:
     answered = names.recv(512)[:4].hex()
 except OSError as error:
     answered = str(error)
-looked = [reached(address) for address in ("198.51.100.2", "10.0.2.2", "127.0.0.1")]
 print(json.dumps([*looked, answered]))
 """
 

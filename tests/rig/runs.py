@@ -19,7 +19,7 @@ from tests.rig.tiers import QUICK, RELEASE, TESTS, add_markers, makes_labs
 
 PROCESSES = 2
 # The quick tests have only one lab, and it and many unit tests spend most of their time waiting.
-QUICK_PROCESSES = 3
+QUICK_PROCESSES = 4
 NICENESS = os.getpriority(os.PRIO_PROCESS, 0)
 NICENESS_WITHOUT_A_LAB = NICENESS + 6
 # With these options, a run takes fewer tests than its directories have, or does not run them.

@@ -198,7 +198,7 @@ def _cluster_steps(
         yield round(inquorate[0].at - began, 1), Text("{node} lost quorum", node=nodes)
     for event in events:
         if event.kind == "started" and short(event.node) in records.servers[1:]:
-            continue  # Pacemaker reports it up to two seconds after the first answer, which is told instead
+            continue  # the first answer is listed instead; Pacemaker reports up to two seconds later
         if event.kind in ("fenced", "not-fenced") or (
             event.kind != "logged" and event.about == shop.RESOURCE
         ):

@@ -20,7 +20,7 @@ from tests.rig.cluster_logs import (
 
 FAILURE = (0, "a", result("start", "db", "a", "error"))
 DENIED = "ledgerd: cannot open /srv/key: Permission denied"
-# A whole log: it goes on, and so does the cluster.
+# Makes an excerpt a complete log: lines before and after it, and an idle cluster at the end.
 FILLER = [(-500, "a", *["cron: a job has run"] * 400), (500, "a", *["cron: a job has run"] * 400, IDLE)]
 NOON = "Mar  3 12:00:00"
 

@@ -64,7 +64,7 @@ def _is_permanent(baseline: Baseline, location: LocationScores) -> bool:
 
 @RULES.rule("resource.unmanaged", explained("Monitoring Resources When Administration is Disabled"))
 def _unmanaged(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the resources, the nodes or the whole cluster that Pacemaker is told to leave alone."""
+    """Report the resources, the nodes or the whole cluster that Pacemaker is configured not to manage."""
     for suspect in run.baseline.suspects.all:
         if suspect.code in HELD:
             names = (*suspect.resources, *suspect.nodes)

@@ -129,13 +129,15 @@ def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:
 def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     prepared = prepare(request, progress)
     if prepared.before is None:
-        from labctl.trials.acceptance.selection import select  # slow to import
+        from labctl.trials.acceptance.selection import complete, select  # slow to import
 
         lab = prepared.asked.lab
         if lab.has_machines and not request.dry_run:
             machines.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
         asked = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
-        prepared = replace(prepared, asked=asked)
+        outcome = carry_out(replace(prepared, asked=asked), progress)
+        complete(request, progress)
+        return outcome
     return carry_out(prepared, progress)
 
 

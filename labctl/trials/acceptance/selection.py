@@ -23,7 +23,7 @@ from labctl.lab.resolve import node_image
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import AUTO, load_family, ranked_families
 from labctl.labfile.model import LabSpec
-from labctl.trials.acceptance import temporary_lab, units
+from labctl.trials.acceptance import in_place, temporary_lab, units
 
 VARIABLE = "LABCTL_ACCEPTANCE"
 IMAGE = "image"  # stands for a check if the image could not be pulled or built
@@ -84,6 +84,12 @@ def select(lab: LabSpec, request: UpRequest, progress: UpProgress) -> LabSpec:
             )
         )
     return settled(lab, chosen.family, chosen.driver)
+
+
+def complete(request: UpRequest, progress: UpProgress) -> None:
+    """After a new lab has started, run the test that select() has left for that lab, if any."""
+    if not request.dry_run and _enabled():
+        in_place.test(request, progress)
 
 
 def preferred_family(family: str | None) -> str:
@@ -162,7 +168,7 @@ class Selection:
         while waiting:
             candidate = waiting.pop(0)
             self._announce(candidate, waiting)
-            result = self._try(candidate, test=test)
+            result = self._try(candidate, test=test, is_last=not waiting)
             if isinstance(result, Combination):
                 if self.rejections and self.rejections[-1].family != result.family:
                     chosen = Text("The nodes run {title}.", title=load_family(result.family).title)
@@ -187,7 +193,7 @@ class Selection:
         if following and not self._images[candidate.family]:
             self._progress.say(attempt_notice(candidate.family, following))
 
-    def _try(self, candidate: Combination, *, test: bool) -> Combination | Rejection:
+    def _try(self, candidate: Combination, *, test: bool, is_last: bool) -> Combination | Rejection:
         try:
             image = self._images[candidate.family] or node_image(
                 candidate.family, self._store, self._progress
@@ -197,6 +203,8 @@ class Selection:
         self._images[candidate.family] = image
         candidate = candidate.model_copy(update={"image": image.id})
         if not test or self._passed(candidate):
+            return candidate
+        if is_last and not self._retest and in_place.suffices(candidate):
             return candidate
         with self._progress.during(Text("acceptance")), temporary_lab.reserved(self._progress.say):
             # Another labctl may have tested it while this one waited.

@@ -56,16 +56,18 @@ class AcceptanceFailure:
 
 
 class AcceptanceTest:
-    """The caller must have reserved the temporary lab. request: the user's, for its VM options.
+    """request: the user's, for its VM options.  lab: the temporary lab, which the caller must have reserved.
 
     tolerated_units: after run(), the failed units that the lab does not need.
     """
 
-    def __init__(self, combination: Combination, request: UpRequest, say: ProgressCallback) -> None:
+    def __init__(
+        self, combination: Combination, request: UpRequest, say: ProgressCallback, lab: str = NAME
+    ) -> None:
         self._combination = combination
         self._request = request
         self._say = say
-        self._paths = lab_paths(NAME)
+        self._paths = lab_paths(lab)
         self._pattern = secrets.token_hex(16)
         self._has_disk = combination.driver != NONE
         self.tolerated_units: set[str] = set()
@@ -94,6 +96,14 @@ class AcceptanceTest:
                 return AcceptanceFailure(check, error)
         return None
 
+    def run_read_only(self) -> AcceptanceFailure | None:
+        """Only the steps that change nothing, so the lab may be a user's. It must be running."""
+        try:
+            self._contents()
+            return self._units()
+        except ActionFailed as error:
+            return AcceptanceFailure(CONTENTS, error)
+
     def _boot(self) -> None:
         wanted, here = self._combination, Path(__file__).parent
         mixed = wanted.mode == MIXED
@@ -114,7 +124,8 @@ class AcceptanceTest:
     def _contents(self) -> None:
         family, machines = self._combination.family, self._combination.mode != "container"
         wanted = contents.promised(load_family(family), named_by_exercises(family, machines=machines))
-        if missing := self._run(SECOND, "sh", "-c", contents.question(wanted)).splitlines():
+        node = resolved.known(self._paths).lab.members[-1].name
+        if missing := self._run(node, "sh", "-c", contents.question(wanted)).splitlines():
             raise ActionFailed(
                 Text(
                     "These required items are missing from the node image: {missing}.",
@@ -129,10 +140,8 @@ class AcceptanceTest:
         results = validate_lab(self._paths, running)
         if cause := results[0].not_judged:
             raise cause.as_error()
-        self._tolerate(failed := self._failed_units())
-        if needed := ", ".join(sorted(failed - self.tolerated_units)):
-            message = Text("The lab needs these systemd units, which have failed: {units}.", units=needed)
-            return AcceptanceFailure(UNITS, ActionFailed(message))
+        if failure := self._units():
+            return failure
         wrong = [
             result
             for result in results
@@ -143,6 +152,13 @@ class AcceptanceTest:
             return None
         lines = [Joined(" ", filter(None, [result.id, result.node, result.message])) for result in wrong]
         return AcceptanceFailure(wrong[0].id, ActionFailed(wrong[0].message, details=Joined("\n", lines)))
+
+    def _units(self) -> AcceptanceFailure | None:
+        self._tolerate(failed := self._failed_units())
+        if needed := ", ".join(sorted(failed - self.tolerated_units)):
+            message = Text("The lab needs these systemd units, which have failed: {units}.", units=needed)
+            return AcceptanceFailure(UNITS, ActionFailed(message))
+        return None
 
     def _failed_units(self) -> set[str]:
         lab = resolved.known(self._paths).lab

@@ -1,5 +1,6 @@
 """What `auto` tells about its candidates, and which failed units it tolerates. No lab is started."""
 
+import contextlib
 import os
 
 import pytest
@@ -122,6 +123,31 @@ def test_a_pass_holds_only_for_the_libraries_that_it_ran_with():
     verdicts.save(AcceptanceVerdict(combination=tested, passed=True))
     assert verdicts.load(tested).passed
     assert verdicts.load(tested.model_copy(update={"libraries": tested.libraries[1:]})) is None
+
+
+@pytest.mark.parametrize(
+    ("passed", "options", "has_test_lab"),
+    [
+        ({"container": True}, {"family": "debian"}, False),
+        ({}, {"family": "debian"}, True),
+        ({"container": False}, {"family": "debian"}, True),
+        ({"container": True, "vm": False}, {"family": "debian"}, True),
+        ({"container": True}, {"family": "auto"}, True),
+    ],
+)
+def test_machines_need_a_test_lab_unless_their_image_passed_and_nothing_else_is_left(
+    monkeypatch, failures, passed, options, has_test_lab
+):
+    tested = []
+    failures.clear()
+    monkeypatch.delenv("LABCTL_ACCEPTANCE")
+    monkeypatch.setattr(selection.temporary_lab, "reserved", lambda _: contextlib.nullcontext())
+    monkeypatch.setattr(selection.Selection, "_test", lambda _, found: tested.append(found) or found)
+    for mode, result in passed.items():
+        combination = Combination(family="debian", image="id", driver="userspace", mode=mode)
+        verdicts.save(AcceptanceVerdict(combination=combination, passed=result))
+    select(mode="vm", **options)
+    assert bool(tested) == has_test_lab
 
 
 def test_a_family_that_was_never_tried_is_not_mentioned():

@@ -19,6 +19,7 @@ pytest_plugins = [
     "tests.rig.runs",
     "tests.rig.host_packages",
     "tests.rig.labs",
+    "tests.rig.fast_host",
     "tests.rig.wheel",
     "tests.rig.user",
 ]

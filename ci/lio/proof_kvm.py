@@ -10,11 +10,11 @@ from xml.etree import ElementTree as ET
 from ground import LAB, ROOT, labctl, machines, node, show
 from proof_fencing import fenced_by_cluster
 
+from labctl.base.deadline import FACTOR_MAX
 from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.lab import resolved
-from labctl.nodes.engine.timeout_factor import FACTOR_MAX
 
 NODES = ("node1", "node2")
 NESTED_SECONDS = 3600.0

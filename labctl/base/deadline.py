@@ -2,12 +2,23 @@
 
 Seconds in the source are nominal: they hold at factor 1. `NodeAccess.run()` and `Engine.stop()` scale
 their timeouts themselves.
+
+The tests' stand-in for a host with KVM slows the clocks of emulated machines (ADR 81). Deadlines and the
+pauses of waits then follow those clocks, while everything that reaches a node keeps its value.
 """
 
 from __future__ import annotations
 
+import math
+import os
 import time
 from typing import Protocol
+
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
+
+SLOWDOWN_VARIABLE = "LABCTL_CLOCK_SLOWDOWN"
+FACTOR_MAX = 20.0  # a lab that is slower is broken, and waiting longer does not help
 
 
 class HasTimeoutFactor(Protocol):
@@ -19,6 +30,42 @@ class HasTimeoutFactor(Protocol):
 
 class WallSeconds(float):
     """Seconds that are not scaled again. The result of arithmetic on them is a plain float."""
+
+
+def factor_from_environment(variable: str) -> float:
+    """The factor in an environment variable, or 1. Raises UsageError."""
+    given = os.environ.get(variable, "").strip()
+    try:
+        factor = float(given or 1)
+    except ValueError:
+        factor = math.nan
+    if not 1 <= factor <= FACTOR_MAX:
+        raise UsageError(
+            Text(
+                "{variable} must be a number from 1 to {most:.0f}, not {given!r}.",
+                variable=variable,
+                most=FACTOR_MAX,
+                given=given,
+            ),
+            fix=f"unset {variable}",
+            code="env.invalid_value",
+        )
+    return factor
+
+
+def clock_slowdown() -> float:
+    """How many of the host's seconds pass during one second of the nodes; 1 outside the tests."""
+    return factor_from_environment(SLOWDOWN_VARIABLE)
+
+
+def monotonic() -> float:
+    """time.monotonic() at the speed of the nodes' clocks."""
+    return time.monotonic() / clock_slowdown()
+
+
+def host_seconds(seconds: float) -> float:
+    """How long the host sleeps or waits to let so many seconds pass in the nodes."""
+    return seconds * clock_slowdown()
 
 
 def scaled(seconds: float, lab: HasTimeoutFactor | float) -> WallSeconds:
@@ -40,7 +87,7 @@ class Deadline:
 
     def __init__(self, seconds: float, lab: HasTimeoutFactor | float) -> None:
         self.seconds = scaled(seconds, lab)
-        self._end = time.monotonic() + self.seconds
+        self._end = monotonic() + self.seconds
 
     @classmethod
     def fixed(cls, seconds: float) -> Deadline:
@@ -49,7 +96,7 @@ class Deadline:
 
     @property
     def remaining(self) -> WallSeconds:
-        return WallSeconds(max(0.0, self._end - time.monotonic()))
+        return WallSeconds(max(0.0, self._end - monotonic()))
 
     @property
     def expired(self) -> bool:

@@ -7,7 +7,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, TypeVar, cast
 
 from labctl.base.context import cancellation
-from labctl.base.deadline import Deadline
+from labctl.base.deadline import Deadline, host_seconds
 from labctl.base.errors import TimedOut
 from labctl.base.text import Text
 
@@ -47,7 +47,7 @@ def wait_until(
     deadline = timeout if isinstance(timeout, Deadline) else Deadline.fixed(timeout)
     retrying = tenacity.Retrying(
         stop=lambda _: deadline.expired,
-        sleep=cancellation().sleep,
+        sleep=lambda seconds: cancellation().sleep(host_seconds(seconds)),
         before_sleep=lambda _: BEFORE_PAUSE.get()(),
         wait=pauses(every, at_most),
         retry=tenacity.retry_if_result(lambda value: not value),

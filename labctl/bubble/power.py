@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from labctl.base.deadline import Deadline
+from labctl.base.deadline import Deadline, host_seconds
 from labctl.base.errors import LabError
 from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
@@ -118,7 +118,7 @@ class PowerSupply:
                 is_vm=name in self._machines,
             )
             while delay := gate.delay():
-                if cancelled.wait(delay):
+                if cancelled.wait(host_seconds(delay)):
                     return
             if self._boot(name, cancelled) and self._keeper is not None:
                 self._keeper.attach(name)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import math
-import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
-from labctl.base.deadline import Deadline, poll_interval, scaled
+from labctl.base.deadline import Deadline, monotonic, poll_interval, scaled
 from labctl.base.errors import LabError
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab
@@ -218,18 +217,18 @@ def _after(env: ExerciseEnv, check: Proof) -> str:
 
 def reboot(env: ExerciseEnv, node: str) -> None:
     """Reboot a node cleanly and wait until it has booted. Raises TimedOut."""
-    began = time.monotonic()
+    began = monotonic()
     with contextlib.suppress(LabError):  # the connection ends with the node
         env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
     await_return(env, node, since=began)
 
 
 def await_return(env: ExerciseEnv, node: str, *, since: float = -math.inf) -> None:
-    """Wait until a node has booted. since: time.monotonic() before it went down. Raises TimedOut."""
+    """Wait until a node has booted. since: monotonic() before it went down. Raises TimedOut."""
 
     def back() -> bool:
         facts = gather_facts(env, [node])[node]
-        return isinstance(facts, NodeFacts) and facts.uptime < time.monotonic() - since
+        return isinstance(facts, NodeFacts) and facts.uptime < monotonic() - since
 
     wait_until(
         Text("{node} to come back", node=node),

@@ -126,7 +126,9 @@ def still_booting(observed: ExerciseFacts) -> list[str]:
 def coming_back(observed: ExerciseFacts) -> list[str]:
     """The unresponsive nodes that were recently rebooted by fencing."""
     names = {node.hostname: node.name for node in observed.lab.nodes if node.name not in observed.answered}
-    now, longest = time.time(), scaled(RETURN_SECONDS, observed)
+    # The history has the nodes' time, which may differ from the host's.
+    ahead = max((fact.clock[0] for fact in observed.answered.values()), default=0.0)
+    now, longest = time.time() + ahead, scaled(RETURN_SECONDS, observed)
     history = [event for view in views(observed.lab, observed.facts).values() for event in view.fencings]
     last = {event.target: event for event in sorted(history, key=lambda event: event.at)}
     return [

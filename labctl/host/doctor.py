@@ -170,7 +170,7 @@ def _programs() -> Iterator[RequirementFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
-        if need.group in ("vm", "iscsi", "pasta", "upgrade"):
+        if need.group in ("vm", "iscsi", "pasta", "upgrade", "faketime"):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from labctl.base.context import cancellation, current
-from labctl.base.deadline import Deadline
+from labctl.base.deadline import Deadline, host_seconds
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, ProgressCallback, Text
@@ -315,7 +315,7 @@ def _await_gate(context: UpContext, name: str, peers: Collection[str]) -> None:
         peers=peers,
     )
     while delay := gate.delay():
-        cancellation().sleep(delay)
+        cancellation().sleep(host_seconds(delay))
 
 
 def _systemctl_start(context: UpContext, name: str, *units: str) -> None:

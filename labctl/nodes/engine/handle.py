@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol
 
-from labctl.base.deadline import HasTimeoutFactor, WallSeconds, scaled
+from labctl.base.deadline import HasTimeoutFactor, WallSeconds, monotonic, scaled
 from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import RunResult, program
 from labctl.base.text import Text
@@ -53,11 +52,11 @@ class EngineNode:
         limit, data = scaled(timeout, self.engine), (stdin or "").encode(errors="replace")
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
         limited = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
-        began = time.monotonic()
+        began = monotonic()
         rc, out, err = self.engine.execute(self.name, limited, data, host_limit)
         texts = (out.decode(errors="replace"), err.decode(errors="replace"))
         # A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
-        timed_out = rc in TIMEOUT_CODES and time.monotonic() - began >= round(limit, 1)
+        timed_out = rc in TIMEOUT_CODES and monotonic() - began >= round(limit, 1)
         result = RunResult((f"[{self.name}]", *argv), rc, *texts, timed_out)
         if check and timed_out:
             raise TimedOut(

@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from labctl.base.deadline import Deadline, scaled
+from labctl.base.deadline import Deadline, host_seconds, scaled
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import run
 from labctl.base.text import Text
@@ -227,7 +227,8 @@ class LibvirtEngine(LibvirtConnection):
     ) -> tuple[int, bytes, bytes]:
         """One command through the agent: exit code, stdout, stderr."""
         found = self._domain(name)
-        send, agent_timeout = agent_binding().qemuAgentCommand, int(scaled(AGENT_SECONDS, self))
+        send = agent_binding().qemuAgentCommand
+        agent_timeout = int(host_seconds(scaled(AGENT_SECONDS, self)))
 
         def ask(command: dict[str, Any]) -> Any:
             with self._errors(Text("The QEMU guest agent on {node} is not responding.", node=name)):

@@ -8,28 +8,23 @@ load-threshold are derived here; labctl's own waits use labctl.base.deadline.
 from __future__ import annotations
 
 import math
-import os
 from dataclasses import dataclass
 
-from labctl.base.errors import UsageError
-from labctl.base.text import Text
+from labctl.base.deadline import FACTOR_MAX, clock_slowdown, factor_from_environment
 from labctl.host.acceleration import Acceleration
 
-# What the trial's guest takes under KVM on a laptop's core (see trial.Trial). Emulated on a server's core it
-# takes 2.8 to 3.8; a lab of four such nodes and their target on two cores needs timeouts ten times as
-# long, and that is what this value makes of it.
+# The test VM's boot time under KVM on a laptop. Emulated on a server, it is 2.8 to 3.8 s, which gives a
+# factor of 10 for five machines on two CPUs.
 REFERENCE_BOOT_SECONDS = 0.7
 EMULATED = 2.0  # beyond this factor a lab gets the settings for emulated nodes, even with KVM
-# Beyond this a lab is not slow but broken, and waiting longer helps nobody.
-FACTOR_MAX = 20.0
 
 # corosync.conf(5): token is 3000 ms; token_coefficient adds 650 ms for every node beyond the second to it,
 # and to any other value that is given.
 TOKEN_DEFAULT_MS = 3000
 TOKEN_PER_FACTOR_MS = 1000
 TOKEN_MAX_MS = 30_000
-# Pacemaker's stonith-timeout is 60 s. The power itself is cut by the host at its own speed; only
-# the fence agent's part in a guest grows: its Python, its commands, one after the other.
+# Pacemaker's stonith-timeout is 60 s. The host cuts the power at full speed, so only the fence agent's share
+# of that time grows with the factor.
 STONITH_SECONDS = 60
 STONITH_PER_FACTOR = 15
 STONITH_MAX = 600
@@ -83,30 +78,16 @@ class ClusterTimeouts:
 
 
 def measured_timeouts(acceleration: Acceleration, guests: int, processors: int) -> ClusterTimeouts:
-    """The timeouts of a lab of so many guests on so many processors."""
+    """The timeouts of a lab with this number of VMs, on a host with this number of CPUs."""
     slowness = max(1.0, acceleration.boot_seconds / REFERENCE_BOOT_SECONDS)
     crowd = max(1.0, guests / max(1, processors))
-    return ClusterTimeouts(round(min(FACTOR_MAX, slowness * crowd), 1))
+    factor = max(1.0, slowness * crowd / clock_slowdown())
+    return ClusterTimeouts(round(min(FACTOR_MAX, factor), 1))
 
 
 def configured_timeout_factor() -> float:
     """The minimum timeout factor of a new lab: LABCTL_TIMEOUT_FACTOR, or 1. Raises UsageError."""
-    given = os.environ.get("LABCTL_TIMEOUT_FACTOR", "").strip()
-    try:
-        factor = float(given or 1)
-    except ValueError:
-        factor = math.nan
-    if not 1 <= factor <= FACTOR_MAX:
-        raise UsageError(
-            Text(
-                "LABCTL_TIMEOUT_FACTOR must be a number from 1 to {most:.0f}, not {given!r}.",
-                most=FACTOR_MAX,
-                given=given,
-            ),
-            fix="unset LABCTL_TIMEOUT_FACTOR",
-            code="env.invalid_value",
-        )
-    return factor
+    return factor_from_environment("LABCTL_TIMEOUT_FACTOR")
 
 
 def _longer(base: float, grown: float, most: float) -> int:

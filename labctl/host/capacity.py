@@ -14,6 +14,7 @@ from pathlib import Path
 
 from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.text import Joined, Text
+from labctl.host import cgroups
 
 NODE_FLOOR_MIB = 768
 TARGET_MIB = 512
@@ -195,9 +196,16 @@ def available_memory() -> int:
 
 
 def _meminfo(text: str | None = None) -> dict[str, int]:
-    """The values of proc_meminfo(5) in KiB. text: the file of a remote host, which psutil cannot read."""
+    """The values of proc_meminfo(5) in KiB, within this host's cgroup limit.
+
+    text: the file of a remote host, which psutil cannot read.
+    """
     lines = (Path("/proc/meminfo").read_text() if text is None else text).splitlines()
-    return {line.split(":")[0]: int(line.split()[1]) for line in lines if line.endswith(" kB")}
+    kib = {line.split(":")[0]: int(line.split()[1]) for line in lines if line.endswith(" kB")}
+    if text is None and (group := cgroups.memory_limit()):
+        kib["MemTotal"] = min(kib["MemTotal"], group.limit // 1024)
+        kib["MemAvailable"] = min(kib["MemAvailable"], max(0, group.limit - group.used) // 1024)
+    return kib
 
 
 def _most_cpus(guests: int, host: HostCapacity, kind: str) -> int:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 from pathlib import Path
+from typing import NamedTuple
 
 CGROUP_ROOT = "/sys/fs/cgroup"
 MOUNTINFO = Path("/proc/self/mountinfo")
@@ -24,6 +25,43 @@ umount -R /sys/fs/cgroup 2>/dev/null || umount -l /sys/fs/cgroup
 mount -t cgroup2 -o "rw$options" cgroup2 /sys/fs/cgroup && exec "$@"
 """
 REMOUNTED = ("sh", "-c", _REMOUNT, "sh")
+
+
+class MemoryLimit(NamedTuple):
+    """In bytes. used: the part that the kernel cannot reclaim, so without cached files."""
+
+    limit: int
+    used: int
+
+
+def memory_limit(
+    root: Path = Path(CGROUP_ROOT), membership: Path = Path("/proc/self/cgroup")
+) -> MemoryLimit | None:
+    """The limit that a new lab would share with its caller, as in a container; /proc/meminfo ignores it.
+
+    Under version 2, a lab moves to the top of the visible tree, which has a limit only in a container. Under
+    version 1, it stays in the caller's group. The files are described in the kernel's
+    admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst.
+    """
+    with contextlib.suppress(OSError, ValueError, KeyError):  # no such file, or "max"
+        limit = int((root / "memory.max").read_text())
+        stat = _statistics(root)
+        return MemoryLimit(limit, stat["anon"] + stat["shmem"])
+    with contextlib.suppress(OSError, ValueError, KeyError):
+        group = root / "memory"
+        for line in membership.read_text().splitlines():
+            _, controllers, path = line.split(":", 2)
+            # In a container, the caller's group is mounted at the top.
+            if controllers == "memory" and (group / path.lstrip("/")).is_dir():
+                group /= path.lstrip("/")
+        stat = _statistics(group)
+        return MemoryLimit(stat["hierarchical_memory_limit"], stat["total_rss"] + stat["total_shmem"])
+    return None
+
+
+def _statistics(group: Path) -> dict[str, int]:
+    lines = (group / "memory.stat").read_text().splitlines()
+    return {name: int(value) for name, value in map(str.split, lines)}
 
 
 def is_pure_v2(mountinfo: str) -> bool:

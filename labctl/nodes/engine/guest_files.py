@@ -1,4 +1,4 @@
-"""What a virtual machine needs on its disk that a container gets from outside, and slow nodes' timeouts."""
+"""The files that give a virtual machine its identity and network, and a slow node its timeouts."""
 
 from __future__ import annotations
 
@@ -16,36 +16,52 @@ if TYPE_CHECKING:
     from labctl.labfile.model import Interface, LabSpec, NodeSpec
 
 PROFILES = "/etc/NetworkManager/system-connections"
-# pcsd takes more processor time to start than all the rest of a boot, and Pacemaker gives a fence agent
-# ten seconds to describe itself; so on an emulated machine it starts behind the cluster: `up` starts it
-# then, and after a reboot this timer does.
+# Starting pcsd takes more CPU time than the rest of a boot, and would make Pacemaker's daemons time out.
+# So on a slow node it starts after the cluster: `up` starts it the first time, and this timer after a reboot.
 PCSD_TIMER = """\
 [Unit]
 Description=pcsd, when the cluster has had time to start
-# systemctl disable takes this link away (see cluster_timeout_files).
+# systemctl disable removes this link (see cluster_timeout_files).
 ConditionPathExists={wants}/pcsd.service
 [Timer]
 OnBootSec={delay}s
 Unit=pcsd.service
 """
-PCSD_DELAY_SECONDS = 25  # s of a machine under KVM
-# pcsd looks for finished tasks ten times a second, a ninth of an emulated processor's time
-# (pcs/daemon/env.py). What asks it waits half of this longer.
+PCSD_DELAY_SECONDS = 25  # at factor 1
+# By default, pcsd polls for finished tasks ten times a second (pcs/daemon/env.py), which takes a ninth of an
+# emulated CPU.
 PCSD_POLL_INTERVAL = "[Service]\nEnvironment=PCSD_CHECK_INTERVAL_MS=1000\n"
-# How long pcs waits for the other nodes' pcsd stands in its own source; --request-timeout, which not all
-# of its commands take, is the only other way.
+# pcs has no configuration file, so this edits its settings.py. --request-timeout is no alternative, because
+# only some commands accept it. The second name is crm_resource_binary before pcs 0.11.6.
 PCS_SECONDS = 60
-PCS_TIMEOUT_UNIT = """\
+PCS_SETUP, PCS_CRM_RESOURCE = "/usr/lib/labctl/pcs-timeouts", "/usr/lib/labctl/pcs-crm-resource"
+PCS_SETUP_SCRIPT = """\
+#!/bin/sh
+sed -i -E -e 's/^(default_request_timeout) = .*/\\1 = {seconds}/' \\
+    -e 's,^(crm_resource_(exec|binary)) = .*,\\1 = "{wrapper}",' /usr/lib/python3*/*-packages/pcs/settings.py
+"""
+PCS_TIMEOUT_UNIT = f"""\
 [Unit]
-Description=pcs waits for other nodes as long as they need
+Description=Lengthen the timeouts of pcs for a slow node
 Before=pcsd.service
 [Service]
 Type=oneshot
-ExecStart=-/bin/sh -c 'sed -i "s/^default_request_timeout = .*/default_request_timeout = {seconds}/" \
-    /usr/lib/python3*/*-packages/pcs/settings.py'
+ExecStart=-{PCS_SETUP}
 """
-# Pacemaker's unit has its own limit, which counts this, too. The weight: pacemakerd kills a daemon that does
-# not answer it for half a minute, and other services can keep an emulated processor busy for that long.
+# pcs copies the timeouts in an agent's metadata into each new resource, where they override the operation
+# defaults. It reads them with this command (_load_metadata_xml() in pcs/lib/resource_agent/xml.py).
+PCS_CRM_RESOURCE_SCRIPT = """\
+#!/bin/bash
+# crm_resource for pcs on a slow node: multiplies the timeouts that agents advise.
+[ "$1" = --show-metadata ] || exec /usr/sbin/crm_resource "$@"
+set -o pipefail
+/usr/sbin/crm_resource "$@" | awk 'match($0, /[ \\t]timeout="[0-9]+/) {{
+    timeout = substr($0, RSTART + 10, RLENGTH - 10)
+    $0 = substr($0, 1, RSTART + 9) timeout * {factor} substr($0, RSTART + RLENGTH)
+}} 1'
+"""
+# TimeoutStartSec includes ExecStartPost. The CPU weight is high because pacemakerd kills a daemon that does
+# not respond for half a minute, and other services can keep an emulated CPU busy for that long.
 PACEMAKER_SECONDS = 30
 PACEMAKER_DROP_IN = """\
 [Service]
@@ -53,8 +69,8 @@ TimeoutStartSec={limit}
 CPUWeight=1000
 ExecStartPost=-/usr/lib/labctl/pacemaker-patience $MAINPID {seconds}
 """
-# Agents have Pacemaker's weight, and some wait for udev: dlm_controld ends when /dev/misc/dlm-control has not
-# come within 10 s (find_udev_device() in dlm_controld/action.c).
+# Agents have Pacemaker's weight, and some wait for udev: dlm_controld exits unless /dev/misc/dlm-control
+# appears within 10 s (find_udev_device() in dlm_controld/action.c).
 UDEV_FIRST = "[Service]\nCPUWeight=4000\n"
 # Machines boot seconds apart, and with dc-deadtime: 1s a quorum would fence the last one. So at boot
 # Pacemaker waits until corosync has all nodes, at most for the 20 s that are dc-deadtime's default.
@@ -76,11 +92,11 @@ AWAIT_ADDRESS = (
     'n=0; until ip -4 -o address | grep -qF " {address}/"; do '
     "n=$$((n+1)); [ $$n -lt 600 ] || exit 1; sleep 0.1; done"
 )
-# slirp4netns(1): its name server.
+# The built-in name server of slirp4netns(1).
 RESOLVER = "10.0.2.3"
 SYSTEMD_SECONDS = 90  # systemd's own default
 IMAGE_SECONDS = 300  # the VM image's, in system.conf.d/vm.conf
-# Nothing of a cluster and no time service: the machine has one task.
+# An appliance runs only its program, without cluster or time services.
 APPLIANCE_UNITS = {
     APPLIANCE_TARGET: """\
 [Unit]
@@ -112,11 +128,11 @@ def network_files(lab: LabSpec, node: NodeSpec) -> list[File]:
 
 
 def identity_files() -> list[File]:
-    """A machine's own id and ssh keys: making them in the machine would take it seconds.
+    """A VM's machine id and ssh host keys. Generating them in the VM would take seconds.
 
     machine-id(5); sshd(8), FILES.
     """
-    # Imported by who makes machines: the lab's daemon looks after them without.
+    # Imported late, because the lab's daemon creates no machines.
     from cryptography.hazmat.primitives.asymmetric import ec, ed25519
     from cryptography.hazmat.primitives.serialization import (
         Encoding,
@@ -145,15 +161,15 @@ def peer_files(seconds: int = 20) -> list[File]:
 
 
 def timeout_files(timeout_factor: float) -> list[File]:
-    """What makes an emulated machine's services and logins wait as long as they need; none under KVM."""
+    """The files that lengthen the timeouts of a slow node's services and logins; none for a fast node."""
     if timeout_factor <= EMULATED:
         return []
     limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
     units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
     manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
-    # Agents ask systemctl. Without an answer within 25 s (sd_bus_set_method_call_timeout(3)) nfsserver takes
-    # its program for not installed, and the service leaves the node.
+    # Agents ask systemctl. Without a reply within 25 s (sd_bus_set_method_call_timeout(3)), nfsserver
+    # reports that its program is not installed, and the service leaves the node.
     manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
     logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={limit}\n"  # sshd_config(5)
     return [
@@ -169,12 +185,11 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
         return []
     limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
     delay, timeout_unit = f"{scaled(PCSD_DELAY_SECONDS, timeout_factor):.0f}", "labctl-pcs-timeout.service"
-    pcs_seconds = round(scaled(PCS_SECONDS, timeout_factor))
     pacemaker = PACEMAKER_DROP_IN.format(
         limit=limit, seconds=round(scaled(PACEMAKER_SECONDS, timeout_factor))
     )
     return [
-        # A link to nothing takes the dependency away (systemd.unit(5)).
+        # A link to /dev/null masks the dependency (systemd.unit(5)).
         *(
             File(f"{WANTS}/{unit}", b"", link_to="/dev/null")
             for unit in ("pcsd.service", "pcsd-ruby.service")
@@ -184,9 +199,18 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
         File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=delay, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
-        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.format(seconds=pcs_seconds).encode()),
+        File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.encode()),
         File(f"{WANTS}/{timeout_unit}", b"", link_to=f"{UNITS}/{timeout_unit}"),
+        *pcs_timeout_files(timeout_factor),
     ]
+
+
+def pcs_timeout_files(timeout_factor: float) -> list[File]:
+    """The scripts that make plain pcs commands work on a slow node, once PCS_SETUP has run."""
+    seconds = round(scaled(PCS_SECONDS, timeout_factor))
+    setup = PCS_SETUP_SCRIPT.format(seconds=seconds, wrapper=PCS_CRM_RESOURCE)
+    wrapper = PCS_CRM_RESOURCE_SCRIPT.format(factor=round(timeout_factor))
+    return [File(PCS_SETUP, setup.encode(), mode=0o755), File(PCS_CRM_RESOURCE, wrapper.encode(), mode=0o755)]
 
 
 def appliance_files(appliance: Appliance) -> list[File]:
@@ -216,7 +240,7 @@ def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:
 
 
 def profile(name: str, hardware: str, address: str, gateway: str) -> str:
-    """A keyfile (nm-settings-keyfile(5)). gateway: the way outside, "" for none."""
+    """A keyfile (nm-settings-keyfile(5)). gateway: of the default route, "" for none."""
     lines = ["[connection]", f"id={name}", f"uuid={uuid.uuid5(uuid.NAMESPACE_DNS, f'{name} {address}')}",
              "type=ethernet", f"interface-name={name}", "autoconnect=true", "",
              "[ethernet]", f"mac-address={hardware}", "",

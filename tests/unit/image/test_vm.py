@@ -46,7 +46,7 @@ from tests.rig.errors import raises_code
 
 VM_INIT = sources() / "images/vm/root/usr/lib/labctl/vm-init"
 HOLD_SCRIPT = VM_INIT.with_name("pacemaker-patience")
-FENCE_AGENT = sources() / "images/vm/root/usr/sbin/fence_ipmilan"
+FENCE_AGENT = sources() / "images/vm/root/usr/lib/labctl/fence-agent"
 each_family = pytest.mark.parametrize("family", families())
 
 

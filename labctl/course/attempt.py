@@ -19,6 +19,7 @@ from labctl.course.needs import require
 from labctl.course.observe import gather_facts
 from labctl.course.progress import CourseProgress
 from labctl.course.proofs import await_boot
+from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_steps
 from labctl.nodes.cluster.pcs import await_pcsd
 
@@ -134,6 +135,7 @@ def _prepare(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Non
             if exercise.keep
             else Text("preparing {id}", id=exercise.id)
         )
+    provide_pcs_timeouts(env)
     run_steps(env, exercise, steps)
     if exercise.keep:
         in_parallel(lambda node: await_boot(env, node), env.node_names)

@@ -31,6 +31,7 @@ from labctl.course.experiment import MEASURED, Experiment
 from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
+CONDITIONS = ("unless", "until")
 # The only commands that a course may run on the host.
 HOST_COMMANDS = (("snapshot", "create"), ("snapshot", "restore"), ("snapshot", "delete"))
 
@@ -168,6 +169,8 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
         fault = exercise.experiment.fault
         affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
         wrong += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
+    for name, substitute in exercise.fewer_nodes.items():
+        wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
     for where, name in wrong:
         near = did_you_mean(name, known)
         yield where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
@@ -195,8 +198,9 @@ def _steps(exercise: Exercise) -> Iterator[Problem]:
             allowed = ", ".join(f"labctl {' '.join(known)} NAME" for known in HOST_COMMANDS)
             text = Text("on the host, an exercise may run only {commands}", commands=allowed)
             yield (*where, "run"), "host", text
-        if step.unless:
-            yield (*where, "unless"), "host", Text("cannot be combined with a step on the host")
+        for key in CONDITIONS:
+            if getattr(step, key, None):
+                yield (*where, key), "host", Text("cannot be combined with a step on the host")
 
 
 def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
@@ -213,8 +217,9 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
     """Every text in which variables are filled, with its key path."""
     for where, step in _all_steps(exercise):
         yield (*where, "run"), step.run
-        if step.unless:
-            yield (*where, "unless"), step.unless
+        for key in CONDITIONS:
+            if condition := getattr(step, key, None):
+                yield (*where, key), condition
     for number, check in enumerate(exercise.checks):
         for keys, text in _filled_in_check(check):
             yield ("checks", number, *keys), text

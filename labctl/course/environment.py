@@ -53,12 +53,16 @@ class LabControl(Protocol):
 
 @dataclass
 class ExerciseEnv:
-    """variables: see labctl.course.variables.  units: the family's systemd units by logical name."""
+    """variables: see labctl.course.variables.  units: the family's systemd units by logical name.
+
+    is_slow: the nodes have longer timeouts, usually because they are emulated.
+    """
 
     lab: LabSpec
     host: LabControl
     variables: Mapping[str, str]
     units: Mapping[str, str]
+    is_slow: bool = False
     _engine: Engine | None = field(default=None, repr=False)
     _connecting: threading.Lock = field(default_factory=threading.Lock, repr=False)
 

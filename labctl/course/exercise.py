@@ -21,6 +21,7 @@ CASE, CASES = "{case.name}", "{case.names}"
 Need = Literal["block", "lvm", "nfs", "pr", "dlm", "drbd", "vm", "qdevice", "dr", "booth"]
 Start = Literal["nodes", "cluster", "fresh"]
 Stage = Literal["lessons", "basics", "exam"]
+NodeName = Annotated[str, Field(pattern=r"^node[1-9][0-9]?$", examples=["node3"])]
 CaseName = Annotated[str, Field(pattern=rf"^{ID}$", max_length=40, examples=["full-disk"])]
 Rank = Annotated[int, Field(strict=True, ge=1, le=999)]
 Manual = Annotated[
@@ -47,9 +48,11 @@ class ExplainedStep(ExerciseStep):
 
     graded: false if the exercise can be passed without it.
     examples: values in it that a task mentions, but does not require.
+    until: a command that succeeds once the step has had its effect. `solve` waits for it, as a person would.
     """
 
     why: Bilingual
+    until: NonEmpty | None = None
     graded: bool = True
     examples: tuple[NonEmpty, ...] = ()
 
@@ -87,9 +90,9 @@ class Hint(Bilingual):
 
 
 class ExerciseNote(Frozen):
-    """A difference between the lab, in this mode, and real machines."""
+    """A difference between the lab, in this mode, and real machines. slow: a lab with longer timeouts."""
 
-    mode: Literal["container", "vm", "any"] = "any"
+    mode: Literal["container", "vm", "slow", "any"] = "any"
     text: Bilingual
 
 
@@ -121,6 +124,7 @@ class Exercise(Frozen):
     """An exercise. docs/reference/exercise-file.md describes every key.
 
     cases: in an exercise that has been started, only the learner's case remains.
+    fewer_nodes: see labctl.course.sizes.
     """
 
     id: Annotated[str, Field(pattern=EXERCISE_ID, max_length=80, examples=["day1/cluster"])]
@@ -135,6 +139,7 @@ class Exercise(Frozen):
     notes: tuple[ExerciseNote, ...] = ()
     needs: tuple[Need, ...] = ()
     nodes: Nodes
+    fewer_nodes: Mapping[NodeName, NodeName] = Field(default_factory=dict)
     memory: Annotated[Size, Field(ge=MIN_VM_MIB)] | None = None
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start

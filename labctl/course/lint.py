@@ -26,7 +26,7 @@ TIMEOUT_SECONDS: Final = 600.0
 # One shell starts all the others, which is several times faster than a process per command from Python.
 SYNTAX_CHECK: Final = 'for file; do "$BASH" -n "$file" 2>&1 | head -n 1; done'
 SYNTAX_ERROR: Final = re.compile(r"^(\d+): line (\d+): (.*)$", re.MULTILINE)
-NUMERIC_VARIABLE: Final = re.compile(r"pace\..*|prefix\..*|.*\.bmc_port")
+NUMERIC_VARIABLE: Final = re.compile(r"cluster\.size|pace\..*|prefix\..*|.*\.bmc_port")
 # Warnings that the usual style of an exercise triggers.
 IGNORED: Final = (
     "SC1010",  # `then` is an argument of `pcs constraint order`

@@ -12,7 +12,7 @@ from types import MappingProxyType
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Joined, Text
-from labctl.course import shop
+from labctl.course import shop, sizes
 from labctl.course.check_types import ClusterCheck
 from labctl.course.exercise import Exercise
 from labctl.course.variables import of_lab, used
@@ -38,6 +38,7 @@ NO_LABS: Labs = MappingProxyType({})
 
 def unmet(exercise: Exercise, lab: LabSpec) -> str:
     """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
+    exercise = sizes.fitted(exercise, lab)
     lacks: list[str] = []
     if (needs := sorted(NEED_VM.intersection(exercise.needs))) and lab.has_containers:
         machines = Text("virtual machines")
@@ -137,11 +138,14 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     """A word for a lab that fits, and the options of `up` that it needs; "" and none if this one fits."""
     names = []
     options: dict[str, str | int] = {}
+    fitted = sizes.fitted(exercise, lab)
     if needs_vms(exercise):
         names.append("vm")
         options |= MACHINES
         if exercise.memory:
             options["vm_memory"] = exercise.memory
+        if not _scenario(exercise):
+            options["nodes"] = max(MIN_NODES, _nodes_up_to(exercise))
     elif _lacks_disks(exercise, lab):
         names.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
@@ -149,11 +153,11 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     if scenario := _scenario(exercise):
         names.append(scenario)
         options["scenario"] = scenario
-    elif _missing_nodes(exercise, lab) or _missing_cluster(exercise, lab):
+    elif _missing_nodes(fitted, lab) or _missing_cluster(fitted, lab):
         count = _nodes_up_to(exercise)
         names.append(f"nodes-{count}")
         options["nodes"] = count
-    if not names and _undefined_variables(exercise, lab):
+    if not names and _undefined_variables(fitted, lab):
         names.append("built-in")
     return next(iter(names), ""), options
 
@@ -236,6 +240,7 @@ def _has(lab: LabSpec, scenario: str) -> bool:
 
 
 def _nodes_up_to(exercise: Exercise) -> int:
-    """The smallest --nodes that includes all nodes of the exercise."""
+    """The smallest --nodes with which the exercise can run."""
+    exercise = sizes.smallest(exercise)
     numbers = [int(found[0]) for name in _nodes(exercise) if (found := re.search(r"\d+$", name))]
     return max([len(exercise.nodes), *numbers])

@@ -19,7 +19,7 @@ from labctl.base.yamlfile.tree import Item, MappingEntry
 
 KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
-COMMAND_KEYS: Final = ("run", "unless", "undo")
+COMMAND_KEYS: Final = ("run", "unless", "until", "undo")
 SERVICE_KEYS: Final = ("read", "write", "remove")
 STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover")
 CHECKS_WITH_RUN: Final = ("command", "again")

@@ -11,10 +11,11 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise, ExerciseStep
+from labctl.course.exercise import HOST, Exercise, ExerciseStep, ExplainedStep
 from labctl.pacemaker.idle import wait_until_idle
 
 UNLESS_SECONDS = 30.0
+UNTIL = 'until eval "$1"; do sleep 1; done >/dev/null 2>&1'
 MAX_OUTPUT = 2000  # characters in an error's details
 
 
@@ -76,8 +77,15 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
     ):
         return StepResult(name, skipped=True)
     result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
+    if result.ok and isinstance(step, ExplainedStep) and step.until:
+        condition = env.fill(step.until)
+        awaited = node.run(["bash", "-c", UNTIL, "bash", condition], timeout=step.timeout, check=False)
+        if not awaited.ok:
+            message = Text("An exercise step on {node} did not have its effect in time.", node=name)
+            raise _failed(env, exercise, message, f"[root@{name}]# {command}\n# until: {condition}")
     if result.ok and step.settle:
-        result = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=step.timeout)
+        idle = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=step.timeout)
+        result = result if idle.ok else idle
     if not result.ok:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
         message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)

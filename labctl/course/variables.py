@@ -28,6 +28,7 @@ def of_lab(
     """
     found = {
         "cluster.name": lab.cluster.name,
+        "cluster.size": str(len(lab.members)),
         "password.root": lab.credentials.root_password,
         "password.hacluster": lab.credentials.hacluster_password,
         "time.server": lab.time.server,

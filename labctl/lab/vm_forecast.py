@@ -49,7 +49,8 @@ class VmForecast:
         }[self.kvm]
         least, most = self.minutes
         duration = Text(
-            "Creating the lab takes about {least} to {most} minutes, plus downloads the first time.",
+            "Creating the lab takes about {least} to {most} minutes. The first time, downloading and building"
+            " the machines' disk takes a few minutes more.",
             least=least,
             most=most,
         )

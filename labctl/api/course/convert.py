@@ -81,6 +81,8 @@ def _vm_note(lab: str, description: LabSpec | None) -> str:
 def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) -> results.Assignment:
     workplace = env.lab.node(node or exercise.workplace)
     modes = {"any", *(spec.mode for spec in env.lab.nodes)}
+    if env.is_slow:
+        modes.add("slow")
     # A virtual machine without a network has only its console.
     console = exercise.enter == "exec" and workplace.mode == "vm"
     return results.Assignment(

@@ -16,7 +16,7 @@ from labctl.lab.snapshots import snapshot, swap
 from labctl.labfile.family import families, load_family
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
-from labctl.nodes.engine.timeout_factor import ClusterTimeouts
+from labctl.nodes.engine.timeout_factor import EMULATED, ClusterTimeouts
 from labctl.nodes.storage import saveconfig
 
 
@@ -77,7 +77,8 @@ def environment_of(lab: LabHandle, *, lock_timeout: float = 0.0) -> ExerciseEnv:
     variables = of_lab(
         record.lab, family, _machine_variables(record.lab, ClusterTimeouts(record.timeout_factor))
     )
-    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"])
+    is_slow = record.timeout_factor > EMULATED
+    return ExerciseEnv(record.lab, LocalLab(lab, lock_timeout), variables, family["unit"], is_slow)
 
 
 @contextmanager

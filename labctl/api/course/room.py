@@ -17,7 +17,7 @@ from labctl.base.errors import Cancelled, HostLacks, LabError
 from labctl.base.text import Joined, Text
 from labctl.course import needs
 from labctl.course.exercise import Exercise
-from labctl.lab import memory_use, verdicts
+from labctl.lab import memory_use
 from labctl.lab.options import LabOptions
 from labctl.lab.vm_forecast import forecast
 from labctl.labfile.kernel_features import all_limits
@@ -77,17 +77,7 @@ def _no_capacity(exercise: Exercise, details: str, fix: str) -> HostLacks:
 
 def _new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
     lab = LabOptions.checked(**plan.options).describe(plan.name)
-    sentences: list[str] = [all_limits(), forecast(lab, home.paths.root, freed_mib).text]
-    tested = [verdict.combination for verdict in verdicts.latest_passed()]
-    if not any((other.family, other.mode) == (lab.family, "vm") for other in tested):
-        sentences.append(
-            Text(
-                "This first lab of {family} machines takes two to three times as long, because their image is"
-                " built and tested first.",
-                family=lab.family,
-            )
-        )
-    return Joined(" ", sentences)
+    return Joined(" ", [all_limits(), forecast(lab, home.paths.root, freed_mib).text])
 
 
 def _existing_lab(lab: LabHandle, freed_mib: int) -> str:

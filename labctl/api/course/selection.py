@@ -10,7 +10,7 @@ from labctl.api.handle import LabHandle
 from labctl.base.context import Context
 from labctl.base.errors import LabError, UsageError, is_full
 from labctl.base.text import Text
-from labctl.course import cases, catalog, migration, progress
+from labctl.course import cases, catalog, migration, progress, sizes
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 
@@ -76,19 +76,19 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
 def find_started(
     lab: LabHandle, directories: Sequence[Path], record: CourseProgress, name: str | None = None
 ) -> Exercise:
-    """An exercise (by default the active one), in the case in which it was last started."""
+    """An exercise (by default the active one), in the case in which it was last started in this lab."""
     name = name or active_id(lab, record)
     course = load_catalog(lab.context, directories_for(directories, record), only=[name])
-    return cases.last_started(course.find(name), record)
+    return sizes.fitted(cases.last_started(course.find(name), record), lab.description())
 
 
-def find_previous(directories: Sequence[Path], record: CourseProgress) -> Exercise | None:
+def find_previous(lab: LabHandle, directories: Sequence[Path], record: CourseProgress) -> Exercise | None:
     """The active exercise, to clean up after it; None if there is none, or its file is gone."""
     if not record.active:
         return None
     try:
         course = catalog.load(directories_for(directories, record), only=[record.active])
-        return course.find(record.active)
+        return sizes.fitted(course.find(record.active), lab.description())
     except LabError:
         return None
 

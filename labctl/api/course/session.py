@@ -20,6 +20,7 @@ from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, gradebook, hints, next_exercise, progress, shell_history
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
+from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_step
 from labctl.course.student import ROOT, path_of
 from labctl.course.student import load as load_student
@@ -218,6 +219,7 @@ class Course:
             steps = [convert.solution_step(exercise, step, env.variables) for step in exercise.solution]
             if run:
                 attempt.await_pcsd_everywhere(env)  # the learner may have just rebooted a node
+                provide_pcs_timeouts(env)
             for index, step in enumerate(exercise.solution if run else ()):
                 self.context.emit(results.StepStarted(step.why.text, steps[index]))
                 outputs = [results.StepOutput(**vars(done)) for done in run_step(env, exercise, step)]

@@ -11,7 +11,7 @@ from labctl.api.course import convert, other_labs, results, selection
 from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
 from labctl.base.text import Text
-from labctl.course import attempt, cases, catalog, needs, next_exercise, progress
+from labctl.course import attempt, cases, catalog, needs, next_exercise, progress, sizes
 from labctl.course import student as students
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
@@ -188,6 +188,7 @@ def start(
     if exercise is None:
         return result
 
+    exercise = sizes.fitted(exercise, lab.description())
     record = selection.load_record(lab)
     link = _link(choice, exercise, lab, record)
     if not reset and cases.is_active(exercise, record):
@@ -212,7 +213,7 @@ def start(
             env,
             lab.paths,
             exercise,
-            previous=selection.find_previous(choice.directories, record),
+            previous=selection.find_previous(lab, choice.directories, record),
             reset=reset,
             folders=choice.directories,
             is_new=created,

@@ -13,7 +13,7 @@ from labctl.api.course.selection import load_catalog
 from labctl.api.result import Message, Result, optional
 from labctl.base.context import Context, current
 from labctl.base.text import MappedText, Text
-from labctl.course import catalog, timetable
+from labctl.course import catalog, sizes, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, needs_vms, unmet
 from labctl.course.variables import fill
@@ -124,11 +124,11 @@ def handout(
 
 
 def handout_of(exercises: Sequence[Exercise], family: str, *, answers: bool) -> Handout:
-    """Raises UsageError for an unknown family."""
+    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family."""
     family = load_family(family.lower()).name
     scenarios = {_scenario(exercise) for exercise in exercises}
     variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
-    unique = {exercise.word: exercise for exercise in exercises}.values()
+    unique = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
     return Handout(
         family=family,
         sheets=[_sheet(exercise, variables[_scenario(exercise)], answers=answers) for exercise in unique],
@@ -151,6 +151,7 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     if name not in course.ids:
         return None
     exercise = course.find(name)
+    exercise = sizes.smallest(exercise) if unmet(exercise, lab) else sizes.fitted(exercise, lab)
     variables = _with_cases(exercise, described_variables(lab))
     points: dict[str, str] = {check.id: _filled(check.point.text, variables) for check in exercise.checks}
     return ExerciseOutline(title=exercise.title.text, points=points)
@@ -187,7 +188,7 @@ def _filled(words: str, variables: Mapping[str, str]) -> Text:
 
 
 def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -> Sheet:
-    variables = _with_cases(exercise, variables)
+    variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
         return _filled(words, variables)

@@ -19,7 +19,7 @@ from labctl.base.context import Context
 from labctl.base.errors import Cancelled, LabError
 from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
-from labctl.course import needs, progress
+from labctl.course import needs, progress, sizes
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import Fingerprint
 from labctl.host import vm_needs
@@ -44,7 +44,10 @@ class LabChoice(LabOptions):
         needed = needs.options_for(exercise, self._default_lab)
         if self.mode == "vm":
             given |= needs.MACHINES
-            needed.pop("vm_memory", None)  # all exercises share one lab, with the lab file's memory
+            # All exercises share one lab, of the lab file's size.
+            needed.pop("vm_memory", None)
+            if needed.get("nodes") in range(len(self._default_lab.nodes) + 1):
+                del needed["nodes"]
         return given | needed
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:
@@ -122,7 +125,8 @@ class ExerciseTester:
             result = result.model_copy(update={"lab": self._lab.name, "family": family})
             if reason := self._choice.obstacle(exercise, family):
                 return result.model_copy(update={"status": "skipped", "message": reason})
-            contract = Contract(Course(self._lab, self._directories), exercise, self._baselines)
+            fitted = sizes.fitted(exercise, self._lab.description())
+            contract = Contract(Course(self._lab, self._directories), fitted, self._baselines)
             errors = (self._verify(exercise, clause, steps) for clause in contract.clauses(depth))
             error = next(filter(None, errors), None)
         seconds = round(sum(step.seconds for step in steps), 1)

@@ -197,7 +197,7 @@ class LabExam:
 
     def _prepare(self, paper: Exam, student: str, lock_timeout: float) -> None:
         lab, record = self.lab, selection.load_record(self.lab)
-        previous = selection.find_previous(self.directories, record)
+        previous = selection.find_previous(self.lab, self.directories, record)
         with connected(lab, lock_timeout=lock_timeout) as env:
             try:
                 attempt.reset_for(

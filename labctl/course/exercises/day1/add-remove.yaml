@@ -44,7 +44,7 @@ notes:
   - text:
       en: "The cluster of this exercise elects its DC faster than usual: dc-deadtime is 2 s instead of 20 s."
       ko: 이 실습의 클러스터는 평소보다 DC를 빨리 선출합니다. dc-deadtime이 20초가 아니라 2초입니다.
-  - mode: vm
+  - mode: slow
     text:
       en: "Without KVM the virtual machines are emulated and slow: adding or removing a node takes a minute or more."
       ko: KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 노드를 추가하거나 제거하는 데 1분 이상 걸립니다.

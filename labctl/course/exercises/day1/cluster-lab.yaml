@@ -51,7 +51,7 @@ hints:
       확인을 물으면 yes를 입력하세요. 노드 인증은 남아 있으므로 setup, start, enable만 다시 하면 됩니다.
     tasks: [1, 2]
 notes:
-  - mode: vm
+  - mode: slow
     text:
       en: >-
         Without KVM the virtual machines are emulated and slow: a login or a pcs command takes many seconds, the

@@ -79,7 +79,7 @@ notes:
       ko: >-
         아직 펜싱이 없으므로(2일차) 리소스는 실행되지 않습니다. 처음 시작할 때는 Pacemaker가 다른 노드를 기다리기
         때문에 30초쯤 걸립니다.
-  - mode: vm
+  - mode: slow
     text:
       en: >-
         Without KVM the virtual machines are emulated and slow: a pcs command takes many seconds, the first start

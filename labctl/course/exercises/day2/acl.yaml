@@ -73,9 +73,14 @@ solution:
       id cluster-monitor >/dev/null 2>&1 || useradd --create-home cluster-monitor
       usermod --shell /usr/sbin/nologin --append --groups haclient cluster-monitor
       echo cluster-monitor:readworld | chpasswd
-      cibadmin --query --xpath "//acl_target[@id='cluster-monitor']" >/dev/null 2>&1 ||
-        pcs acl user create cluster-monitor read-only
+    why:
+      en: Creates the second system user, with its password.
+      ko: 두 번째 시스템 사용자를 만들고 비밀번호를 설정합니다.
+  - on: node4
+    run: |
+      pcs acl user create cluster-monitor read-only
       pcs acl
+    unless: cibadmin --query --xpath "//acl_target[@id='cluster-monitor']"
     why:
       en: The second user gets the same role.
       ko: 두 번째 사용자에게도 같은 역할을 줍니다.

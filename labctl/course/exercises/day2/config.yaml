@@ -103,9 +103,13 @@ solution:
       en: The archive contains the CIB, corosync.conf and the keys. Keep it where nobody else can read it.
       ko: 파일에는 CIB, corosync.conf, 인증 키가 들어 있습니다. 다른 사람이 볼 수 없게 보관하세요.
   - on: node1
-    run: |
-      if cibadmin --query --xpath '//primitive[@id="web"]' >/dev/null; then pcs resource delete web; fi
-      pcs cluster stop --all
+    run: pcs resource delete web
+    unless: "! crm_resource --resource web --query-xml"
+    why:
+      en: This is the change that the backup will undo.
+      ko: 백업으로 되돌릴 변경입니다.
+  - on: node1
+    run: pcs cluster stop --all
     why:
       en: >-
         `pcs config restore` replaces files that a running cluster uses, so pcs asks you to stop the cluster

@@ -94,9 +94,9 @@ solution:
     run: |
       pcs stonith fence {node3.hostname}
       journalctl --identifier pacemaker-fenced --lines 20 --output cat
-      sleep 2
-      until crm_mon --output-as=xml | grep 'name="'{node3.hostname}'".* online="true".* pending="false"' >/dev/null
-      do sleep 1; done
+    until: >-
+      sleep 2 &&
+      crm_mon --output-as=xml | grep 'name="'{node3.hostname}'".* online="true".* pending="false"'
     settle: true
     timeout: 300
     why:

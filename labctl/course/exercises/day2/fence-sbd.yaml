@@ -37,10 +37,10 @@ tasks:
       리셋된 노드는 자신에 대한 펜싱이 끝나기 전에 클러스터에 들어오면 안 됩니다. 그러려면 corosync의 token 시간,
       consensus 시간, msgwait를 더한 것보다 오래 sbd의 시작을 늦추세요.
   - en: >-
-      Create a fence device fence-sbd (agent fence_sbd) that fences all four nodes through the disk. Make the
+      Create a fence device fence-sbd (agent fence_sbd) that fences all nodes through the disk. Make the
       cluster use only this device: remove the fencing levels of the BMC devices.
     ko: >-
-      디스크로 네 노드를 모두 펜싱하는 펜스 장치 fence-sbd(fence_sbd 에이전트)를 만드세요. 클러스터가 이 장치만
+      디스크로 모든 노드를 펜싱하는 펜스 장치 fence-sbd(fence_sbd 에이전트)를 만드세요. 클러스터가 이 장치만
       쓰도록 BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
       Make sure that stonith-timeout is longer than msgwait. Leave stonith-watchdog-timeout unset or 0, because
@@ -99,22 +99,22 @@ hints:
     tasks: [4, 5]
 notes:
   - text:
-      en: >-
-        `labctl check` fences node3 through the disk and freezes node2 as a test, so both are reset and boot
-        again. With emulated virtual machines this takes a quarter of an hour or more.
+      en: "`labctl check` fences node3 through the disk and freezes node1 as a test, so both are reset and boot again."
       ko: >-
-        `labctl check` 명령은 테스트로 디스크를 통해 node3을 펜싱하고 node2를 멈춥니다. 두 노드는 리셋되고 다시
-        부팅됩니다. 에뮬레이션된 가상 머신에서는 15분 넘게 걸립니다.
-  - text:
+        `labctl check` 명령은 테스트로 디스크를 통해 node3 노드를 펜싱하고 node1을 멈춥니다. 두 노드는 리셋되고 다시
+        부팅됩니다.
+  - mode: slow
+    text:
       en: >-
-        `pcs stonith fence` gives up after two minutes. If msgwait is nearly that long, use `stonith_admin
-        --reboot NODE --timeout SECONDS`.
+        In this slow lab, that test takes a quarter of an hour or more. `pcs stonith fence` gives up after two
+        minutes. If msgwait is nearly that long, use `stonith_admin --reboot NODE --timeout SECONDS`.
       ko: >-
-        `pcs stonith fence` 명령은 2분이 지나면 포기합니다. msgwait가 그만큼 길면 `stonith_admin --reboot 노드
-        --timeout 초` 명령을 쓰세요.
+        이 랩은 느려서 그 테스트가 15분 넘게 걸립니다. `pcs stonith fence` 명령은 2분이 지나면 포기합니다. msgwait가
+        그만큼 길면 `stonith_admin --reboot 노드 --timeout 초` 명령을 쓰세요.
 needs: [block, vm]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node3: node2, node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: all
@@ -142,27 +142,16 @@ solution:
     why:
       en: From now on, corosync and Pacemaker start only together with sbd. sbd cannot be started alone.
       ko: 이제 corosync와 Pacemaker는 sbd와 함께 시작됩니다. sbd만 따로 시작할 수는 없습니다.
-  - on: all
-    run: systemctl stop pacemaker
-    graded: false
+  - on: node4
+    run: pcs cluster stop --all
     unless: >-
       pgrep -ax sbd | grep -q 'watcher: '{disk.sdb}' ' &&
       sbd -d {disk.sdb} dump | tr -d ' ' |
       grep -cxE 'Timeout\((watchdog\):'{pace.watchdog}'|msgwait\):'{pace.msgwait}')' | grep -qx 2
     timeout: 300
     why:
-      en: Stops Pacemaker first, on all nodes together, so that no node counts as lost.
-      ko: 먼저 Pacemaker를 모든 노드에서 동시에 중지합니다. 그래야 장애로 처리되는 노드가 없습니다.
-  - on: all
-    run: systemctl stop corosync
-    unless: >-
-      pgrep -ax sbd | grep -q 'watcher: '{disk.sdb}' ' &&
-      sbd -d {disk.sdb} dump | tr -d ' ' |
-      grep -cxE 'Timeout\((watchdog\):'{pace.watchdog}'|msgwait\):'{pace.msgwait}')' | grep -qx 2
-    timeout: 120
-    why:
-      en: Then stops corosync, in the same order as `pcs cluster stop --all`. A running sbd stops with it.
-      ko: 그다음 corosync를 중지합니다. `pcs cluster stop --all` 명령과 같은 순서입니다. 실행 중인 sbd도 함께 중지됩니다.
+      en: sbd can start only together with the cluster, so the cluster has to be restarted.
+      ko: sbd는 클러스터와 함께만 시작할 수 있으므로 클러스터를 다시 시작해야 합니다.
   - on: node4
     run: sbd -d {disk.sdb} -1 {pace.watchdog} -4 {pace.msgwait} create
     unless: >-
@@ -176,21 +165,12 @@ solution:
       ko: >-
         sbd가 실행되지 않는 동안 한 노드에서 한 번만 실행합니다. 디스크에 있던 내용은 지워집니다. msgwait는 워치독
         제한 시간의 두 배입니다. 메시지를 읽지 못하는 노드도 그 안에 워치독이 리셋합니다.
-  - on: all
-    run: systemctl start corosync pacemaker
+  - on: node4
+    run: pcs cluster start --all --wait={pace.start}
     timeout: 600
     why:
       en: corosync starts sbd. sbd waits for the delay, takes its slot and the watchdog, and then Pacemaker starts.
       ko: corosync가 sbd를 시작합니다. sbd가 지정된 시간만큼 기다렸다가 슬롯과 워치독을 잡으면 Pacemaker가 시작됩니다.
-  - on: node4
-    run: |
-      online() { crm_mon -1 --output-as=xml | grep '<node name=' | grep 'online="true"' | grep -c 'pending="false"'; }
-      until [ "$(online)" = 4 ]; do sleep 1; done
-    graded: false
-    timeout: 600
-    why:
-      en: Waits until all four nodes are members again.
-      ko: 네 노드가 모두 다시 구성원이 될 때까지 기다립니다.
   - on: node4
     run: >-
       pcs stonith create fence-sbd fence_sbd devices={disk.sdb}
@@ -315,15 +295,15 @@ checks:
     timeout: 60
     requires: [msgwait, watches]
     point:
-      en: The four nodes have their slots on the disk, without any message in them
-      ko: 디스크에 네 노드의 슬롯이 있고, 슬롯에 메시지가 없습니다
+      en: All nodes have their slots on the disk, without any message in them
+      ko: 디스크에 모든 노드의 슬롯이 있고, 슬롯에 메시지가 없습니다
     look: "labctl exec node4 -- sbd -d {disk.sdb} list"
   - id: watchdog
     type: command
     task: 2
     run: |
-      for one in /sys/class/watchdog/*; do
-        echo "$(cat "$one/identity"), $(cat "$one/state"), $(cat "$one/timeout") s"
+      for device in /sys/class/watchdog/*; do
+        echo "$(cat "$device/identity"), $(cat "$device/state"), $(cat "$device/timeout") s"
       done
     contains: ", active, {pace.watchdog} s"
     timeout: 30
@@ -344,6 +324,7 @@ checks:
   - id: device
     type: cib
     task: 4
+    effective: true
     xpath: //primitive[@id='fence-sbd'][@type='fence_sbd'][instance_attributes/nvpair[@name='devices'][@value='{disk.sdb}']]
     count: 1
     point:
@@ -353,6 +334,7 @@ checks:
   - id: all-nodes
     type: cib
     task: 4
+    effective: true
     xpath: >-
       //primitive[@id='fence-sbd']/instance_attributes/nvpair[@name='pcmk_host_list']
       [not(contains(@value, '{node1.hostname}') and contains(@value, '{node2.hostname}') and
@@ -363,8 +345,8 @@ checks:
       en: pcmk_host_list lacks the full name of a node
       ko: pcmk_host_list에 전체 이름이 빠진 노드가 있습니다
     point:
-      en: fence-sbd can fence all four nodes
-      ko: fence-sbd가 네 노드를 모두 펜싱할 수 있습니다
+      en: fence-sbd can fence all nodes
+      ko: fence-sbd가 모든 노드를 펜싱할 수 있습니다
     look: "labctl exec node4 -- pcs stonith config"
   - id: levels
     type: cib
@@ -441,8 +423,8 @@ checks:
     type: cluster
     members: [node1, node2, node3, node4]
     point:
-      en: All four nodes are online
-      ko: 네 노드가 모두 online입니다
+      en: All nodes are online
+      ko: 모든 노드가 online입니다
     look: "labctl exec node4 -- pcs status"
   - id: pill
     type: again
@@ -457,7 +439,7 @@ checks:
       ko: 디스크를 통한 펜싱이 제대로 이루어지지 않았습니다
     point:
       en: A message in its slot resets node3, and node3 rejoins the cluster
-      ko: 슬롯의 메시지를 읽은 node3이 리셋되고 다시 클러스터에 들어옵니다
+      ko: 슬롯의 메시지를 읽은 node3 노드가 리셋되고 다시 클러스터에 들어옵니다
     look: "labctl exec node4 -- pcs stonith history show"
   - id: hang
     type: again
@@ -466,7 +448,7 @@ checks:
     timeout: 600
     script: scripts/fence-sbd-proof-hang.sh
     undo: |
-      sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} root@{node2.internal} "pkill -CONT -x sbd; pkill -CONT -x corosync"
+      sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} root@{node1.internal} "pkill -CONT -x sbd; pkill -CONT -x corosync"
     checks: [daemon, slots, watchdog, started, members]
     requires: [levels, alone, patience, by-disk, pill]
     found:
@@ -474,12 +456,12 @@ checks:
       ko: 멈춘 노드의 처리가 제대로 이루어지지 않았습니다
     point:
       en: >-
-        When sbd and corosync hang on node2, the watchdog resets it before the others take over, and node2 rejoins
+        When sbd and corosync hang on node1, the watchdog resets it before the others take over, and node1 rejoins
         the cluster
       ko: >-
-        node2에서 sbd와 corosync가 멈추면 나머지 노드가 일을 이어받기 전에 워치독이 node2를 리셋하고, node2가 다시
+        node1에서 sbd와 corosync가 멈추면 나머지 노드가 일을 이어받기 전에 워치독이 node1을 리셋하고, node1이 다시
         클러스터에 들어옵니다
-    look: "labctl exec node2 -- journalctl --list-boots"
+    look: "labctl exec node1 -- journalctl --list-boots"
   - type: intact
     requires: [started, members]
 at_start: [header, daemon, device, levels]
@@ -497,7 +479,7 @@ also_right:
 near_miss:
   - why:
       en: Another disk is configured on node3. After the next start, node3 would not see any message.
-      ko: node3에 다른 디스크를 설정했습니다. 다음에 시작하면 node3은 메시지를 받지 못합니다.
+      ko: node3에 다른 디스크를 설정했습니다. 다음에 시작하면 이 노드는 메시지를 받지 못합니다.
     after: solution
     steps:
       - on: node3

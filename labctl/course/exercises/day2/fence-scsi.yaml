@@ -16,18 +16,18 @@ aim:
     노드를 펜싱합니다. 노드는 클러스터에 다시 들어올 때만 새 키를 받으며, 이를 unfencing이라고 합니다.
 tasks:
   - en: >-
-      Create a fence device scsi-shooter (agent fence_scsi) that protects the disk {disk.sdb} from all four nodes
+      Create a fence device scsi-shooter (agent fence_scsi) that protects the disk {disk.sdb} from all nodes
       and also does the unfencing.
     ko: >-
-      {disk.sdb} 디스크에 대해 네 노드를 펜싱하고 unfencing도 하는 펜스 장치 scsi-shooter(fence_scsi 에이전트)를
+      {disk.sdb} 디스크에 대해 모든 노드를 펜싱하고 unfencing도 하는 펜스 장치 scsi-shooter(fence_scsi 에이전트)를
       만드세요.
   - en: >-
       Make the cluster use only scsi-shooter for fencing: remove the fencing levels of the BMC devices.
     ko: 클러스터가 scsi-shooter로만 펜싱하게 하세요. BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      Make sure that the disk has four keys and the reservation "Write Exclusive, registrants only", and that every
+      Make sure that the disk has a key for each node and the reservation "Write Exclusive, registrants only", and that every
       node can write to it.
-    ko: 디스크에 키 네 개와 "Write Exclusive, registrants only" 예약이 있고, 모든 노드가 디스크에 쓸 수 있게 하세요.
+    ko: 디스크에 노드마다 키가 하나씩 있고 "Write Exclusive, registrants only" 예약이 있으며, 모든 노드가 디스크에 쓸 수 있게 하세요.
 hints:
   - en: >-
       Use the disk's name below /dev/disk/by-id: only this one is the same on every node. The device needs the
@@ -71,20 +71,10 @@ notes:
         있습니다.
 needs: [block, pr]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node3: node2, node4: node3}
+memory: 1GiB
 start: fresh
 solution:
-  - on: all
-    run: fence_scsi --action metadata >/dev/null
-    graded: false
-    timeout: 180
-    why:
-      en: >-
-        Runs the agent once on every node. Before the first unfencing, each node asks the agent for its features
-        and waits at most ten seconds. On a slow machine the agent answers in time only if it has run before.
-      ko: >-
-        모든 노드에서 에이전트를 한 번 실행해 둡니다. 각 노드는 첫 unfencing 전에 에이전트의 기능을 묻고 최대
-        10초만 기다립니다. 느린 서버에서는 한 번 실행한 적이 있어야 제시간에 응답합니다.
   - on: node4
     run: pcs stonith level clear && pcs stonith level add 1 'regexp%node[1-4][.].*' scsi-shooter --force
     unless: >-
@@ -110,24 +100,15 @@ solution:
       en: With provides=unfencing, every node registers its key before it may run resources.
       ko: provides=unfencing이 있으면 각 노드는 리소스를 실행하기 전에 자기 키를 등록합니다.
   - on: node4
-    run: |
-      for try in $(seq 15); do
-        crm_resource --wait --timeout=20 && exit 0
-        crmadmin --status "$(crmadmin --dc_lookup --quiet)" | grep -q S_IDLE && pcs stonith refresh scsi-shooter
-      done
-      exit 1
+    run: crm_resource --wait
     graded: false
-    timeout: 600
+    timeout: 300
     why:
-      en: >-
-        Waits until all nodes are unfenced. After a failed unfencing, the cluster tries again only when something
-        changes; `pcs stonith refresh` causes such a change.
-      ko: >-
-        모든 노드의 unfencing이 끝날 때까지 기다립니다. unfencing이 실패하면 클러스터는 무언가 바뀌어야 다시 시도합니다.
-        `pcs stonith refresh` 명령이 그런 변화를 만듭니다.
+      en: Waits until all nodes are unfenced.
+      ko: 모든 노드의 unfencing이 끝날 때까지 기다립니다.
   - on: node4
     run: pcs cluster stop --all && pcs cluster start --all --wait={pace.start} && crm_resource --wait
-    unless: test "$(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')" = 4
+    unless: test "$(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')" = {cluster.size}
     graded: false
     timeout: 600
     why:
@@ -139,6 +120,7 @@ checks:
   - id: device
     type: cib
     task: 1
+    effective: true
     xpath: //primitive[@id='scsi-shooter'][@type='fence_scsi'][meta_attributes/nvpair[@name='provides'][@value='unfencing']][instance_attributes/nvpair[@name='devices'][@value='{disk.sdb}']]
     count: 1
     found:
@@ -180,11 +162,11 @@ checks:
     on: node4
     run: sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x'
     rc: null
-    equals: "4"
+    equals: "{cluster.size}"
     timeout: 60
     point:
-      en: Four keys are registered on the disk
-      ko: 디스크에 키 네 개가 등록되어 있습니다
+      en: Every node has a key on the disk
+      ko: 디스크에 모든 노드의 키가 등록되어 있습니다
     look: "labctl exec node4 -- sg_persist -n -i -k -d {disk.sdb}"
   - id: reservation
     type: command
@@ -214,8 +196,8 @@ checks:
     type: cluster
     members: [node1, node2, node3, node4]
     point:
-      en: All four nodes are online
-      ko: 네 노드가 모두 online입니다
+      en: All nodes are online
+      ko: 모든 노드가 online입니다
     look: "labctl exec node4 -- pcs status"
   - id: fenced
     type: again
@@ -229,10 +211,10 @@ checks:
     requires: [levels, alone, keys, write]
     found:
       en: node3 was fenced, but could still write, or it was reset instead. Can a BMC device still fence it?
-      ko: node3을 펜싱했지만 node3이 계속 쓸 수 있었거나, 대신 리셋되었습니다. BMC 장치가 아직 펜싱할 수 있는지 확인하세요
+      ko: node3 노드를 펜싱했지만 계속 쓸 수 있었거나, 대신 리셋되었습니다. BMC 장치가 아직 펜싱할 수 있는지 확인하세요
     point:
       en: After node3 is fenced, the disk rejects its writes
-      ko: node3을 펜싱하면 디스크가 node3의 쓰기를 거부합니다
+      ko: node3 노드를 펜싱하면 디스크가 node3의 쓰기를 거부합니다
     look: "labctl exec node4 -- pcs stonith history show"
   - id: recovered
     type: again
@@ -243,7 +225,7 @@ checks:
     requires: [levels]
     point:
       en: After a reboot, node3 has a key again
-      ko: 재부팅하면 node3이 다시 키를 갖습니다
+      ko: 재부팅하면 node3 노드가 다시 키를 갖습니다
     look: "labctl exec node4 -- pcs status"
   - type: intact
     requires: [alone, cluster]

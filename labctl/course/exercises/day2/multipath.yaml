@@ -66,7 +66,7 @@ notes:
         네트워크가 하나뿐이기 때문입니다. `labctl check` 명령은 테스트로 경로를 하나씩 끊고 node1을 재부팅합니다.
 needs: [block, vm]
 nodes: [node1, node2]
-memory: 1536MiB
+memory: 1GiB
 start: nodes
 prepare:
   - on: node2
@@ -95,13 +95,13 @@ solution:
         iscsiadm -m session 2>/dev/null | grep -F " $portal:" || iscsiadm -m node -T {target.name} -p "$portal" --login
       done
       systemctl enable {unit.iscsi_login}
+    until: test -e /dev/disk/by-path/ip-{node2.storage}:3260-iscsi-{target.name}-lun-0
     why:
       en: Each address gets its own record and session, and each session its own disk. Both are opened at boot.
       ko: 주소마다 레코드와 세션이 따로 생기고, 세션마다 디스크가 하나씩 나타납니다. 두 세션 모두 부팅할 때 열립니다.
   - on: node1
     run: |
       disk=/dev/disk/by-path/ip-{node2.storage}:3260-iscsi-{target.name}-lun-0
-      until [ -e "$disk" ]; do sleep 1; done
       cat >/etc/multipath.conf <<END
       multipaths {
           multipath {
@@ -122,8 +122,8 @@ solution:
     run: |
       systemctl enable {unit.multipath}
       systemctl restart {unit.multipath}
-      until [ "$(dmsetup status shared 2>/dev/null | grep -oE '[0-9]+:[0-9]+ A' | wc -l)" = 2 ]; do sleep 1; done
-      multipath -ll
+    until: >-
+      [ "$(dmsetup status shared | grep -oE '[0-9]+:[0-9]+ A' | wc -l)" = 2 ]
     why:
       en: multipathd creates the device, tests its paths, and takes a path back when it has recovered.
       ko: multipathd가 장치를 만들고 경로를 검사하며, 복구된 경로를 다시 사용합니다.

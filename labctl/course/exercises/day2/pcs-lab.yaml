@@ -67,7 +67,7 @@ notes:
     text:
       en: If the host's kernel has no iSCSI, the target and the sessions run in user space. The commands are the same.
       ko: 호스트 커널에 iSCSI가 없으면 타깃과 세션이 사용자 공간에서 실행됩니다. 명령은 같습니다.
-  - mode: vm
+  - mode: slow
     text:
       en: >-
         Without KVM the virtual machines are emulated and slow: a pcs command takes many seconds, the first start

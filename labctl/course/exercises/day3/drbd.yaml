@@ -85,20 +85,10 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [3, 4]
-notes:
-  - mode: vm
-    text:
-      en: >-
-        Without KVM the virtual machines are emulated and slow. Before you create resources, run `pcs resource op
-        defaults update timeout={pace.operation}s`, and create them with `--no-default-ops`. Otherwise the shorter
-        timeouts of the agents apply.
-      ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 리소스를 만들기 전에 `pcs resource op defaults update
-        timeout={pace.operation}s` 명령을 실행하고, 리소스는 `--no-default-ops` 옵션으로 만드세요. 그러지
-        않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, drbd]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: [node1, node2]
@@ -122,7 +112,7 @@ solution:
       ko: 두 사본을 시작합니다. 둘 다 secondary이며 서로 연결됩니다.
   - on: node1
     run: |
-      timeout 60 sh -c 'until [ "$(drbdadm cstate r0)" = Connected ]; do sleep 1; done'
+      drbdadm wait-connect r0
       drbdadm new-current-uuid --clear-bitmap r0/0
     unless: crm_resource --resource drbd_r0 --query-xml || drbdadm dstate r0 | grep -x UpToDate/UpToDate
     timeout: 120
@@ -137,15 +127,10 @@ solution:
       en: Only the primary copy can be written. DRBD also writes the file system to the other disk.
       ko: primary 사본에만 쓸 수 있습니다. DRBD가 파일 시스템을 다른 디스크에도 기록합니다.
   - on: node1
-    run: pcs resource op defaults update timeout={pace.operation}s
-    why:
-      en: Allows as much time for an operation as the machines of this lab may need.
-      ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
-  - on: node1
     run: |
       pcs cluster cib /root/drbd.xml
       pcs -f /root/drbd.xml resource create drbd_r0 ocf:linbit:drbd drbd_resource=r0 \
-        op monitor interval=29s role=Promoted monitor interval=31s role=Unpromoted --no-default-ops --disabled
+        op monitor interval=29s role=Promoted monitor interval=31s role=Unpromoted --disabled
       pcs -f /root/drbd.xml resource promotable drbd_r0 \
         meta promoted-max=1 promoted-node-max=1 clone-max=2 clone-node-max=1 notify=true
       pcs cluster cib-push /root/drbd.xml --config
@@ -160,7 +145,7 @@ solution:
         동작의 간격은 서로 달라야 합니다.
   - on: node1
     run: pcs constraint location drbd_r0-clone avoids {node3.hostname} {node4.hostname}
-    unless: "[ $(cibadmin --query --xpath \"//rsc_location[@rsc='drbd_r0-clone'][@score='-INFINITY']\" | grep -c '<rsc_location ') -ge 2 ]"
+    unless: "[ $(cibadmin --query --xpath \"//rsc_location[@rsc='drbd_r0-clone'][@score='-INFINITY']\" | grep -c '<rsc_location ') -ge $(({cluster.size} - 2)) ]"
     timeout: 180
     why:
       en: Only node1 and node2 have a disk for DRBD.
@@ -168,7 +153,7 @@ solution:
   - on: node1
     run: >-
       pcs resource create drbd_fs ocf:heartbeat:Filesystem device=/dev/drbd0 directory=/srv/drbd fstype=xfs
-      op monitor interval=20s --no-default-ops --disabled
+      --disabled
     unless: crm_resource --resource drbd_fs --query-xml
     timeout: 180
     why:
@@ -190,17 +175,11 @@ solution:
       ko: 시작되기만 한 사본은 아직 마운트할 수 없으므로, 승격된 다음에 파일 시스템을 시작합니다.
   - on: node1
     run: pcs resource enable drbd_r0-clone drbd_fs
-    unless: "! cibadmin --query --xpath \"//nvpair[@name='target-role'][@value='Stopped']\""
-    timeout: 180
-    why:
-      en: Starts both resources, because the constraints are in place.
-      ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다.
-  - on: node1
-    run: crm_resource --wait
+    settle: true
     timeout: 600
     why:
-      en: Waits until one copy is promoted and mounted.
-      ko: 한 사본이 승격되고 마운트될 때까지 기다립니다.
+      en: The constraints are in place, so this starts both resources. One copy is promoted and mounted.
+      ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다. 한 사본이 승격되고 마운트됩니다.
   - on: [node1, node2]
     run: '! mountpoint -q /srv/drbd || echo Hello >/srv/drbd/hello.txt'
     timeout: 60
@@ -256,6 +235,7 @@ checks:
   - id: promotable
     type: cib
     task: 3
+    effective: true
     xpath: >-
       //clone[@id='drbd_r0-clone'][primitive[@provider='linbit'][@type='drbd']]/meta_attributes/nvpair[@name='promotable']
       [contains(' true yes y on 1 ', concat(' ', translate(@value, 'TRUEYSON', 'trueyson'), ' '))]
@@ -286,6 +266,7 @@ checks:
   - id: xfs
     type: cib
     task: 4
+    effective: true
     requires: [with-promoted]
     xpath: >-
       //primitive[@id='drbd_fs'][.//nvpair[@name='directory'][@value='/srv/drbd' or @value='/srv/drbd/']]
@@ -300,10 +281,10 @@ checks:
   - id: after-promotion
     type: cib
     task: 4
+    effective: true
     xpath: >-
-      //rsc_order[(self::*[@first='drbd_r0-clone'][@first-action='promote']/@then |
-      resource_set[@action='promote'][resource_ref/@id='drbd_r0-clone']/following-sibling::resource_set/resource_ref/@id)
-      = //primitive[@id='drbd_fs']/ancestor-or-self::*/@id]
+      //rsc_order[@first='drbd_r0-clone'][@first-action='promote']
+      [@then = //primitive[@id='drbd_fs']/ancestor-or-self::*/@id]
     found:
       en: no order constraint makes drbd_fs wait for the promotion of drbd_r0-clone
       ko: drbd_fs가 drbd_r0-clone의 승격을 기다리게 하는 순서 제약 조건이 없습니다

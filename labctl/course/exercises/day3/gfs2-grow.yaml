@@ -15,20 +15,20 @@ aim:
     필요합니다.
 tasks:
   - en: >-
-      node1, node2 and node3 have mounted the GFS2 on vg_gfs2/lv_gfs2 at /gfs2-share. On each of them, the service
+      All nodes except node4 have mounted the GFS2 on vg_gfs2/lv_gfs2 at /gfs2-share. On each of them, the service
       lab-writer is writing to it. Do not interrupt this service in the following steps.
     ko: >-
-      node1, node2, node3이 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서 lab-writer 서비스가
+      node4 노드를 제외한 모든 노드가 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서 lab-writer 서비스가
       여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스를 중단하지 마세요.
   - en: Enlarge the volume lv_gfs2 from 1 GiB to at least 1.5 GiB. All nodes that use it must see the new size.
     ko: lv_gfs2 볼륨을 1GiB에서 1.5GiB 이상으로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다.
   - en: Enlarge the file system to the size of the volume.
     ko: 파일 시스템도 볼륨 크기만큼 늘리세요.
   - en: >-
-      Let the cluster mount the file system on node4, too. So far it has three journals, and the constraint
+      Let the cluster mount the file system on node4, too. So far it has no journal for node4, and the constraint
       not-yet keeps it off node4.
     ko: >-
-      클러스터가 node4에도 파일 시스템을 마운트하게 하세요. 지금은 저널이 세 개뿐이고, not-yet 제약 조건이
+      클러스터가 node4에도 파일 시스템을 마운트하게 하세요. 지금은 node4의 저널이 없고, not-yet 제약 조건이
       node4에서 실행되는 것을 막고 있습니다.
 hints:
   - en: >-
@@ -52,7 +52,8 @@ hints:
     tasks: [2, 3, 4]
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node3: node2, node4: node3}
+memory: 1GiB
 start: fresh
 keep: true
 prepare:
@@ -61,73 +62,26 @@ prepare:
   - on: node4
     run: |
       pcs property set no-quorum-policy=freeze
-  - on: node4
-    run: |
-      pcs resource op defaults update timeout={pace.operation}s
-  - on: node4
-    script: scripts/create-locking-group.sh
-    timeout: 180
-  - on: node4
-    run: |
-      pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence \
-        --no-default-ops --disabled
-      pcs resource group add locking lvmlockd
+      {include:scripts/create-locking-group.sh}
       pcs resource enable dlm lvmlockd
-    timeout: 180
-  - on: node4
-    run: |
-      pcs resource clone locking meta interleave=true
-    timeout: 180
-  - on: node4
-    run: |
-      crm_resource --wait
+    settle: true
     timeout: 600
   - on: node4
     run: |
       vgcreate --shared vg_gfs2 {disk.sdd}
+      lvcreate --yes --size 1G --name lv_gfs2 vg_gfs2
+      mkfs.gfs2 -O -K -j $(({cluster.size} - 1)) -J 32 -p lock_dlm -t {cluster.name}:gfs2disk /dev/vg_gfs2/lv_gfs2
+      lvchange -an vg_gfs2/lv_gfs2
     timeout: 300
   - on: node4
     run: |
-      lvcreate --yes --activate n --zero n --wipesignatures n --size 1G --name lv_gfs2 vg_gfs2
-    timeout: 300
-  - on: node4
-    run: |
-      pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2 \
-        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops --disabled
-      pcs resource group add shared_vg shared_lv
-    timeout: 180
-  - on: node4
-    run: |
-      pcs resource clone shared_vg meta interleave=true
-    timeout: 180
-  - on: node4
-    run: |
+      {include:scripts/create-gfs2-group.sh}
       pcs constraint order start locking-clone then shared_vg-clone id=locks-first
-  - on: node4
-    run: |
       pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
-  - on: node4
-    run: |
       cibadmin --create --scope constraints --xml-text \
         "<rsc_location id='not-yet' rsc='shared_vg-clone' node='{node4.hostname}' score='-INFINITY'/>"
-  - on: node4
-    run: |
-      pcs resource enable shared_lv && crm_resource --wait
-    timeout: 600
-  - on: node1
-    run: |
-      mkfs.gfs2 -O -K -j 3 -J 32 -p lock_dlm -t {cluster.name}:gfs2disk /dev/vg_gfs2/lv_gfs2
-    timeout: 300
-  - on: node4
-    run: |
-      pcs resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2 directory=/gfs2-share \
-        fstype=gfs2 options=noatime op monitor interval=30s on-fail=fence --no-default-ops --disabled
-      pcs resource group add shared_vg shared_fs
-      pcs resource enable shared_fs
-    timeout: 180
-  - on: node4
-    run: |
-      crm_resource --wait
+      pcs resource enable shared_lv shared_fs
+    settle: true
     timeout: 600
   - on: [node1, node2, node3]
     run: |
@@ -160,8 +114,8 @@ solution:
     unless: "! cibadmin --query --xpath \"//rsc_location[@id='not-yet']\""
     timeout: 300
     why:
-      en: Adds a fourth journal, with the same size as the others.
-      ko: 다른 저널과 같은 크기로 네 번째 저널을 추가합니다.
+      en: Adds a journal, with the same size as the others.
+      ko: 다른 저널과 같은 크기로 저널을 하나 추가합니다.
   - on: node4
     run: pcs constraint delete not-yet
     unless: "! cibadmin --query --xpath \"//rsc_location[@id='not-yet']\""
@@ -277,9 +231,9 @@ at_start: [volume, mounted]
 also_right:
   - why:
       en: First node4 is added, with a larger journal; then the file system is enlarged, from another node.
-      ko: 더 큰 저널로 node4를 먼저 추가하고, 그다음 다른 노드에서 크기를 늘렸습니다.
+      ko: 더 큰 저널로 node4 노드를 먼저 추가하고, 그다음 다른 노드에서 크기를 늘렸습니다.
     steps:
-      - on: node2
+      - on: node1
         run: gfs2_jadd -J 64 /gfs2-share && pcs constraint delete not-yet && crm_resource --wait
         timeout: 600
       - on: node3

@@ -41,10 +41,10 @@ hints:
       모드(vg_access_mode=lvmlockd activation_mode=shared)로 만듭니다.
     tasks: [1, 4]
   - en: >-
-      `mkfs.gfs2 -j 4 -p lock_dlm -t CLUSTER:NAME DEVICE`. The part before the colon must be the name of the
+      `mkfs.gfs2 -j {cluster.size} -p lock_dlm -t CLUSTER:NAME DEVICE`. The part before the colon must be the name of the
       cluster; otherwise no node can mount the file system.
     ko: >-
-      `mkfs.gfs2 -j 4 -p lock_dlm -t 클러스터:이름 장치` 명령으로 만듭니다. 콜론 앞은 클러스터 이름이어야 하며,
+      `mkfs.gfs2 -j {cluster.size} -p lock_dlm -t 클러스터:이름 장치` 명령으로 만듭니다. 콜론 앞은 클러스터 이름이어야 하며,
       다르면 어느 노드에서도 마운트할 수 없습니다.
     tasks: [3]
   - en: >-
@@ -63,20 +63,10 @@ hints:
       그다음 LVM-activate가 있는 그룹에 ocf:heartbeat:Filesystem을 fstype=gfs2
       options=noatime으로 추가합니다. monitor 동작에는 on-fail=fence를 지정하세요.
     tasks: [4]
-notes:
-  - mode: vm
-    text:
-      en: >-
-        Without KVM the virtual machines are emulated and slow. Before you create resources, run `pcs resource op
-        defaults update timeout={pace.operation}s`, and create them with `--no-default-ops`. Otherwise the shorter
-        timeouts of the agents apply.
-      ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 리소스를 만들기 전에 `pcs resource op defaults update
-        timeout={pace.operation}s` 명령을 실행하고, 리소스는 `--no-default-ops` 옵션으로 만드세요. 그러지
-        않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node3: node2, node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: all
@@ -85,87 +75,30 @@ solution:
       en: Makes LVM request its locks from lvmlockd. Without a devices file, every node sees the shared disk.
       ko: LVM이 lvmlockd에서 잠금을 얻게 합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 바로 볼 수 있습니다.
   - on: node4
-    run: cibadmin --query | tee /root/gfs2-before.xml >/root/gfs2.xml
+    run: pcs property set no-quorum-policy=freeze
     why:
-      en: >-
-        Saves the cluster's configuration to a file, and a second copy of it for comparison; `pcs cluster cib
-        FILE` does the same. The changes are prepared in the file and applied together.
-      ko: >-
-        클러스터 설정을 파일로 저장하고, 비교할 사본도 하나 만듭니다. `pcs cluster cib 파일` 명령과 같습니다.
-        변경은 파일에서 준비해 한 번에 적용합니다.
+      en: Without quorum, a GFS2 can be neither written nor unmounted, so the cluster must not try to stop it.
+      ko: 쿼럼이 없으면 GFS2에 쓸 수도, 마운트를 해제할 수도 없으므로 클러스터가 중지하려고 하면 안 됩니다.
   - on: node4
-    run: CIB_file=/root/gfs2.xml crm_attribute --name no-quorum-policy --update freeze
-    why:
-      en: >-
-        Without quorum, a GFS2 can be neither written nor unmounted, so the cluster must not try to stop it. The
-        same as `pcs property set no-quorum-policy=freeze`, but faster, because pcs first asks every daemon for
-        its properties.
-      ko: >-
-        쿼럼이 없으면 GFS2에 쓸 수도, 마운트를 해제할 수도 없으므로 클러스터가 중지하려고 하면 안 됩니다. `pcs
-        property set no-quorum-policy=freeze` 명령과 같지만, 데몬마다 속성을 묻지 않으므로 더 빠릅니다.
-  - on: node4
-    run: CIB_file=/root/gfs2.xml crm_attribute --type op_defaults --name timeout --update {pace.operation}s
-    why:
-      en: >-
-        Allows as much time for an operation as the machines of this lab may need; the same as `pcs resource op
-        defaults update timeout=…`.
-      ko: >-
-        이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다. `pcs resource op defaults update timeout=…`
-        명령과 같습니다.
-  - on: node4
-    run: |
-      pcs -f /root/gfs2.xml resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence \
-        --no-default-ops
-      pcs -f /root/gfs2.xml resource group add locking dlm
-    unless: grep -q '<primitive .*id="dlm"' /root/gfs2.xml
+    script: scripts/create-locking-group.sh
+    unless: crm_resource --resource locking-clone --query-xml
     timeout: 180
     why:
       en: >-
-        Runs dlm_controld, the daemon of DLM. If it fails on a node, the locks of this node are no longer
-        reliable, so the node is fenced.
-      ko: DLM의 데몬인 dlm_controld를 실행합니다. 이 데몬이 실패한 노드의 잠금은 믿을 수 없으므로 그 노드는 펜싱됩니다.
-  - on: node4
-    run: |
-      pcs -f /root/gfs2.xml resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s \
-        on-fail=fence --no-default-ops
-      pcs -f /root/gfs2.xml resource group add locking lvmlockd
-    unless: grep -q '<primitive .*id="lvmlockd"' /root/gfs2.xml
-    timeout: 180
-    why:
-      en: >-
-        Runs lvmlockd, which requests the locks for LVM. It is in the same group, so it starts after DLM, on the
-        same node.
-      ko: LVM의 잠금을 요청하는 lvmlockd를 실행합니다. 같은 그룹이므로 DLM 다음에 같은 노드에서 시작합니다.
-  - on: node4
-    run: pcs -f /root/gfs2.xml resource clone locking meta interleave=true
-    unless: grep -q '<clone .*id="locking-clone"' /root/gfs2.xml
-    timeout: 180
-    why:
-      en: >-
-        Runs the group on every node. With interleave, a node does not wait for all the others. The clone is named
-        after the group: locking-clone.
+        DLM starts first, then lvmlockd, which requests the locks for LVM. If one of them fails, the node's locks are
+        no longer reliable, so it is fenced. The clone, locking-clone, runs the group on every node; with interleave,
+        a node does not wait for the others.
       ko: >-
-        그룹을 모든 노드에서 실행합니다. interleave를 쓰면 노드가 다른 노드를 모두 기다리지 않습니다. 클론의
-        이름은 그룹 이름을 따라 locking-clone입니다.
+        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은 믿을 수
+        없으므로 그 노드는 펜싱됩니다. 클론 locking-clone은 그룹을 모든 노드에서 실행하며, interleave를 쓰면 노드가 다른
+        노드를 기다리지 않습니다.
   - on: node4
-    run: crm_diff --original /root/gfs2-before.xml --new /root/gfs2.xml --no-version >/root/gfs2-patch.xml || cibadmin --patch --xml-file /root/gfs2-patch.xml
+    run: pcs resource enable dlm lvmlockd
+    settle: true
+    timeout: 300
     why:
-      en: >-
-        Applies only the changes to the cluster, like `pcs cluster cib-push FILE diff-against=ORIGINAL`. (crm_diff
-        returns 1 if there are differences.)
-      ko: >-
-        바뀐 부분만 클러스터에 적용합니다. `pcs cluster cib-push 파일 diff-against=원본` 명령과 같습니다(차이가
-        있으면 crm_diff는 1을 반환합니다).
-  - on: node4
-    run: until lvmlockctl --info >/dev/null 2>&1; do sleep 1; done
-    timeout: 600
-    why:
-      en: >-
-        The next commands need locks on this node. lvmlockd answers as soon as they are available. The other nodes
-        may take longer.
-      ko: >-
-        다음 명령에는 이 노드의 잠금이 필요합니다. 잠금을 쓸 수 있게 되면 lvmlockd가 응답합니다. 다른 노드는 더
-        오래 걸려도 됩니다.
+      en: Starts the locks. The next commands need them, so wait until `pcs status` shows them as started.
+      ko: 잠금을 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: vgcreate --shared vg_gfs2 {disk.sdd}
     unless: vgs vg_gfs2
@@ -174,101 +107,51 @@ solution:
       en: Creates a volume group with the lock type dlm. Run this on one node.
       ko: 잠금 유형이 dlm인 볼륨 그룹을 한 노드에서 만듭니다.
   - on: node4
-    run: lvcreate --yes --activate n --zero n --wipesignatures n --size 1G --name lv_gfs2 vg_gfs2
+    run: lvcreate --yes --size 1G --name lv_gfs2 vg_gfs2
     unless: lvs vg_gfs2/lv_gfs2
     timeout: 300
     why:
-      en: >-
-        Creates the volume without activating it. Otherwise it would be active on this node only, and the other
-        nodes could not use it. It takes half of the disk; the rest is for growth.
-      ko: >-
-        활성화하지 않고 볼륨을 만듭니다. 활성화하면 이 노드에서만 쓸 수 있게 됩니다. 디스크의 절반만 쓰고 나머지는
-        나중에 늘릴 때 씁니다.
+      en: Creates the volume, and activates it on this node only. It takes half of the disk; the rest is for growth.
+      ko: 볼륨을 만들고 이 노드에서만 활성화합니다. 디스크의 절반만 쓰고 나머지는 나중에 늘릴 때 씁니다.
   - on: node4
-    run: >-
-      lvchange --activate sy vg_gfs2/lv_gfs2 &&
-      mkfs.gfs2 -O -K -j 4 -J 32 -p lock_dlm -t {cluster.name}:gfs2disk /dev/vg_gfs2/lv_gfs2
-    unless: blkid /dev/vg_gfs2/lv_gfs2
+    run: |
+      mkfs.gfs2 -O -j {cluster.size} -p lock_dlm -t {cluster.name}:gfs2disk /dev/vg_gfs2/lv_gfs2
+      lvchange -an vg_gfs2/lv_gfs2
+    unless: crm_resource --resource shared_lv --query-xml
     timeout: 300
     why:
       en: >-
-        Activates the volume with a shared lock, so that other nodes can use it, too. Creates a journal for each
-        of the four nodes, with only 32 MiB because the disk is small. The lock table begins with the name of the
-        cluster.
+        Creates a journal for each node; the lock table begins with the name of the cluster. Then deactivates the
+        volume, so that the cluster can activate it on all nodes.
       ko: >-
-        다른 노드도 쓸 수 있도록 공유 잠금으로 볼륨을 활성화합니다. 네 노드의 저널을 하나씩 만들며, 디스크가
-        작으므로 크기는 32MiB입니다. 잠금 테이블은 클러스터 이름으로 시작합니다.
+        노드마다 저널을 하나씩 만들며, 잠금 테이블은 클러스터 이름으로 시작합니다. 그다음 클러스터가 모든 노드에서
+        활성화할 수 있도록 볼륨을 비활성화합니다.
   - on: node4
-    run: cibadmin --query | tee /root/gfs2-before.xml >/root/gfs2.xml
+    script: scripts/create-gfs2-group.sh
+    unless: crm_resource --resource shared_vg-clone --query-xml
+    timeout: 180
     why:
-      en: Saves the current configuration again, for the next changes.
-      ko: 다음 변경을 위해 현재 설정을 다시 저장합니다.
+      en: >-
+        On every node, shared_vg-clone activates the volume with a shared lock and then mounts the file system. A
+        node that loses the mount is fenced, so that the others can replay its journal.
+      ko: >-
+        shared_vg-clone은 모든 노드에서 공유 잠금으로 볼륨을 활성화한 다음 파일 시스템을 마운트합니다. 마운트를 잃은
+        노드는 펜싱되며, 그래야 다른 노드가 그 저널을 재생할 수 있습니다.
   - on: node4
     run: |
-      pcs -f /root/gfs2.xml resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_gfs2 lvname=lv_gfs2 \
-        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops
-      pcs -f /root/gfs2.xml resource group add shared_vg shared_lv
-    unless: grep -q '<primitive .*id="shared_lv"' /root/gfs2.xml
-    timeout: 180
+      pcs constraint order start locking-clone then shared_vg-clone id=locks-first
+      pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
+    unless: cibadmin --query --xpath "//rsc_colocation[@id='locks-here']"
     why:
-      en: Activates the volume with a shared lock. This also starts the locking of the volume group on each node.
-      ko: 공유 잠금으로 볼륨을 활성화합니다. 각 노드에서 볼륨 그룹의 잠금도 시작합니다.
+      en: The volume starts after the locks, and only on nodes that have them.
+      ko: 볼륨은 잠금 다음에, 잠금이 있는 노드에서만 시작됩니다.
   - on: node4
-    run: |
-      pcs -f /root/gfs2.xml resource create shared_fs ocf:heartbeat:Filesystem device=/dev/vg_gfs2/lv_gfs2 \
-        directory=/gfs2-share fstype=gfs2 options=noatime op monitor interval=30s on-fail=fence --no-default-ops
-      pcs -f /root/gfs2.xml resource group add shared_vg shared_fs
-    unless: grep -q '<primitive .*id="shared_fs"' /root/gfs2.xml
-    timeout: 180
+    run: pcs resource enable shared_lv shared_fs
+    settle: true
+    timeout: 300
     why:
-      en: >-
-        Mounts the file system after that. A node that loses the mount is fenced, so that the others can replay
-        its journal.
-      ko: >-
-        그다음 파일 시스템을 마운트합니다. 마운트를 잃은 노드는 펜싱되며, 그래야 다른 노드가 그 저널을 재생할 수
-        있습니다.
-  - on: node4
-    run: pcs -f /root/gfs2.xml resource clone shared_vg meta interleave=true
-    unless: grep -q '<clone .*id="shared_vg-clone"' /root/gfs2.xml
-    timeout: 180
-    why:
-      en: Runs this group on every node, too. The clone is named shared_vg-clone.
-      ko: 이 그룹도 모든 노드에서 실행합니다. 클론의 이름은 shared_vg-clone입니다.
-  - on: node4
-    run: >-
-      CIB_file=/root/gfs2.xml cibadmin --create --scope constraints --xml-text
-      '<rsc_order id="locks-first" first="locking-clone" then="shared_vg-clone"/>'
-    unless: grep -q '<rsc_order .*id="locks-first"' /root/gfs2.xml
-    why:
-      en: >-
-        The locks start first, then the volume. The same as `pcs constraint order start locking-clone then
-        shared_vg-clone`, but without the ten seconds that pcs needs.
-      ko: >-
-        잠금이 먼저 시작되고 볼륨이 다음에 시작됩니다. `pcs constraint order start locking-clone then
-        shared_vg-clone` 명령과 같지만, pcs가 쓰는 10초가 걸리지 않습니다.
-  - on: node4
-    run: >-
-      CIB_file=/root/gfs2.xml cibadmin --create --scope constraints --xml-text
-      '<rsc_colocation id="locks-here" rsc="shared_vg-clone" with-rsc="locking-clone" score="INFINITY"/>'
-    unless: grep -q '<rsc_colocation .*id="locks-here"' /root/gfs2.xml
-    why:
-      en: >-
-        The volume runs only on nodes with the locks. The same as `pcs constraint colocation add shared_vg-clone
-        with locking-clone`.
-      ko: >-
-        잠금이 있는 노드에서만 실행합니다. `pcs constraint colocation add shared_vg-clone with locking-clone`
-        명령과 같습니다.
-  - on: node4
-    run: crm_diff --original /root/gfs2-before.xml --new /root/gfs2.xml --no-version >/root/gfs2-patch.xml || cibadmin --patch --xml-file /root/gfs2-patch.xml
-    why:
-      en: Applies all changes together.
-      ko: 모두 한 번에 적용합니다.
-  - on: all
-    run: until mountpoint -q /gfs2-share; do sleep 1; done
-    timeout: 600
-    why:
-      en: Waits on each node until the file system is mounted.
-      ko: 노드마다 파일 시스템이 마운트될 때까지 기다립니다.
+      en: The constraints are in place, so this starts the resources. Every node mounts the file system.
+      ko: 제약 조건이 모두 있으므로 리소스를 시작합니다. 모든 노드가 파일 시스템을 마운트합니다.
   - on: all
     run: hostname >/gfs2-share/"$(hostname)"
     timeout: 120
@@ -279,6 +162,7 @@ checks:
   - id: policy
     type: cib
     task: 1
+    effective: true
     xpath: //cluster_property_set/nvpair[@name='no-quorum-policy'][@value='freeze']
     count: 1
     point:
@@ -288,6 +172,7 @@ checks:
   - id: daemons
     type: cib
     task: 1
+    effective: true
     xpath: >-
       //clone/group[@id='locking'][primitive[@type='controld']][primitive[@type='lvmlockd']]
     found:
@@ -344,6 +229,7 @@ checks:
   - id: group
     type: cib
     task: 4
+    effective: true
     requires: [mounted]
     xpath: >-
       //clone/group[@id='shared_vg']/primitive[@type='Filesystem']
@@ -382,11 +268,9 @@ checks:
     type: cib
     task: 4
     requires: [bound, daemons]
+    effective: true
     xpath: >-
-      (//rsc_order[@first = //clone[group/@id='locking']/@id]/@then
-      | //rsc_order//resource_ref[@id = //clone[group/@id='locking']/@id]/following-sibling::resource_ref/@id
-      | //rsc_order/resource_set[resource_ref/@id = //clone[group/@id='locking']/@id]/following-sibling::*/resource_ref/@id)
-      [. = //clone[.//primitive/@type='LVM-activate']/@id]/..
+      //rsc_order[@first = //clone[group/@id='locking']/@id][@then = //clone[.//primitive/@type='LVM-activate']/@id]
       | //group[@id='locking']/primitive[@type='LVM-activate']
     found:
       en: no order constraint makes the volume wait for the clone of locking
@@ -425,16 +309,16 @@ checks:
     on: node4
     run: |
       log=/gfs2-share/.labctl
-      on3() { sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@{node3.internal} "$@"; }
+      victim() { sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@{node3.internal} "$@"; }
       loop="while sleep 1; do date >>$log.\$(hostname); sync -f $log.\$(hostname); done"
-      on3 "setsid sh -c '$loop' >/dev/null 2>&1 &"
+      victim "setsid sh -c '$loop' >/dev/null 2>&1 &"
       sh -c "$loop" & writer=$!
       trap 'kill $writer; rm -f $log.*' EXIT
       until [ -s $log.{node3.hostname} ]; do sleep 1; done
       pcs stonith fence {node3.hostname}
       lines=$(wc -l <$log.{node4.hostname})
       until [ $(wc -l <$log.{node4.hostname}) -ge $((lines + 3)) ]; do sleep 1; done
-      until on3 mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
+      until victim mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
     checks: [mounted, files]
     requires: [bound, lock-table, fstab, boot, fencing]
     point:

@@ -67,20 +67,10 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [3, 4]
-notes:
-  - mode: vm
-    text:
-      en: >-
-        Without KVM the virtual machines are emulated and slow. Before you create resources, run `pcs resource op
-        defaults update timeout={pace.operation}s`, and create them with `--no-default-ops`. Otherwise the shorter
-        timeouts of the agents apply.
-      ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 리소스를 만들기 전에 `pcs resource op defaults update
-        timeout={pace.operation}s` 명령을 실행하고, 리소스는 `--no-default-ops` 옵션으로 만드세요. 그러지
-        않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, lvm]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: all
@@ -111,8 +101,8 @@ solution:
     unless: crm_resource --resource lvm_ha_iscsi --query-xml || blkid /dev/vg_ha_lvm/lv_ha_lvm
     timeout: 180
     why:
-      en: Run this on the node where the volume is active. node4, which the slides use, does not see it.
-      ko: 볼륨이 활성화된 노드에서 실행합니다. 슬라이드의 node4에서는 볼륨이 보이지 않습니다.
+      en: Run this on the node where the volume is active. The slides use another node, which does not see it.
+      ko: 볼륨이 활성화된 노드에서 실행합니다. 슬라이드에서 쓰는 다른 노드에서는 볼륨이 보이지 않습니다.
   - on: node1
     run: vgchange -an vg_ha_lvm
     unless: crm_resource --resource lvm_ha_iscsi --query-xml
@@ -121,36 +111,28 @@ solution:
       en: From now on, the cluster decides where the volume group is active.
       ko: 이제부터는 볼륨 그룹을 어디에서 활성화할지 클러스터가 정합니다.
   - on: node1
-    run: pcs resource op defaults update timeout={pace.operation}s
-    why:
-      en: Allows as much time for an operation as the machines of this lab may need.
-      ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
-  - on: node1
     run: |
-      pcs resource create lvm_ha_iscsi ocf:heartbeat:LVM-activate vgname=vg_ha_lvm vg_access_mode=system_id op \
-        monitor interval=30s --no-default-ops --disabled
-      pcs resource group add ha_lvm_group lvm_ha_iscsi
-    unless: crm_resource --resource lvm_ha_iscsi --query-xml
-    timeout: 180
-    why:
-      en: Makes its node the owner of the volume group and activates it.
-      ko: 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다.
-  - on: node1
-    run: |
+      pcs resource create lvm_ha_iscsi ocf:heartbeat:LVM-activate vgname=vg_ha_lvm vg_access_mode=system_id --disabled
       pcs resource create lvm_ha_mount ocf:heartbeat:Filesystem device=/dev/vg_ha_lvm/lv_ha_lvm \
-        directory=/home/lvm_directory fstype=xfs op monitor interval=20s --no-default-ops --disabled
-      pcs resource group add ha_lvm_group lvm_ha_mount
+        directory=/home/lvm_directory fstype=xfs --disabled
     unless: crm_resource --resource lvm_ha_mount --query-xml
     timeout: 180
     why:
-      en: Second in the group, so the file system is mounted after the activation, on the same node.
-      ko: 그룹의 두 번째이므로 활성화 다음에 같은 노드에서 마운트됩니다.
+      en: >-
+        LVM-activate makes its node the owner of the volume group and activates it. Both resources are disabled, so
+        that neither starts before it is in the group.
+      ko: >-
+        LVM-activate는 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다. 그룹에 들어가기 전에 시작되지 않도록 두
+        리소스를 disabled로 만듭니다.
   - on: node1
-    run: pcs resource enable lvm_ha_iscsi lvm_ha_mount
+    run: |
+      pcs resource group add ha_lvm_group lvm_ha_iscsi lvm_ha_mount
+      pcs resource enable lvm_ha_iscsi lvm_ha_mount
+    unless: crm_resource --resource ha_lvm_group --query-xml
     timeout: 180
     why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
+      en: In the group, the file system is mounted after the activation, on the same node.
+      ko: 그룹에서는 활성화 다음에 같은 노드에서 파일 시스템이 마운트됩니다.
   - on: node3
     run: vgcreate --setautoactivation n ha_lvm_vg_sdc {disk.sdc}
     unless: vgs --foreign ha_lvm_vg_sdc
@@ -181,42 +163,29 @@ solution:
       ko: 이제부터는 어디에서 활성화할지 클러스터가 정합니다.
   - on: node3
     run: |
-      pcs resource create ha_lvm_sdc_vg ocf:heartbeat:LVM-activate vgname=ha_lvm_vg_sdc \
-        vg_access_mode=system_id op monitor interval=30s --no-default-ops --disabled
-      pcs resource group add ha_lvm_sdc ha_lvm_sdc_vg
-    unless: crm_resource --resource ha_lvm_sdc_vg --query-xml
+      pcs resource create ha_lvm_sdc_vg ocf:heartbeat:LVM-activate vgname=ha_lvm_vg_sdc vg_access_mode=system_id \
+        --disabled
+      pcs resource create ha_lvm_sdc_mount ocf:heartbeat:Filesystem device=/dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc \
+        directory=/home/lvm_sdc fstype=xfs --disabled
+      pcs resource group add ha_lvm_sdc ha_lvm_sdc_vg ha_lvm_sdc_mount
+    unless: crm_resource --resource ha_lvm_sdc --query-xml
     timeout: 180
     why:
       en: Creates a second group, independent of the first.
       ko: 첫 번째와 독립된 두 번째 그룹을 만듭니다.
-  - on: node3
-    run: |
-      pcs resource create ha_lvm_sdc_mount ocf:heartbeat:Filesystem device=/dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc \
-        directory=/home/lvm_sdc fstype=xfs op monitor interval=20s --no-default-ops --disabled
-      pcs resource group add ha_lvm_sdc ha_lvm_sdc_mount
-    unless: crm_resource --resource ha_lvm_sdc_mount --query-xml
-    timeout: 180
-    why:
-      en: Adds its file system.
-      ko: 파일 시스템을 추가합니다.
-  - on: node3
-    run: pcs resource enable ha_lvm_sdc_vg ha_lvm_sdc_mount
-    timeout: 180
-    why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
   - on: node3
     run: pcs constraint location ha_lvm_sdc prefers {node3.hostname}=100
     unless: "cibadmin --query --xpath \"//rsc_location[@rsc='ha_lvm_sdc'][@score='100']\""
     why:
       en: The group runs on node3 if possible, otherwise on another node.
       ko: 가능하면 node3, 아니면 다른 노드에서 실행합니다.
-  - on: node1
-    run: crm_resource --wait
-    timeout: 600
+  - on: node3
+    run: pcs resource enable ha_lvm_sdc_vg ha_lvm_sdc_mount
+    settle: true
+    timeout: 300
     why:
-      en: Waits until both file systems are mounted.
-      ko: 두 파일 시스템이 모두 마운트될 때까지 기다립니다.
+      en: Starts the group. `pcs status` shows where each file system is mounted.
+      ko: 그룹을 시작합니다. 각 파일 시스템이 마운트된 노드는 `pcs status` 명령으로 볼 수 있습니다.
   - on: all
     run: '! mountpoint -q /home/lvm_directory || echo Hello >/home/lvm_directory/hello.txt'
     timeout: 60
@@ -237,6 +206,7 @@ checks:
   - id: group
     type: cib
     task: 3
+    effective: true
     xpath: //group[@id='ha_lvm_group'][primitive[@type='LVM-activate']/following-sibling::primitive[@type='Filesystem']]
     count: 1
     found:
@@ -249,6 +219,7 @@ checks:
   - id: access
     type: cib
     task: 3
+    effective: true
     requires: [group]
     xpath: >-
       //group[@id='ha_lvm_group']//nvpair[@name='vg_access_mode'][@value='system_id']
@@ -328,6 +299,7 @@ checks:
   - id: second-group
     type: cib
     task: 4
+    effective: true
     requires: [practice]
     xpath: >-
       //group[@id='ha_lvm_sdc']/primitive[@type='LVM-activate'][.//nvpair/@value='system_id']

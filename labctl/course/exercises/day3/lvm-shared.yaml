@@ -14,8 +14,8 @@ aim:
     관리자(DLM)가 노드 사이의 잠금을 조정합니다. 그래서 한 볼륨을 모든 노드에서 동시에 활성화할 수 있으며, 이는
     클러스터 파일 시스템에 필요한 조건입니다.
 tasks:
-  - en: Make LVM use lvmlockd on all four nodes.
-    ko: 네 노드 모두에서 LVM이 lvmlockd를 쓰게 하세요.
+  - en: Make LVM use lvmlockd on all nodes.
+    ko: 모든 노드에서 LVM이 lvmlockd를 쓰게 하세요.
   - en: >-
       Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start
       them. Configure the cluster to keep its running resources and start no new ones without quorum (freeze).
@@ -56,20 +56,10 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [2, 4]
-notes:
-  - mode: vm
-    text:
-      en: >-
-        Without KVM the virtual machines are emulated and slow. Before you create resources, run `pcs resource op
-        defaults update timeout={pace.operation}s`, and create them with `--no-default-ops`. Otherwise the shorter
-        timeouts of the agents apply.
-      ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 리소스를 만들기 전에 `pcs resource op defaults update
-        timeout={pace.operation}s` 명령을 실행하고, 리소스는 `--no-default-ops` 옵션으로 만드세요. 그러지
-        않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: all
@@ -83,50 +73,25 @@ solution:
       en: Without quorum there are no locks, so no volume could be deactivated. The cluster must not try to stop it.
       ko: 쿼럼이 없으면 잠금도 얻을 수 없어 볼륨을 비활성화할 수 없습니다. 그래서 클러스터가 중지하려고 하면 안 됩니다.
   - on: node4
-    run: pcs resource op defaults update timeout={pace.operation}s
-    why:
-      en: Allows as much time for an operation as the machines of this lab may need.
-      ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
-  - on: node4
     script: scripts/create-locking-group.sh
-    unless: crm_resource --resource dlm --query-xml
-    timeout: 180
-    why:
-      en: >-
-        Runs dlm_controld, the daemon of DLM. If it fails on a node, the locks of this node are no longer
-        reliable, so the node is fenced.
-      ko: DLM의 데몬인 dlm_controld를 실행합니다. 이 데몬이 실패한 노드의 잠금은 믿을 수 없으므로 그 노드는 펜싱됩니다.
-  - on: node4
-    run: |
-      pcs resource create lvmlockd ocf:heartbeat:lvmlockd op monitor interval=30s on-fail=fence \
-        --no-default-ops --disabled
-      pcs resource group add locking lvmlockd
-    unless: crm_resource --resource lvmlockd --query-xml
-    timeout: 180
-    why:
-      en: >-
-        Runs lvmlockd, which requests the locks for LVM. It is in the same group, so it starts after DLM, on the
-        same node.
-      ko: LVM의 잠금을 요청하는 lvmlockd를 실행합니다. 같은 그룹이므로 DLM 다음에 같은 노드에서 시작합니다.
-  - on: node4
-    run: pcs resource enable dlm lvmlockd
-    timeout: 180
-    why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
-  - on: node4
-    run: pcs resource clone locking meta interleave=true
     unless: crm_resource --resource locking-clone --query-xml
     timeout: 180
     why:
-      en: Runs the group on every node. With interleave, a node does not wait for all the others.
-      ko: 그룹을 모든 노드에서 실행합니다. interleave를 쓰면 노드가 다른 노드를 모두 기다리지 않습니다.
+      en: >-
+        DLM starts first, then lvmlockd, which requests the locks for LVM. If one of them fails, the node's locks are
+        no longer reliable, so it is fenced. The clone, locking-clone, runs the group on every node; with interleave,
+        a node does not wait for the others.
+      ko: >-
+        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은 믿을 수
+        없으므로 그 노드는 펜싱됩니다. 클론 locking-clone은 그룹을 모든 노드에서 실행하며, interleave를 쓰면 노드가 다른
+        노드를 기다리지 않습니다.
   - on: node4
-    run: crm_resource --wait
-    timeout: 600
+    run: pcs resource enable dlm lvmlockd
+    settle: true
+    timeout: 300
     why:
-      en: Waits for the locks, which the next commands need.
-      ko: 다음 명령에 필요한 잠금을 기다립니다.
+      en: Starts the locks. The next commands need them, so wait until `pcs status` shows them as started.
+      ko: 잠금을 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: vgcreate --shared vg_shared {disk.sdb}
     unless: vgs vg_shared
@@ -135,58 +100,44 @@ solution:
       en: Creates a volume group with the lock type dlm. Run this on one node.
       ko: 잠금 유형이 dlm인 볼륨 그룹을 한 노드에서 만듭니다.
   - on: node4
-    run: lvcreate --yes --activate n --zero n --wipesignatures n --size 1G --name lv_shared vg_shared
+    run: |
+      lvcreate --yes --size 1G --name lv_shared vg_shared
+      lvchange -an vg_shared/lv_shared
     unless: lvs vg_shared/lv_shared
     timeout: 300
     why:
-      en: >-
-        Creates the volume without activating it. Otherwise it would be active on this node only, and the other
-        nodes could not use it.
-      ko: 활성화하지 않고 볼륨을 만듭니다. 활성화하면 이 노드에서만 쓸 수 있게 됩니다.
+      en: A new volume is active on its node only. Once it is deactivated, the cluster can activate it on all nodes.
+      ko: 새 볼륨은 만든 노드에서만 활성화됩니다. 비활성화해야 클러스터가 모든 노드에서 활성화할 수 있습니다.
   - on: node4
     run: |
       pcs resource create shared_lv ocf:heartbeat:LVM-activate vgname=vg_shared lvname=lv_shared \
-        vg_access_mode=lvmlockd activation_mode=shared op monitor interval=30s --no-default-ops --disabled
+        vg_access_mode=lvmlockd activation_mode=shared --disabled
       pcs resource group add shared_vg shared_lv
-    unless: crm_resource --resource shared_lv --query-xml
-    timeout: 180
-    why:
-      en: >-
-        Activates the volume, and also starts the locking of the volume group on each node. The resource stays
-        disabled until it is cloned and has its constraints.
-      ko: >-
-        볼륨을 활성화하고, 각 노드에서 볼륨 그룹의 잠금도 시작합니다. 클론으로 만들고 제약 조건을 추가할 때까지
-        disabled로 둡니다.
-  - on: node4
-    run: pcs resource clone shared_vg meta interleave=true
+      pcs resource clone shared_vg meta interleave=true
     unless: crm_resource --resource shared_vg-clone --query-xml
     timeout: 180
     why:
-      en: "The clone is named after the group: shared_vg-clone."
-      ko: 클론의 이름은 그룹 이름을 따라 shared_vg-clone입니다.
+      en: >-
+        On every node, shared_vg-clone starts the locking of the volume group and activates the volume. It stays
+        disabled until it has its constraints.
+      ko: >-
+        shared_vg-clone은 모든 노드에서 볼륨 그룹의 잠금을 시작하고 볼륨을 활성화합니다. 제약 조건을 추가할 때까지
+        disabled로 둡니다.
   - on: node4
-    run: pcs constraint order start locking-clone then shared_vg-clone id=locks-first
-    unless: cibadmin --query --xpath "//rsc_order[@id='locks-first']"
-    why:
-      en: The locks start first, then the volume.
-      ko: 잠금이 먼저 시작되고 볼륨이 다음에 시작됩니다.
-  - on: node4
-    run: pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
+    run: |
+      pcs constraint order start locking-clone then shared_vg-clone id=locks-first
+      pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
     unless: cibadmin --query --xpath "//rsc_colocation[@id='locks-here']"
     why:
-      en: The volume runs only on nodes with the locks.
-      ko: 잠금이 있는 노드에서만 실행합니다.
+      en: The volume starts after the locks, and only on nodes that have them.
+      ko: 볼륨은 잠금 다음에, 잠금이 있는 노드에서만 시작됩니다.
   - on: node4
     run: pcs resource enable shared_lv
+    settle: true
+    timeout: 300
     why:
-      en: Starts the resource, because the constraints are in place.
-      ko: 제약 조건이 모두 있으므로 리소스를 시작합니다.
-  - on: node4
-    run: crm_resource --wait
-    timeout: 600
-    why:
-      en: Waits until the volume is active on all nodes.
-      ko: 모든 노드에서 활성화될 때까지 기다립니다.
+      en: The constraints are in place, so this starts the resource on all nodes.
+      ko: 제약 조건이 모두 있으므로 모든 노드에서 리소스를 시작합니다.
 checks:
   - id: lvmlockd
     type: command
@@ -201,6 +152,7 @@ checks:
   - id: policy
     type: cib
     task: 2
+    effective: true
     xpath: //cluster_property_set/nvpair[@name='no-quorum-policy'][@value='freeze']
     count: 1
     point:
@@ -210,6 +162,7 @@ checks:
   - id: daemons
     type: cib
     task: 2
+    effective: true
     xpath: //clone/group[@id='locking'][primitive[@type='controld']][primitive[@type='lvmlockd']]
     count: 1
     point:
@@ -280,11 +233,9 @@ checks:
     type: cib
     task: 4
     requires: [bound, daemons]
+    effective: true
     xpath: >-
-      (//rsc_order[@first = //clone[group/@id='locking']/@id]/@then
-      | //rsc_order//resource_ref[@id = //clone[group/@id='locking']/@id]/following-sibling::resource_ref/@id
-      | //rsc_order/resource_set[resource_ref/@id = //clone[group/@id='locking']/@id]/following-sibling::*/resource_ref/@id)
-      [. = //clone[.//primitive/@type='LVM-activate']/@id]/..
+      //rsc_order[@first = //clone[group/@id='locking']/@id][@then = //clone[.//primitive/@type='LVM-activate']/@id]
       | //group[@id='locking']/primitive[@type='LVM-activate']
     found:
       en: no order constraint makes the volume wait for the clone of locking
@@ -366,8 +317,8 @@ debrief:
     en: lvmlockd requests the locks, and DLM manages them on all nodes. Without quorum or fencing, both stop working.
     ko: lvmlockd는 잠금을 요청하고 DLM은 모든 노드에서 잠금을 관리합니다. 쿼럼이나 펜싱이 없으면 둘 다 동작하지 않습니다.
   question:
-    en: The volume is active on all four nodes. May you create an XFS file system on it and mount it on all of them?
-    ko: 볼륨이 네 노드 모두에서 활성화되어 있습니다. XFS를 만들어 모두 마운트해도 될까요?
+    en: The volume is active on all nodes. May you create an XFS file system on it and mount it on all of them?
+    ko: 볼륨이 모든 노드에서 활성화되어 있습니다. XFS를 만들어 모두 마운트해도 될까요?
   answer:
     en: >-
       No. The locks protect the metadata of the volumes, not the data on them. To mount a file system on several

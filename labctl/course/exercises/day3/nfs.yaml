@@ -39,7 +39,7 @@ tasks:
       그룹의 마지막 두 리소스로 {vip.nfs} 주소와 nfsnotify를 추가하세요. nfsnotify에는 nfs라는 이름이 필요합니다.
       그룹이 node4에서는 실행되지 않게 하세요.
   - en: "node4 is the client: mount {vip.nfs}:/nfs_share02 there at /mnt/test_nfs."
-    ko: node4는 클라이언트입니다. node4에서 {vip.nfs}:/nfs_share02를 /mnt/test_nfs에 마운트하세요.
+    ko: node4 노드는 클라이언트입니다. node4에서 {vip.nfs}:/nfs_share02를 /mnt/test_nfs에 마운트하세요.
 hints:
   - en: >-
       The order in the group is: LVM-activate, Filesystem, nfsserver, exportfs (nfs_root first), IPaddr2,
@@ -74,38 +74,31 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [2, 4]
-notes:
-  - mode: vm
-    text:
-      en: >-
-        Without KVM the virtual machines are emulated and slow. Before you create resources, run `pcs resource op
-        defaults update timeout={pace.operation}s`, and create them with `--no-default-ops`. Otherwise the shorter
-        timeouts of the agents apply.
-      ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. 리소스를 만들기 전에 `pcs resource op defaults update
-        timeout={pace.operation}s` 명령을 실행하고, 리소스는 `--no-default-ops` 옵션으로 만드세요. 그러지
-        않으면 에이전트의 더 짧은 제한 시간이 적용됩니다.
 needs: [block, lvm, nfs]
 nodes: [node1, node2, node3, node4]
-memory: 1536MiB
+fewer_nodes: {node4: node3}
+memory: 1GiB
 start: fresh
 solution:
   - on: all
     run: |
       sed -i -e 's/^[#[:space:]]*system_id_source *=.*/\tsystem_id_source = "uname"/' \
         -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+    why:
+      en: Only one node at a time owns the volume group. Without a devices file, every node sees the shared disk.
+      ko: 볼륨 그룹은 한 번에 한 노드에만 속합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 볼 수 있습니다.
+  - on: all
+    run: |
       mkdir -p /etc/nfs.conf.d
       printf '[nfsd]\ngrace-time=%s\nlease-time=%s\n' {pace.grace} {pace.grace} >/etc/nfs.conf.d/grace.conf
       [ ! -e /etc/init.d/nfs-kernel-server ] || chmod -x /etc/init.d/nfs-kernel-server
     why:
       en: >-
-        Only one node at a time owns the volume group, and clients wait only a short grace time after a failover.
-        On Debian, the agent would use an old init script if it is executable. This script would leave nfsdcld
-        running on the disk that has to move.
+        Clients wait only a short grace time after a failover. On Debian, the agent would use an old init script
+        if it is executable. This script would leave nfsdcld running on the disk that has to move.
       ko: >-
-        볼륨 그룹은 한 번에 한 노드에만 속하고, 페일오버 후 클라이언트가 기다리는 유예 시간을 짧게 합니다.
-        Debian의 옛 init 스크립트가 실행 가능하면 에이전트가 그것을 쓰는데, 그러면 옮겨 가야 할 디스크에서
-        nfsdcld가 계속 실행됩니다.
+        페일오버 후 클라이언트가 기다리는 유예 시간을 짧게 합니다. Debian의 옛 init 스크립트가 실행 가능하면 에이전트가
+        그것을 쓰는데, 그러면 옮겨 가야 할 디스크에서 nfsdcld가 계속 실행됩니다.
   - on: all
     run: echo {vip.nfs} nfs >>/etc/hosts
     unless: grep -qwF {vip.nfs} /etc/hosts
@@ -149,42 +142,19 @@ solution:
       en: Creates the directories for the exports, then deactivates the volume group for the cluster.
       ko: export할 디렉터리를 만든 다음, 클러스터가 쓸 수 있도록 볼륨 그룹을 비활성화합니다.
   - on: node2
-    run: pcs resource op defaults update timeout={pace.operation}s
-    why:
-      en: Allows as much time for an operation as the machines of this lab may need.
-      ko: 이 랩의 서버가 동작 하나에 쓸 수 있는 시간을 충분히 줍니다.
-  - on: node2
     run: |
-      pcs resource create nfs_lvm ocf:heartbeat:LVM-activate vgname=vg_nfs vg_access_mode=system_id op monitor \
-        interval=30s --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_lvm
-    unless: crm_resource --resource nfs_lvm --query-xml
-    timeout: 180
-    why:
-      en: The volume comes first.
-      ko: 먼저 볼륨입니다.
-  - on: node2
-    run: pcs constraint location nfs_iscsi_group avoids {node4.hostname}
-    why:
-      en: >-
-        node4 is the client. If it ran the server, too, it would mount its own export and could block itself
-        forever.
-      ko: node4는 클라이언트입니다. 서버까지 실행하면 자신의 export를 마운트하게 되어 영원히 멈출 수 있습니다.
-  - on: node2
-    run: |
+      pcs resource create nfs_lvm ocf:heartbeat:LVM-activate vgname=vg_nfs vg_access_mode=system_id --disabled
       pcs resource create nfs_share_iscsi ocf:heartbeat:Filesystem device=/dev/vg_nfs/lv_nfs \
-        directory=/nfs-share fstype=xfs op monitor interval=20s --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_share_iscsi
+        directory=/nfs-share fstype=xfs --disabled
     unless: crm_resource --resource nfs_share_iscsi --query-xml
     timeout: 180
     why:
-      en: Then the file system on it.
-      ko: 그다음 파일 시스템입니다.
+      en: The volume, and the file system on it. All resources stay disabled until they are in the group.
+      ko: 볼륨과 그 위의 파일 시스템입니다. 모든 리소스는 그룹에 들어갈 때까지 disabled로 둡니다.
   - on: node2
     run: |
       pcs resource create nfs_daemon ocf:heartbeat:nfsserver nfs_shared_infodir=/nfs-share/nfs_iscsi \
-        nfs_no_notify=true op monitor interval=30s --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_daemon
+        nfs_no_notify=true --disabled
     unless: crm_resource --resource nfs_daemon --query-xml
     timeout: 180
     why:
@@ -197,57 +167,49 @@ solution:
   - on: node2
     run: |
       pcs resource create nfs_root ocf:heartbeat:exportfs clientspec={subnet.internal} \
-        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root fsid=0 op monitor interval=30s \
-        --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_root
-    unless: crm_resource --resource nfs_root --query-xml
-    timeout: 180
-    why:
-      en: The export with fsid 0 is the root directory of NFS version 4.
-      ko: fsid가 0인 export는 NFS 버전 4의 루트 디렉터리입니다.
-  - on: node2
-    run: |
+        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root fsid=0 --disabled
       pcs resource create nfs_share02 ocf:heartbeat:exportfs clientspec={subnet.internal} \
-        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root/nfs_share02 fsid=1 op monitor interval=30s \
-        --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_share02
+        options=rw,sync,no_root_squash directory=/nfs-share/nfs_root/nfs_share02 fsid=1 --disabled
     unless: crm_resource --resource nfs_share02 --query-xml
     timeout: 180
     why:
-      en: The directory that clients mount. They identify it by its fsid, which is the same on every node.
-      ko: 클라이언트가 마운트할 디렉터리입니다. 클라이언트는 모든 노드에서 같은 fsid로 이것을 식별합니다.
+      en: >-
+        The export with fsid 0 is the root directory of NFS version 4; clients mount the other one. They identify
+        it by its fsid, which is the same on every node.
+      ko: >-
+        fsid가 0인 export는 NFS 버전 4의 루트 디렉터리이고, 클라이언트는 다른 하나를 마운트합니다. 클라이언트는 모든
+        노드에서 같은 fsid로 이것을 식별합니다.
   - on: node2
     run: |
-      pcs resource create nfs_vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal} \
-        nic={interface.internal} op monitor interval=30s --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_vip
-    unless: crm_resource --resource nfs_vip --query-xml
-    timeout: 180
-    why:
-      en: The address starts only after everything that clients need is ready.
-      ko: 클라이언트에 필요한 것이 모두 준비된 다음에 주소가 시작됩니다.
-  - on: node2
-    run: |
-      pcs resource create nfs_notify ocf:heartbeat:nfsnotify source_host={vip.nfs} op monitor interval=30s \
-        --no-default-ops --disabled
-      pcs resource group add nfs_iscsi_group nfs_notify
+      pcs resource create nfs_vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal} --disabled
+      pcs resource create nfs_notify ocf:heartbeat:nfsnotify source_host={vip.nfs} --disabled
     unless: crm_resource --resource nfs_notify --query-xml
     timeout: 180
     why:
-      en: Tells clients of NFS version 3 to request their locks again.
-      ko: 버전 3 클라이언트에게 잠금을 다시 얻으라고 알립니다.
+      en: The address of the service. nfsnotify tells clients of NFS version 3 to request their locks again.
+      ko: 서비스의 주소입니다. nfsnotify는 버전 3 클라이언트에게 잠금을 다시 얻으라고 알립니다.
+  - on: node2
+    run: |
+      pcs resource group add nfs_iscsi_group \
+        nfs_lvm nfs_share_iscsi nfs_daemon nfs_root nfs_share02 nfs_vip nfs_notify
+    unless: crm_resource --resource nfs_iscsi_group --query-xml
+    why:
+      en: The resources start in this order, so the address starts only after everything that clients need.
+      ko: 리소스는 이 순서로 시작되므로, 클라이언트에 필요한 것이 모두 준비된 다음에 주소가 시작됩니다.
+  - on: node2
+    run: pcs constraint location nfs_iscsi_group avoids {node4.hostname}
+    why:
+      en: >-
+        node4 is the client. If it ran the server, too, it would mount its own export and could block itself
+        forever.
+      ko: node4 노드는 클라이언트입니다. 서버까지 실행하면 자신의 export를 마운트하게 되어 영원히 멈출 수 있습니다.
   - on: node2
     run: pcs resource enable nfs_lvm nfs_share_iscsi nfs_daemon nfs_root nfs_share02 nfs_vip nfs_notify
-    timeout: 180
-    why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
-  - on: node2
-    run: crm_resource --wait
+    settle: true
     timeout: 600
     why:
-      en: Waits until the server is running.
-      ko: 서버가 실행될 때까지 기다립니다.
+      en: Starts the group. Wait until `pcs status` shows all its resources as started.
+      ko: 그룹을 시작합니다. `pcs status` 명령에 모든 리소스가 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: mkdir -p /mnt/test_nfs && mount -t nfs4 {vip.nfs}:/nfs_share02 /mnt/test_nfs
     unless: mountpoint -q /mnt/test_nfs
@@ -271,6 +233,7 @@ checks:
   - id: order
     type: cib
     task: 4
+    effective: true
     xpath: >-
       //group[@id='nfs_iscsi_group'][primitive[@type='LVM-activate']/following-sibling::primitive[@type='Filesystem']/following-sibling::primitive[@type='nfsserver']/following-sibling::primitive[@type='exportfs']/following-sibling::primitive[@type='IPaddr2']/following-sibling::primitive[@type='nfsnotify']]
       [primitive[last() - 1]/@type='IPaddr2']
@@ -296,6 +259,7 @@ checks:
   - id: state
     type: cib
     task: 2
+    effective: true
     xpath: //primitive[@type='nfsserver']/instance_attributes/nvpair[@name='nfs_shared_infodir'][@value='/nfs-share/nfs_iscsi' or @value='/nfs-share/nfs_iscsi/']
     count: 1
     point:
@@ -305,6 +269,7 @@ checks:
   - id: export-options
     type: cib
     task: 2
+    effective: true
     requires: [order]
     xpath: >-
       //group[@id='nfs_iscsi_group']
@@ -380,7 +345,7 @@ checks:
     requires: [exports]
     point:
       en: node4 has mounted it through the service's address
-      ko: node4가 서비스 주소로 마운트했습니다
+      ko: node4에서 서비스 주소로 마운트했습니다
     look: "labctl exec node4 -- findmnt /mnt/test_nfs"
   - id: autoactivation
     type: command
@@ -415,25 +380,34 @@ checks:
     task: 5
     on: node4
     timeout: 180
-    script: scripts/nfs-proof-failover.sh
-    undo: |
-      {include:scripts/end-standby.sh}
+    service: &share
+      address: "{vip.nfs}"
+      write: |
+        file=/mnt/test_nfs/.labctl
+        while read -r number; do echo "$number" >>$file && sync $file && echo "$number"; done
+      # Creating a file waits for the end of the grace time; direct I/O bypasses the client's cache.
+      read: |
+        cd /mnt/test_nfs && rm "$(mktemp .labctl.XXXXXX)" || exit
+        [ ! -e .labctl ] || dd if=.labctl iflag=direct bs=1M status=none
+      remove: rm -f /mnt/test_nfs/.labctl*
+    failover: fencing
     checks: [client, notify]
-    requires: [state, autoactivation, fstab, boot]
+    requires: [state, autoactivation, fstab, boot, client-only]
     point:
-      en: A client can keep writing to its file during a failover, and no line is lost or doubled
-      ko: 페일오버 중에도 클라이언트가 파일에 계속 쓸 수 있고, 빠지거나 겹치는 줄이 없습니다
+      en: A client can keep writing to its file when the server's node is fenced, and no confirmed line is lost
+      ko: 서버의 노드가 펜싱되어도 클라이언트가 파일에 계속 쓸 수 있고, 기록이 확인된 줄은 사라지지 않습니다
     look: "labctl exec node4 -- pcs status"
   - id: everywhere
     type: again
     task: 2
     on: node4
-    moves: "{vip.nfs}"
+    timeout: 180
+    service: *share
     checks: [client, notify, exports]
     requires: [failover]
     point:
       en: The server can run on every node except node4
-      ko: node4를 제외한 모든 노드에서 서버가 실행될 수 있습니다
+      ko: node4 노드를 제외한 모든 노드에서 서버가 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status --full"
   - type: intact
     id: fencing  # a stable id

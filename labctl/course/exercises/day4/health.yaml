@@ -126,28 +126,26 @@ solution:
         op monitor interval=10s --disabled
       pcs resource clone room meta allow-unhealthy-nodes=true
       pcs resource enable room
-      until crm_resource --resource web --locate --quiet | grep -v {node2.hostname}; do sleep 1; done
-      crm_resource --wait --timeout={pace.operation}
-      crm_mon --show-node-attributes -1 --include=none,nodes,resources,attributes
+    until: crm_resource --resource web --locate --quiet | grep -v {node2.hostname}
+    settle: true
     unless: crm_resource --resource room-clone --query-xml
     why:
       en: >-
         Runs the agent on every node. Without allow-unhealthy-nodes it would stop on a red node, nothing would
-        measure there any more, and the node would stay red. web has moved away from node2.
+        measure there any more, and the node would stay red. web then moves away from node2.
       ko: >-
         에이전트를 모든 노드에서 실행합니다. allow-unhealthy-nodes가 없으면 red인 노드에서 중지되어 더는 측정하지
-        않으므로, 노드가 계속 red로 남습니다. 이제 web은 다른 노드로 옮겨 갔습니다.
+        않으므로, 노드가 계속 red로 남습니다. 곧 web은 다른 노드로 옮겨 갑니다.
   - on: node2
-    run: |
-      rm -f /srv/spool/old.log
-      until crm_resource --resource web --locate | grep {node2.hostname}; do sleep 1; done
+    run: rm -f /srv/spool/old.log
+    until: crm_resource --resource web --locate | grep {node2.hostname}
     why:
       en: At the next monitor operation, the health of node2 becomes green. web prefers node2, so it returns.
       ko: 다음 monitor 때 node2의 상태가 green이 됩니다. web은 node2를 선호하므로 돌아옵니다.
   - on: node1
     run: |
       attrd_updater --name '#health-cpu' --update red --node {node3.hostname}
-      until crm_resource --resource db --locate | grep -v {node3.hostname}; do sleep 1; done
+    until: crm_resource --resource db --locate | grep -v {node3.hostname}
     why:
       en: >-
         HealthCPU uses the same attribute name. Any program that can run a command can set the health in this way.

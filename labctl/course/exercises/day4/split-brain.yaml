@@ -121,8 +121,8 @@ solution:
       END
       until stonith_admin --history {node1.hostname} | grep successful && ! crm_mon -1 | grep UNCLEAN; do sleep 1; done
       nft delete table ip split
-      until test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2; do sleep 1; done
-      crm_resource --wait --timeout={pace.operation}
+    until: test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2
+    settle: true
     unless: journalctl --no-pager -t pacemaker-controld | grep 'Peer '{node1.hostname}' was terminated'
     timeout: 300
     why:

@@ -129,8 +129,8 @@ solution:
     run: |
       pcs resource create router ocf:pacemaker:ping host_list={bmc.address} dampen=3s attempts=2 timeout=2 \
         op monitor interval=5s timeout={pace.operation}s clone
-      until [ "$(cibadmin --query --xpath "//status//nvpair[@name='pingd']" 2>/dev/null | grep -c '<nvpair')" = 4 ]
-      do sleep 1; done
+    until: >-
+      [ "$(cibadmin --query --xpath "//status//nvpair[@name='pingd']" | grep -c '<nvpair')" = 4 ]
     unless: crm_resource --resource router-clone --query-xml
     settle: true
     why:

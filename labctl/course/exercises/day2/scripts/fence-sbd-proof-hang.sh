@@ -1,6 +1,6 @@
-victim={node2.hostname}
+victim={node1.hostname}
 # A reset in the middle of a login closes no connection: ssh has to notice (ssh_config(5)).
-there() { timeout {pace.operation} sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} -o ServerAliveInterval={pace.watchdog} root@{node2.internal} "$@"; }
+there() { timeout {pace.operation} sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} -o ServerAliveInterval={pace.watchdog} root@{node1.internal} "$@"; }
 late() { test $(($(date +%s) - began)) -ge "$1"; }
 look() { stonith_admin --history "$victim" --verbose --output-as=xml | grep 'status="success"' | sed -n 's/.* completed="\([^"]*\)".*/\1/p' | sort | tail -n 1; }
 boot=$(there cat /proc/sys/kernel/random/boot_id) || problem "$victim cannot be reached by ssh" "$victim 노드에 ssh로 연결할 수 없습니다"

@@ -21,8 +21,8 @@ solution:
       sed -i '/expected_votes/d' /etc/corosync/corosync.conf
       pcs cluster sync
       pcs cluster reload corosync
-      until crm_mon --output-as=xml --include=none,dc | grep 'with_quorum="true"'; do sleep 1; done
-      crm_resource --wait --timeout={pace.operation}
+    until: crm_mon --output-as=xml --include=none,dc | grep 'with_quorum="true"'
+    settle: true
     unless: "! grep expected_votes /etc/corosync/corosync.conf"
     why:
       en: Four votes of nine are no majority. Without the line corosync counts the nodes of its own list.

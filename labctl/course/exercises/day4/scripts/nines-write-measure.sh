@@ -1,9 +1,9 @@
 cat >/root/measure <<'END'
 #!/bin/bash
 # Cuts the power of the node that holds the address; prints for how many seconds the client missed it.
-whole() { test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 4; }
+all_online() { test "$(crm_mon -1 --show-detail --group-by-node | grep -c 'Node .*: online')" = 4; }
 answers() { tail -n 1 /var/log/probe.log | grep -q 'bytes from'; }
-until whole; do sleep 1; done
+until all_online; do sleep 1; done
 crm_resource --wait
 case $(crm_resource --resource vip --locate --quiet) in
   {node1.hostname}) port={node1.bmc_port} ;;

@@ -6,7 +6,9 @@ modules="softdog i6300esb dlm gfs2 drbd iscsi_tcp target_core_mod iscsi_target_m
 units="NetworkManager.service qemu-guest-agent.service iscsid.socket open-iscsi.service"
 
 before_kernel() {
-    # The kernel's package builds an initramfs that is never used: keep it small.
+    # The kernel's package would build an initramfs that is never used (its hook reads this variable).
+    export INITRD=No
+    # A later upgrade of the kernel builds one; keep that small.
     mkdir -p /etc/initramfs-tools/conf.d
     printf 'MODULES=list\nCOMPRESS=lz4\n' > /etc/initramfs-tools/conf.d/labctl
 }

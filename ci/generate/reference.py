@@ -67,10 +67,11 @@ VARIABLES = {
     "machines it is the minimum of the measured factor, and lengthens the test of KVM. Default: 1.",
     "LABCTL_VENV": "The directory of the virtual environment of `./lab`. Default: `.venv` in the clone.",
 }
-# labctl sets these for the programs that it starts.
+# labctl sets these for the programs that it starts, or its tests do.
 INTERNAL = frozenset(
     {
         "LABCTL_ARCHIVES",
+        "LABCTL_CLOCK_SLOWDOWN",
         "LABCTL_CONTEXT",
         "LABCTL_EXEC",
         "LABCTL_FILE_",

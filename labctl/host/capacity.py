@@ -18,16 +18,17 @@ from labctl.host import cgroups
 
 NODE_FLOOR_MIB = 768
 TARGET_MIB = 512
-# QEMU's own memory besides the guest's: its devices, and what emulation keeps of translated code. When that
-# is full, QEMU drops all of it and translates again. A node that runs its cluster fills 256 MiB in minutes.
+# QEMU's memory besides the guest's: its devices, and under emulation the cache of translated code. QEMU
+# empties that cache when it is full, which takes a cluster node only minutes at 256 MiB.
 DEVICES_MIB = 128
 TRANSLATIONS_MIB = 256
-TRANSLATIONS_MOST_MIB = 1024  # QEMU's own choice
+TRANSLATIONS_MOST_MIB = 1024  # QEMU's default
 OVERHEAD_MIB = {"kvm": DEVICES_MIB, "tcg": DEVICES_MIB + TRANSLATIONS_MIB}
-HOST_KEEPS_MIB = 1024
-HOST_KEEPS_SHARE = 0.1
+# For labctl's own processes and the page cache. MemAvailable already leaves out what other programs use.
+HOST_KEEPS_MIB = 512
+HOST_KEEPS_SHARE = 1 / 16
 STEP_MIB = 64
-# What a guest's overlay grows by in a course's day, and what stays free next to it.
+# The growth of a VM's overlay during a day of the course, and the space that must remain free.
 DISK_PER_GUEST_MIB = 1024
 DISK_KEEPS_MIB = 1024
 MIN_NODES = 2
@@ -68,7 +69,7 @@ class HostCapacity:
 class Fit:
     """The VMs with their assigned resources. reason: explains any reduction; empty if there is none.
 
-    translations_mib: what the emulator of each keeps of translated code.
+    translations_mib: the size of each emulator's cache of translated code.
     """
 
     guests: tuple[Guest, ...]
@@ -84,8 +85,8 @@ def target_guest() -> Guest:
 def fit(guests: Sequence[Guest], host: HostCapacity, kind: str, *, disk: Path, disks_mib: int = 0) -> Fit:
     """Size the VMs that are about to be started.
 
-    kind: kvm or tcg.  disk: the directory of the lab, for words; disks_mib: what the shared disks may grow
-    to. Raises HostLacks when not even the floors fit, or the disk has too little free space.
+    kind: kvm or tcg.  disk: the lab's directory, for messages.  disks_mib: the size of the shared disks.
+    Raises HostLacks if not even the minimum sizes fit, or the disk has too little free space.
     """
     _require_disk(len(guests), host, disk, disks_mib)
     overhead = OVERHEAD_MIB[kind]
@@ -146,11 +147,10 @@ def fit(guests: Sequence[Guest], host: HostCapacity, kind: str, *, disk: Path, d
 
 
 def require_memory(memory: Mapping[str, int], host: HostCapacity, lab: str) -> None:
-    """Whether machines whose sizes were chosen earlier can be started now.
+    """Raise HostLacks if machines whose sizes were chosen earlier cannot be started now.
 
-    memory: MiB by name, including QEMU's own.
-    Half of what the host keeps may go: what once got all that was to spare must start again next to a
-    little more of other programs.  Raises HostLacks.
+    memory: MiB by name, including QEMU's own. They may use half of the host's reserve, so that a lab that
+    just fitted still starts if other programs have grown a little.
     """
     needed = sum(memory.values())
     there = (host.available_mib + host.spare_mib) // 2
@@ -176,9 +176,9 @@ def require_memory(memory: Mapping[str, int], host: HostCapacity, lab: str) -> N
 
 
 def read_host(folder: Path, *, meminfo: str | None = None, processors: int = 0) -> HostCapacity:
-    """This host, now. folder: where the lab's disks are to be, made or not.
+    """The host's current capacity. folder: the directory for the lab's disks, which need not exist.
 
-    meminfo, processors: another host's, which is to run the machines.
+    meminfo, processors: those of a remote host that will run the machines.
     """
     kib = _meminfo(meminfo)
     there = next(path for path in (folder, *folder.parents) if path.is_dir())
@@ -209,7 +209,7 @@ def _meminfo(text: str | None = None) -> dict[str, int]:
 
 
 def _most_cpus(guests: int, host: HostCapacity, kind: str) -> int:
-    """Emulated processors that outnumber the real ones wait for each other's locks, and all get slower."""
+    """The limit of vCPUs per VM. More emulated vCPUs than host CPUs would wait for each other's locks."""
     if kind == "tcg":
         return max(1, host.processors // max(1, guests))
     return max(1, host.processors)
@@ -250,7 +250,7 @@ def _floor(guest: Guest) -> int:
 
 
 def _shrunk(guest: Guest, share: float) -> int:
-    """The floor and a share of what was asked for above it, in whole steps."""
+    """The VM's minimum memory plus a share of the rest that it asks for, rounded down to a step."""
     if share == 1:
         return guest.memory_mib
     floor = _floor(guest)
@@ -262,7 +262,7 @@ def _steps(mib: float) -> int:
 
 
 def _differences(asked: Sequence[Guest], given: Sequence[Guest]) -> str:
-    """'node1, node2: 1280 instead of 4096 MiB', grouped by what they get."""
+    """'node1, node2: 1280 instead of 4096 MiB', grouped by size."""
     groups: dict[tuple[int, int], list[str]] = {}
     for before, after in zip(asked, given, strict=True):
         if before.memory_mib != after.memory_mib:

@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from labctl.nodes.engine.hypervisor import Hypervisor
 
 FENCE_MONITOR_SECONDS = 60
-# QEMU's emulation translates a program's code again at every address that it is loaded to. Without random
-# addresses (kernel-parameters.txt) the second start of a program finds the first one's translation.
+# QEMU translates a program's code again for each address at which it is loaded. Without address randomization
+# (kernel-parameters.txt), a second start reuses the translation.
 EMULATED_KERNEL_ARGUMENTS = "norandmaps"
 
 
@@ -47,12 +47,12 @@ def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
 
     vm_needs.require()
     guests, disks = guests_of(lab)
-    least = "kvm" if hypervisor.may_have_kvm() else "tcg"  # machines under KVM take less of the host
+    least = "kvm" if hypervisor.may_have_kvm() else "tcg"  # under KVM, machines need less memory
     capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
 
 
 def guests_of(lab: LabSpec) -> tuple[list[Guest], int]:
-    """A lab's virtual machines as its file asks for them, and the MiB that their shared disks may take."""
+    """A lab's VMs with the sizes in its file, and the total size of its shared disks in MiB."""
     from labctl.host import capacity
 
     guests = [capacity.Guest(node.name, node.memory_mib, node.cpus) for node in nodes(lab)]
@@ -71,9 +71,9 @@ def choose(
     base: VmImage | None = None,
     factor: float = 1.0,
 ) -> tuple[LabSpec, Hardware]:
-    """The lab fitted to the host, and what its machines are made of. The base disk is built when missing.
+    """The lab fitted to the host, and its machines' hardware. Builds the base disk if it is missing.
 
-    base: the disk to take instead of the family's own.  factor: the user's timeout factor.
+    base: the disk to use instead of the family's.  factor: the user's timeout factor.
     Raises HostLacks: no QEMU or libvirt, too little memory or disk.
     """
     from labctl.host import capacity
@@ -119,7 +119,7 @@ def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
 def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) -> LabSpec:
     """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for this factor.
 
-    factor: the timeout factor.  given: as sizes() has it; a node that is not there keeps its own.
+    factor: the timeout factor.  given: in the form of sizes(); other nodes keep their size.
     """
     fitting = tuple(
         node.model_copy(update=dict(zip(("memory_mib", "cpus"), given[node.name], strict=True)))
@@ -141,7 +141,7 @@ def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) ->
             "properties": {**tuning, **lab.cluster.properties},
         }
     )
-    # A look is a Python program and its ipmitool: seconds of an emulated processor, for every node's device.
+    # Each monitor of a fence device runs Python and ipmitool, which takes seconds of an emulated CPU.
     monitor = lab.fencing.monitor or f"{speed.operation_seconds(FENCE_MONITOR_SECONDS)}s"
     fencing = lab.fencing.model_copy(update={"monitor": monitor})
     return lab.model_copy(update={"cluster": cluster, "fencing": fencing})

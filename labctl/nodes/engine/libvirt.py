@@ -1,8 +1,7 @@
 """Nodes as virtual machines, through the lab's hypervisor (libvirt-python).
 
-Each machine's disk is an overlay over the family's base (docs/adr/0013-vm-image.md).  Files come into a
-machine that is off by a second, read-only disk that it unpacks at its next boot, and into one that is
-on through its guest agent.
+Each machine's disk is an overlay over the family's base (docs/adr/0013-vm-image.md). A running machine
+receives files through its guest agent. If it is off, they go to a second disk, which it unpacks at boot.
 """
 
 from __future__ import annotations
@@ -39,7 +38,7 @@ from labctl.nodes.engine.libvirt_link import LibvirtConnection
 if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
 
-AGENT_SECONDS = 20.0  # s, at factor 1, for the agent itself to answer
+AGENT_SECONDS = 20.0  # for a reply of the guest agent itself, at factor 1
 DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
 CONSOLE_LINES = 30
 
@@ -128,14 +127,14 @@ class LibvirtEngine(LibvirtConnection):
             if state is State.FROZEN:
                 found.resume()
             elif state is State.OFF:
-                # What stands above this line in the console's log is of an earlier boot.
+                # This line separates the boots in the console's log.
                 self._hypervisor.add_to_console(name, f"\n{domain.SWITCHED_ON}\n")
                 self._hypervisor.serve(found, name)
                 try:
                     found.create()
                 except binding().libvirtError:
                     if self._state_of(found) is State.OFF:
-                        raise  # else its BMC, asked by the cluster, was faster
+                        raise  # otherwise its BMC has started it meanwhile
 
     def stop(self, name: str, *, timeout: float) -> None:
         found = self._domain(name)
@@ -194,7 +193,7 @@ class LibvirtEngine(LibvirtConnection):
             self._require_running(found, name)
 
     def keep_memory(self, name: str, file: Path) -> None:
-        """Write what a frozen machine holds, its devices' states included, to a file; it stays frozen.
+        """Save a paused machine's memory and device state to a file. It stays paused.
 
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
@@ -209,9 +208,9 @@ class LibvirtEngine(LibvirtConnection):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
     def wake(self, name: str, file: Path) -> None:
-        """Give a machine that is off what keep_memory() wrote; it is frozen then.
+        """Load the file of keep_memory() into a machine that is off. It is paused afterwards.
 
-        Its disk must be what it was at that moment.
+        Its disk must be in the state that it had when the file was saved.
         """
         self._require_free_space(name)
         with self._errors(Text("libvirt failed to restore the memory state of {node}.", node=name)):

@@ -130,7 +130,7 @@ IN_CONTAINERS = ("day3/apache", "day3/apache-second", "day3/tomcat", "day3/maria
 def test_a_day_that_is_done_as_far_as_the_lab_goes(known: Known, capsys: pytest.CaptureFixture[str]) -> None:
     known(*IN_CONTAINERS)
     command = (
-        "labctl up --lab vm --mode vm --storage auto --nodes 4 --vm-memory 1536 --family centos"
+        "labctl up --lab vm --mode vm --storage auto --nodes 3 --vm-memory 1024 --family centos"
         " && labctl exercise day3/gfs2 --lab vm"
     )
     assert run(["exercise", "day3", "--json"]) == OK

@@ -79,7 +79,7 @@ def test_the_exercises_of_a_day_share_one_lab_of_small_machines(name):
     lab = lab_with(**advised(first, lab_with(family="debian"), course=COURSE.exercises))
     sharing = filter(needs.needs_vms, COURSE.of_day(first.day))
     assert [exercise.id for exercise in sharing if needs.unmet(exercise, lab)] == []
-    assert {node.memory_mib for node in lab.nodes} == {1536}
+    assert {node.memory_mib for node in lab.nodes} == {1024}
     assert [node.memory_mib for node in lab_with(mode="vm").nodes] == [4096] * 4
 
 
@@ -89,7 +89,7 @@ def test_machines_are_sized_for_the_largest_exercise_of_the_day():
         options = advised(small, lab_with(), course=[small.model_copy(update=other) for other in others])
         return options["nodes"], options.get("vm_memory")
 
-    assert size() == size({"id": "day9/x", "nodes": ("node4",)}) == (2, 1536)
+    assert size() == size({"id": "day9/x", "nodes": ("node4",)}) == (2, 1024)
     assert size({"nodes": ("node3",)}, {"memory": 2048}) == (3, 2048)
     assert size({"memory": None}) == (2, None)
 

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from labctl.base.errors import HostLacks
-from labctl.host import capacity
+from labctl.host import capacity, cgroups
 from labctl.host.capacity import Fit, Guest, HostCapacity, fit, read_host, target_guest
 
 DISK = Path("/var/lib/labctl")
@@ -167,3 +167,28 @@ def test_reads_meminfo() -> None:
     text = "MemTotal:   24678912 kB\nMemFree:  1 kB\nMemAvailable:   20480000 kB\nHugePages_Total:   0\n"
     found = read_host(Path("/"), meminfo=text)
     assert (found.memory_mib, found.available_mib) == (24100, 20000)
+
+
+@pytest.mark.parametrize("kind", ["kvm", "tcg"])
+def test_the_lab_of_day_3_fits_on_a_laptop_with_5_gib_available(kind):
+    found = fitted(course(3, memory=1024), host(5 * 1024, memory=8 * 1024), kind)
+    assert len(found.guests) == 4
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"memory.max": "5120", "memory.stat": "anon 1000\nfile 3000\nshmem 24"},
+        {"memory/job/memory.stat": "hierarchical_memory_limit 5120\ntotal_rss 1000\ntotal_shmem 24"},
+        {"memory/memory.stat": "hierarchical_memory_limit 5120\ntotal_rss 1000\ntotal_shmem 24"},
+    ],
+    ids=["v2-container", "v1", "v1-container"],
+)
+def test_a_cgroup_limits_the_memory(tmp_path, files):
+    membership = tmp_path / "cgroup"
+    membership.write_text("4:memory:/job\n0::/\n")
+    assert cgroups.memory_limit(tmp_path, membership) is None
+    for name, content in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(f"{content}\n")
+    assert cgroups.memory_limit(tmp_path, membership) == (5120, 1024)

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from labctl.base.deadline import FACTOR_MAX, SLOWDOWN_VARIABLE, Deadline
+from labctl.base.run import run
 from labctl.host.acceleration import Acceleration
 from labctl.nodes.engine import timeout_factor
+from labctl.nodes.engine.guest_files import PCS_CRM_RESOURCE, pcs_timeout_files
 from labctl.nodes.engine.timeout_factor import (
-    FACTOR_MAX,
     REFERENCE_BOOT_SECONDS,
     ClusterTimeouts,
     measured_timeouts,
@@ -90,3 +94,33 @@ def test_nothing_grows_beyond_sense(factor: float, base: float) -> None:
 @pytest.mark.parametrize(("factor", "token"), [(1.0, None), (3.0, None), (3.1, 3500), (20.0, 20_000)])
 def test_the_token_is_set_only_where_corosyncs_is_too_short(factor: float, token: int | None) -> None:
     assert ClusterTimeouts(factor).token_ms == token
+
+
+def test_slowed_clocks_give_emulated_machines_the_factor_of_kvm(monkeypatch):
+    assert measured_timeouts(tcg(3.5), 4, 2).factor == 10
+    monkeypatch.setenv(SLOWDOWN_VARIABLE, "10")
+    assert measured_timeouts(tcg(3.5), 4, 2).factor == 1
+
+
+def test_a_deadline_follows_the_slowed_clocks(monkeypatch):
+    monkeypatch.setenv(SLOWDOWN_VARIABLE, "10")
+    monkeypatch.setattr(time, "monotonic", lambda: 1000.0)
+    deadline = Deadline(60, 1.0)
+    monkeypatch.setattr(time, "monotonic", lambda: 1500.0)
+    assert deadline.remaining == 10
+
+
+def test_pcs_gets_longer_timeouts_from_agents_on_a_slow_node(tmp_path):
+    metadata = '<parameter name="timeout"/>\n<action name="start" timeout="90s"/>\n<action\ttimeout="2"/>\n'
+    real = tmp_path / "crm_resource"
+    real.write_text(f"#!/bin/sh\nprintf %s '{metadata}'\nexit 3\n")
+    real.chmod(0o755)
+    [wrapper] = [file for file in pcs_timeout_files(9.6) if file.path == PCS_CRM_RESOURCE]
+    script = wrapper.content.decode().replace("/usr/sbin/crm_resource", str(real))
+
+    def call(option):
+        result = run(["bash", "-c", script, "bash", option], timeout=30, check=False)
+        return result.rc, result.stdout
+
+    assert call("--show-metadata") == (3, metadata.replace("90s", "900s").replace('"2"', '"20"'))
+    assert call("--list") == (3, metadata)

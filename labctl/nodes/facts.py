@@ -230,9 +230,6 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
     corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
-    failed = (
-        row.split()[0] for row in _rows(out, "failed")
-    )  # a session that ends early leaves a failed scope
     cib = good.get("cib", "")
     read = _configuration.__wrapped__ if "<date_expression" in cib else _configuration  # time decides those
     fencing, policy, clones = read(cib)
@@ -241,7 +238,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         uptime=float(document["uptime"]),
         clock=clock,
         units=_units(out.get("units", ""), float(document["monotonic"])),
-        failed_units=tuple(unit for unit in failed if not unit.endswith(".scope")),
+        failed_units=parse_failed_units(out.get("failed", "")),
         jobs=tuple(row[1] for row in map(str.split, out.get("jobs", "").splitlines()) if len(row) > 2),
         nics={nic.name: nic for nic in map(_nic, _documents(good, "addresses"))},
         gateway=str(routes[0].get("gateway", "")) if routes else "",
@@ -289,6 +286,12 @@ _view = lru_cache(maxsize=4)(parse_crm_mon)
 @lru_cache(maxsize=4)
 def _configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, tuple[Clone, ...]]:
     return parse_cib(cib), parse_configuration(cib), parse_clones(cib)
+
+
+def parse_failed_units(listing: str) -> tuple[str, ...]:
+    """The units in `systemctl list-units --failed`, except scopes: a session that ends early leaves one."""
+    units = [line.split()[0] for line in listing.splitlines() if line.strip()]
+    return tuple(unit for unit in units if not unit.endswith(".scope"))
 
 
 def _rows(outputs: Mapping[str, str], name: str) -> list[str]:

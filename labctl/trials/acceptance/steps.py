@@ -14,10 +14,11 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, Busy, HostLacks, LabError
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.threads import in_parallel
 from labctl.bubble import start as bubble
 from labctl.course.contents import named_by_exercises
 from labctl.diagnose.checks.result import CheckStatus
-from labctl.diagnose.gather import gather
+from labctl.guest.scripts.probe import TOOLS
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.logins import LOGINS
@@ -31,7 +32,7 @@ from labctl.lab.validate import validate_lab
 from labctl.lab.verdicts import Combination
 from labctl.labfile import image_contents as contents
 from labctl.labfile.family import load_family
-from labctl.nodes.facts import NodeFacts
+from labctl.nodes.facts import parse_failed_units
 from labctl.nodes.storage.base import NONE
 from labctl.nodes.storage.saveconfig import stable_path
 from labctl.trials.acceptance import units
@@ -161,12 +162,10 @@ class AcceptanceTest:
         return None
 
     def _failed_units(self) -> set[str]:
-        lab = resolved.known(self._paths).lab
-        with closing(engine_of(self._paths)) as engine:
-            facts = gather(engine, lab, timeout=COMMAND_SECONDS)
-        return {
-            unit for answer in facts.values() if isinstance(answer, NodeFacts) for unit in answer.failed_units
-        }
+        """Asks systemd directly, because a whole probe of emulated machines takes a quarter of a minute."""
+        nodes = [node.name for node in resolved.known(self._paths).lab.nodes]
+        listings = in_parallel(lambda node: self._run(node, *TOOLS["failed"]), nodes)
+        return {unit for listing in listings for unit in parse_failed_units(listing)}
 
     def _tolerate(self, failed: set[str]) -> None:
         family = load_family(self._combination.family)

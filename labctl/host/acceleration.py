@@ -21,7 +21,7 @@ from labctl.base.paths import vm_images
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host.trial_guest import BootFiles, Kind, Trial, attempt, emulator, version
 
-# Seconds on the wall that a guest may take to begin. Emulated, on a busy small machine, it takes 13.
+# The test VM's timeouts in seconds. Under emulation on a small, busy host, it needs 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
 KVM = Path("/dev/kvm")
 BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
@@ -41,7 +41,7 @@ class Acceleration:
 
 
 class Bootable(Protocol):
-    """What a guest is started from; labctl.image.vm.VmImage is one."""
+    """The files from which a VM boots, such as a labctl.image.vm.VmImage."""
 
     @property
     def id(self) -> str: ...
@@ -112,7 +112,7 @@ def detect(
     if known is not None:
         return known
     with _alone(cache, timeout=2 * sum(limits.values())):
-        known = _entries(cache).get(key)  # the one that was waited for may have found it
+        known = _entries(cache).get(key)  # the previous holder of the lock may have stored it
         if known is not None:
             return known
         found = _try(by, image, device, limits, say)
@@ -204,7 +204,7 @@ def _key(image: Bootable, qemu: str, factor: float) -> str:
 
 
 def _entries(cache: Path) -> dict[str, Acceleration]:
-    """What is kept of this boot of the host, oldest first. A file that cannot be read holds nothing."""
+    """The cached results since the host booted, oldest first; none if the file is unreadable."""
     boot = BOOT_ID.read_text().strip()
     try:
         kept = json.loads(cache.read_text())
@@ -226,7 +226,7 @@ def _keep(cache: Path, key: str, found: Acceleration) -> None:
 
 @contextlib.contextmanager
 def _alone(cache: Path, *, timeout: float) -> Iterator[None]:
-    """One trial at a time: two would measure each other. The directory itself is the lock."""
+    """Lock the cache's directory, because concurrent test VMs would slow each other down."""
     cache.parent.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as lock:
         try:

@@ -26,14 +26,14 @@ Kind = Literal["kvm", "tcg"]
 
 # kernel_init() in the kernel's init/main.c prints this (level info) after it has unpacked the initramfs.
 MARKER = "Run /init as init process"
-# RHEL and its kin keep the program outside PATH, under KVM's name; it emulates as well.
+# Enterprise Linux installs QEMU outside PATH as qemu-kvm, which can also emulate.
 EMULATORS = ("qemu-system-x86_64", "/usr/libexec/qemu-kvm", "qemu-kvm")
-# Of every VM. q35's many PCI bridges cost an emulated machine seconds; this board has all that a node needs.
+# For every VM. q35's PCI bridges would add seconds to an emulated boot, and no node needs them.
 MACHINE_TYPE = "pc"
 MEMORY_MIB = 512
 # panic=-1 with -no-reboot: a guest that cannot continue ends immediately.
 CMDLINE = "console=ttyS0 loglevel=7 panic=-1 mitigations=off"
-# The processor each kind gets; "max" emulates all that CentOS Stream's builds ask for.
+# The CPU model for each accelerator; "max" has all the features that CentOS Stream requires.
 PROCESSORS: dict[Kind, str] = {"kvm": "host", "tcg": "max"}
 KILL_SECONDS = 10.0
 
@@ -113,7 +113,7 @@ def attempt(program: Path, kind: Kind, image: BootFiles, *, limit: float) -> Tri
             return timed_out(files.read(serial), limit)
         finally:
             kill_group(process)
-            await_exit(process, KILL_SECONDS)  # the kernel ends it, or nobody can
+            await_exit(process, KILL_SECONDS)  # nothing more can be done after SIGKILL
         exited = Text("the test VM exited unexpectedly (exit code {rc})", rc=process.returncode)
         last_line = _last(files.read(log)) or _last(files.read(serial))
         return Trial(None, Joined(": ", filter(None, (exited, last_line))))

@@ -28,7 +28,7 @@ from labctl.labfile.family import load_family, sources
 LAYER_LABEL = "labctl.vm-inputs"
 BUILD_SECONDS = 1800.0
 DISK_MIB = 16384
-# Layer and disk; both are mostly what the packages unpack to.
+# The free space for the layer and the disk, both mostly unpacked packages.
 NEEDS = 5 * 1024**3
 # The kernel's command line. A console on the serial port, interfaces named eth0, eth1, … in the order of
 # their devices, and nothing that only costs an emulated processor time.
@@ -38,7 +38,7 @@ CMDLINE = (
     "tsc=reliable no_timer_check random.trust_cpu=on rcupdate.rcu_expedited=1 cryptomgr.notests"
 )
 
-# Counted up when the packing itself changes.
+# Increment this when the packing changes.
 _FORMAT = 1
 _DISK, _KERNEL, _INITRAMFS = "disk.img", "vmlinuz", "initramfs"  # as labctl.image.disk.pack() names them
 _UNPACKED = "vmlinux"
@@ -74,7 +74,7 @@ def vm_tag(family: str) -> str:
 
 
 def find_vm_image(image: BuiltImage, *, store: ImageStore) -> VmImage | None:  # noqa: ARG001 (as build_vm_image)
-    """The disk for this node image when it is there and up to date, else None. Builds nothing."""
+    """The disk for this node image if it exists and is up to date, else None. Builds nothing."""
     identity = image_id(image.id, sources(), image.family)
     return _at(paths.vm_images() / image.family / identity, image.family)
 
@@ -82,7 +82,7 @@ def find_vm_image(image: BuiltImage, *, store: ImageStore) -> VmImage | None:  #
 def build_vm_image(
     image: BuiltImage, *, store: ImageStore, on_line: ProgressCallback, force: bool = False
 ) -> VmImage:
-    """The disk for this node image, made when it is not there or its inputs changed, or when force is set.
+    """The disk for this node image. It is built if it is missing or outdated, or if force is set.
 
     on_line gets the build's lines as they come. Disks that no lab refers to are removed.
     Raises HostLacks (no free space, no mke2fs), ActionFailed (packages; forced, though labs use the disk),
@@ -101,7 +101,7 @@ def build_vm_image(
     folder.mkdir(parents=True, exist_ok=True, mode=0o755)
     require_free_space(folder)
     with store.locked(on_line):
-        # The one that was waited for may have made it.
+        # The previous holder of the lock may have built it.
         found = None if force else find_vm_image(image, store=store)
         if found is not None:
             return found
@@ -209,7 +209,7 @@ def stage_additions(source: Path, family: str, target: Path) -> None:
 
 
 def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
-    """Make the directory, aside first: a build that is killed leaves none of this name."""
+    """Build the disk under a temporary name, so that a killed build leaves no incomplete one."""
     aside = folder.with_name(f".{folder.name}.partial")
     extra = aside / "extra"
     try:
@@ -219,7 +219,7 @@ def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
         shutil.rmtree(extra)
         complete(aside)
     except BaseException:
-        shutil.rmtree(aside, ignore_errors=True)  # of a full disk, it is what fills it
+        shutil.rmtree(aside, ignore_errors=True)  # it may be what has filled the disk
         raise
     publish(aside, folder)
 
@@ -274,7 +274,7 @@ def in_use(labs: Path) -> set[Path]:
 
 
 def remove_unused(folder: Path, *, keep: str, labs: Path) -> None:
-    """Remove a family's disks but this one and those that are in use."""
+    """Remove a family's disks, except `keep` and those in use."""
     used = in_use(labs)
     for other in folder.iterdir():
         if other.name != keep and not other.name.startswith(".") and other not in used:

@@ -1,7 +1,7 @@
 """Commands inside a virtual machine, through its QEMU guest agent and libvirt.
 
-No network and no account of the machine is needed for it, so it works on a node whose learner has
-closed the firewall, too.  https://www.qemu.org/docs/master/interop/qemu-ga-ref.html
+This needs neither a network nor an account, so it also works if a learner has closed the node's
+firewall.  https://www.qemu.org/docs/master/interop/qemu-ga-ref.html
 
 Large input and output pass in chunks through files in the machine's memory, which has space when its disk is
 full. There are three limits:
@@ -32,9 +32,9 @@ ENVIRONMENT = [
     "HOME=/root",
     "LC_ALL=C.UTF-8",
 ]
-# s between two looks whether a command has ended; each costs an emulated machine as much as a small program,
-# so the longest pause grows with the machine's timeout factor.
-LOOK, LOOK_AT_MOST, LOOK_PER_FACTOR = 0.03, 0.5, 0.1
+# The pause between two polls for a command's exit. A poll costs an emulated machine as much as a small
+# program, so the longest pause grows with the timeout factor.
+POLL_SECONDS, MAX_POLL_SECONDS, MAX_POLL_PER_FACTOR = 0.03, 0.5, 0.1
 
 CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
 INPUT_CHUNK_BYTES = 64 * 1024
@@ -59,10 +59,10 @@ Ask = Callable[[dict[str, Any]], Any]
 def execute(
     ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, *, timeout_factor: float = 1.0
 ) -> tuple[int, bytes, bytes]:
-    """Run a command to its end: exit code, stdout, stderr. Raises TimedOut, ActionFailed.
+    """Run a command, and return its exit code, stdout and stderr. Raises TimedOut, ActionFailed.
 
-    ask: sends one command of the agent's protocol and gives what it returns.
-    timeout: seconds; the command itself is not ended by it.
+    ask: sends one command of the agent's protocol, and returns its result.
+    timeout: how long to wait, in seconds. The command is not terminated.
     """
     prefix = f"{SPOOL}/labctl-{secrets.token_hex(8)}"
     transfer = partial(_transfer, ask, timeout_factor)
@@ -139,15 +139,15 @@ def _guest_exec(
         status: dict[str, Any] = ask({"execute": "guest-exec-status", "arguments": {"pid": pid}})
         return status if status["exited"] else {}
 
-    at_most = max(LOOK_AT_MOST, scaled(LOOK_PER_FACTOR, timeout_factor))
+    at_most = max(MAX_POLL_SECONDS, scaled(MAX_POLL_PER_FACTOR, timeout_factor))
     status = wait_until(
         Text("{program} to exit", program=program or argv[0]),
         ended,
         timeout=Deadline.fixed(timeout),
-        every=LOOK,
+        every=POLL_SECONDS,
         at_most=at_most,
     )
-    # A shell's way to say that a signal ended it.
+    # Report a signal as shells do.
     code = status["exitcode"] if "exitcode" in status else 128 + int(status.get("signal", 0))
     return int(code), _data(status, "out-data"), _data(status, "err-data")
 

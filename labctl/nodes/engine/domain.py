@@ -1,4 +1,4 @@
-"""What libvirt is to create: a node's virtual machine, or an appliance's, as domain XML. Pure.
+"""Builds the domain XML of a node's or an appliance's virtual machine, without I/O.
 
 https://libvirt.org/formatdomain.html
 """
@@ -21,20 +21,20 @@ NAMESPACE = "urn:labctl:machine:1"
 ABOUT = f"metadata/{{{NAMESPACE}}}machine"
 NODE, APPLIANCE = "node", "appliance"
 AGENT = "org.qemu.guest_agent.0"
-FILES_SERIAL = "labctl-files"  # what images/vm's vm-init looks for
+FILES_SERIAL = "labctl-files"  # vm-init in images/vm finds the disk by this serial number
 APPLIANCE_MEMORY_MIB = 512
-SWITCHED_ON = "-- switched on --"  # a line of the console's log, above what that boot says
+SWITCHED_ON = "-- switched on --"  # precedes each boot in the console's log
 APPLIANCE_TARGET = "labctl-appliance.target"
 
 
 @dataclass(frozen=True)
 class Hardware:
-    """What all virtual machines of a lab are made of.
+    """The hardware and image that all virtual machines of a lab share.
 
-    disk: the raw base that every machine's disk is an overlay of, and image its id; kernel, initramfs,
-    cmdline: what boots it.  kind: "kvm", or "tcg" for emulation, and the reason.  pace: how many times
-    slower than a machine under KVM it is; every timeout grows by it.  source: the cloud image's file that
-    the disk was made of, "" for the family's own.  translations_mib: what emulation keeps of translated code.
+    disk: the raw base of every machine's overlay, and image its id. kernel, initramfs and cmdline boot it.
+    kind: "kvm", or "tcg" for emulation; reason says why.  pace: the timeout factor.
+    source: the file of the cloud image, or "" for the family's disk.
+    translations_mib: the size of the emulator's cache of translated code.
     """
 
     disk: Path
@@ -46,13 +46,13 @@ class Hardware:
     image: str = ""
     reason: str = ""
     source: str = ""
-    translations_mib: int = 256  # of labs whose record does not say
+    translations_mib: int = 256  # the default is for records without this key
     cpu_model: str = "Nehalem"  # emulated, from family.yaml; the default is for such labs, too
 
 
 @dataclass(frozen=True)
 class DomainNic:
-    """A network interface: the bridge it hangs on, its name in the machine."""
+    """A network interface: the bridge that it is attached to, and its name in the machine."""
 
     bridge: str
     name: str
@@ -93,7 +93,7 @@ def of_node(lab: LabSpec, node: NodeSpec, image: str, folder: Path) -> DomainSpe
 
 
 def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
-    """An appliance's machine: it starts its one program, and nothing of a cluster."""
+    """The VM of an appliance. It starts only its program, and no cluster services."""
     nics = (DomainNic(bridge_name(appliance.network), "eth0"),)
     kernel_arguments = f"systemd.unit={APPLIANCE_TARGET}"
     spec = appliance.spec_hash(image)
@@ -103,7 +103,7 @@ def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
 
 
 def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
-    """The domain, as the lab's own libvirt is to have it."""
+    """The domain's XML for the lab's private libvirtd."""
     domain = ET.Element("domain", type="kvm" if hardware.kind == "kvm" else "qemu")
     _add(domain, "name", machine.name)
     _add(domain, "memory", str(machine.memory_mib), unit="MiB")
@@ -124,7 +124,7 @@ def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
         cpu = _add(domain, "cpu", mode="custom", match="exact", check="none")
         _add(cpu, "model", hardware.cpu_model, fallback="forbid")
     _add(domain, "clock", offset="utc")
-    # As a real machine: what a guest's kernel does at its end is its own affair, and fencing's.
+    # As on real hardware, a crashed machine stays on until it is fenced.
     for event, action in (("on_poweroff", "destroy"), ("on_reboot", "restart"), ("on_crash", "preserve")):
         _add(domain, event, action)
     devices = _add(domain, "devices")
@@ -172,8 +172,8 @@ def memory_only(document: str, file: str) -> str:
 def _disks(devices: ET.Element, machine: DomainSpec) -> None:
     # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
     _add(devices, "controller", type="scsi", model="virtio-scsi")
-    # Writes that a guest flushes are in the host's page cache, so they outlive a killed machine; to the
-    # host's own disk go only the shared disks' (the appliance's), since those are what a lab is about.
+    # Flushed writes reach the host's page cache, so they survive a killed machine. Only the appliance, which
+    # has the shared disks, also flushes them to the host's disk.
     cache = "writeback" if machine.role == APPLIANCE else "unsafe"
     disk = _disk(devices, machine.disk, "sda", "scsi", type="qcow2", cache=cache, discard="unmap")
     _add(disk, "serial", "root")
@@ -196,7 +196,7 @@ def _add_nic(devices: ET.Element, machine: str, nic: DomainNic) -> None:
     _add(interface, "source", bridge=nic.bridge)
     _add(interface, "target", dev=port_name(machine, nic))
     _add(interface, "model", type="virtio")
-    _add(interface, "driver", name="qemu")  # vhost_net may not be there
+    _add(interface, "driver", name="qemu")  # the host may lack vhost_net
 
 
 def port_name(machine: str, nic: DomainNic) -> str:

@@ -105,9 +105,9 @@ class Hypervisor:
     # -- machines -------------------------------------------------------------------------
 
     def connect(self) -> Any:
-        """A connection to the libvirt. Raises ActionFailed, HostLacks, NotPermitted."""
+        """A connection to libvirt. Raises ActionFailed, HostLacks, NotPermitted."""
         api = binding()
-        api.registerErrorHandler(lambda *_: None, None)  # it would print what is raised anyway
+        api.registerErrorHandler(lambda *_: None, None)  # the default prints errors that are also raised
         try:
             return api.open(self.address)
         except api.libvirtError as error:
@@ -130,7 +130,7 @@ class Hypervisor:
         return machine
 
     def about(self, found: Any) -> dict[str, str]:
-        """domain.about() of a domain; empty for one that is not the lab's, or has gone meanwhile."""
+        """domain.about() of a domain; empty if it is not the lab's, or no longer exists."""
         api = binding()
         try:
             return domain.about(found.XMLDesc())
@@ -158,7 +158,7 @@ class Hypervisor:
         """Release the host resources of a deleted VM."""
 
     def memory_file(self, file: Path) -> str:
-        """The path by which the libvirt writes a machine's memory to a file. Raises ActionFailed."""
+        """The path that libvirt must use to save a machine's memory in this file. Raises ActionFailed."""
         return str(file)
 
     def console(self, machine: str) -> str:

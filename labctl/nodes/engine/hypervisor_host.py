@@ -32,7 +32,7 @@ from labctl.nodes.engine.libvirt_uri import socket_folder
 
 DESCRIPTION = "domain.xml"
 QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"
-FIRST_SLOT = 0x10  # on the machine's PCI bus, behind all that libvirt gives one by itself
+FIRST_SLOT = 0x10  # on the machine's PCI bus, after the slots that libvirt assigns
 LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
 
 
@@ -43,7 +43,7 @@ class HostHypervisor(Hypervisor):
         super().__init__(paths)
         self.uri = uri
         self.owner = str(paths.root)
-        # Where its QEMU makes the sockets that are the machines' networks.
+        # QEMU creates the sockets of the machines' network cards here.
         self.folder: PurePath = paths.wires
 
     @property
@@ -91,7 +91,7 @@ class HostHypervisor(Hypervisor):
         return self._look(connection)
 
     def may_have_kvm(self) -> bool:
-        return True  # its QEMU's account may open what ours may not
+        return True  # libvirt's QEMU account may have access that we lack
 
     def detect_acceleration(self, image: Bootable, say: ProgressCallback, factor: float) -> Acceleration:
         with self._visited() as (connection, prepare_guest):
@@ -111,7 +111,7 @@ class HostHypervisor(Hypervisor):
         lab = self.paths.lab
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
-            # One without a description was half made, and is made again.
+            # A VM without its XML file is incomplete, and `up` creates it again.
             described = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
             self._hand_over(self._look(connection), [file.parent for file in described])
             for file in described:
@@ -135,7 +135,7 @@ class HostHypervisor(Hypervisor):
         try:
             ran = self._end_all()
         except (HostLacks, CommandFailed, TimedOut, binding().libvirtError) as error:
-            # Nobody knows then what still runs on the lab's disks.
+            # Machines may then still be using the lab's disks.
             raise HostLacks(
                 Text(
                     "Cannot stop the VMs of lab {lab}: {refused}",
@@ -203,7 +203,7 @@ class HostHypervisor(Hypervisor):
         account = self._account(connection)
         self._hand_over(account, [machine.folder])
         file, text = machine.folder / DESCRIPTION, domain.text(self.document(machine, hardware, account))
-        file.write_text(text)  # a machine that is there has one, whenever we are killed
+        file.write_text(text)  # first, so that every defined VM has this file, even after kill -9
         self._wire(machine.name, text)
         api, made = binding(), connection.defineXML(text)
         files.write(file, str(made.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
@@ -224,7 +224,7 @@ class HostHypervisor(Hypervisor):
         return document
 
     def _add_cards(self, document: ET.Element, machine: domain.DomainSpec) -> None:
-        """Network cards on sockets, for which libvirt has no words of its own but for its passt.
+        """Add network cards on Unix sockets, which libvirt's XML supports only for passt.
 
         QEMU is the server: then a relay that was ended joins it again (labctl.bubble.wires).
         """
@@ -245,10 +245,10 @@ class HostHypervisor(Hypervisor):
                 ET.SubElement(line, f"{{{QEMU}}}arg", value=json.dumps(value))
 
     def _wire(self, machine: str, document: str) -> None:
-        """Prepare what a machine needs there before it starts."""
+        """Prepare a VM's files before it starts."""
 
     def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
-        """Let that libvirt's QEMU reach the disks in the folders of machines, and nothing else of the lab.
+        """Give libvirt's QEMU access to the disks in these VMs' directories, and to nothing else.
 
         Folders stay root's, so that QEMU's account can put no link where root writes; that of sockets is
         its own.
@@ -260,7 +260,7 @@ class HostHypervisor(Hypervisor):
             os.chown(folder, 0, account.gid)
             folder.chmod(0o710)
         for folder in machines:
-            (folder / "console.log").touch(mode=0o600)  # who writes it need not be root
+            (folder / "console.log").touch(mode=0o600)  # its writer may not be root
             for name in ("disk.qcow2", "files.tar", "console.log"):
                 os.chown(folder / name, account.uid, account.gid, follow_symlinks=False)
         os.chown(self.paths.wires, account.uid, account.gid)
@@ -278,7 +278,7 @@ def _end(found: Any) -> bool:
         try:
             found.destroy()
         except binding().libvirtError:
-            if found.isActive():  # else it ended by itself
+            if found.isActive():  # otherwise it has stopped by itself
                 raise
     if found.isPersistent():
         undefine(found)

@@ -16,9 +16,9 @@ from labctl.base.errors import HostLacks, LabError, NotPermitted
 from labctl.base.text import Text
 from labctl.host.libvirt_binding import binding
 
-LOGS = Path("/var/log/libvirt/qemu")  # the system's; one file a machine
+LOGS = Path("/var/log/libvirt/qemu")  # of qemu:///system, with one file per VM
 CONNECT_SECONDS = 30.0
-LEAST_QEMU = 7_002_000  # as libvirt counts it: 7.2, the first with `-netdev stream`
+LEAST_QEMU = 7_002_000  # 7.2 in libvirt's encoding, the first with `-netdev stream`
 START = Text("systemctl start libvirtd   (or virtqemud; test the connection with `virsh --connect URI list`)")
 
 
@@ -48,7 +48,7 @@ def connect(uri: str, named: str = "") -> Any:
     """
     named = named or uri
     api = binding()
-    api.registerErrorHandler(lambda *_: None, None)  # it would print what is raised anyway
+    api.registerErrorHandler(lambda *_: None, None)  # the default prints errors that are also raised
     opened: list[Any] = []
     failed: list[Any] = []
 
@@ -58,7 +58,7 @@ def connect(uri: str, named: str = "") -> Any:
         except api.libvirtError as error:
             failed.append(error)
 
-    # libvirt waits forever for a socket's owner that says nothing.
+    # libvirt's client waits forever if the daemon does not respond.
     thread = threading.Thread(target=attempt, daemon=True)
     thread.start()
     thread.join(CONNECT_SECONDS)
@@ -135,7 +135,7 @@ def account_of(capabilities: str, folder: Path) -> QemuAccount:
 
 
 def confine(domain: ET.Element, account: QemuAccount) -> None:
-    """Have a domain run as that libvirt's machines do, and leave our files to us.
+    """Make a domain run under libvirt's QEMU account, without relabelling the lab's files.
 
     libvirt would give each file to its account when a machine starts, the base disk of other labs, too, and
     take it back at its end; and its profiles know nothing of the sockets that are a machine's networks.

@@ -38,7 +38,7 @@ from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
 BRING_SECONDS = 600.0
 SERIAL_BYTES = 65536
-# What a killed labctl has left on another host.
+# Files that a killed labctl has left on a remote host.
 SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60 -exec rm -rf {} +'
 
 
@@ -103,7 +103,7 @@ def cache_file(uri: str) -> Path:
 class LibvirtRunner:
     """A labctl.host.acceleration.TrialVmRunner that starts the test VM through libvirt."""
 
-    unusable = ""  # only the trial tells
+    unusable = ""  # only the test VM can show this
 
     def __init__(self, connection: Any, account: QemuAccount, prepare_guest: PrepareGuest) -> None:
         self._name = f"labctl-trial-{secrets.token_hex(4)}"
@@ -132,10 +132,10 @@ class LibvirtRunner:
             except api.libvirtError as error:
                 if error.get_error_code() != api.VIR_ERR_NO_DOMAIN:
                     raise
-                return False  # a domain that was never defined is forgotten with its guest
+                return False  # a transient domain disappears when it stops
 
         try:
-            # It goes with our connection, so a killed labctl leaves none.
+            # It is destroyed when the connection closes, so a killed labctl leaves none.
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
@@ -147,7 +147,7 @@ class LibvirtRunner:
             return timed_out(guest_files.said(), limit)
         finally:
             if guest is not None:
-                with contextlib.suppress(api.libvirtError):  # it ended by itself
+                with contextlib.suppress(api.libvirtError):  # it has stopped by itself
                     guest.destroy()
             forget_log(self._name)
         return Trial(None, Text("the test VM exited unexpectedly"))
@@ -169,7 +169,7 @@ class LibvirtRunner:
             ET.SubElement(domain, event).text = "destroy"
         devices = ET.SubElement(domain, "devices")
         port = ET.SubElement(devices, "serial", type="file")
-        # Without append libvirt makes a new file, for itself alone.
+        # Without append, libvirt creates a new file that only it can read.
         ET.SubElement(port, "source", path=guest_files.serial, append="on")
         ET.SubElement(devices, "controller", type="usb", model="none")
         ET.SubElement(devices, "memballoon", model="none")

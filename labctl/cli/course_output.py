@@ -117,6 +117,7 @@ def day_complete(day: str, lab: str, skipped: Sequence[results.Unavailable]) -> 
     if not skipped:
         console.prose(Text("All exercises of course day {day} are done.", day=day))
         return
+    consent = "" if console.can_ask() else " --yes"  # the question states the time and the memory
     console.prose(
         Text("All exercises of course day {day} that lab {lab} can run are done.", day=day, lab=lab)
     )
@@ -124,7 +125,7 @@ def day_complete(day: str, lab: str, skipped: Sequence[results.Unavailable]) -> 
         Text(
             "{count} more need a second lab. `{command}` continues there with {id}, which needs {what}.",
             count=len(skipped),
-            command=f"labctl exercise {day} --yes{lab_flag(lab)}",
+            command=f"labctl exercise {day}{consent}{lab_flag(lab)}",
             id=skipped[0].id,
             what=skipped[0].needs,
         )
@@ -234,16 +235,19 @@ def success(result: results.Debrief, following: results.NextSteps, lab: str) -> 
             else Text("`{debrief}` shows the answer.", debrief=command)
         )
     console.line("")
-    if following.day_complete and all(
+    ends_day = following.day_complete and all(
         suggestion.target not in ("path", following.day) for suggestion in following.suggestions
-    ):
+    )
+    if ends_day:
         day_complete(following.day, lab, following.skipped)
     for offered in following.suggestions:
-        console.prose(
-            Text("Next on the beginners' path: `{next}` (resets the lab)", next=offered.command)
-            if offered.target == "path"
-            else Text("Next: `{next}` (resets the lab)", next=offered.command)
-        )
+        if offered.target == "path":
+            text = Text("Next on the beginners' path: `{next}` (resets the lab)")
+        elif ends_day and following.skipped:
+            text = Text("To skip them: `{next}` (resets the lab)")
+        else:
+            text = Text("Next: `{next}` (resets the lab)")
+        console.prose(text.with_values(next=offered.command))
 
 
 def _history(result: results.Debrief) -> list[str]:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Literal
 
 from labctl.base import files
-from labctl.base.deadline import Deadline
+from labctl.base.deadline import Deadline, clock_slowdown
 from labctl.base.errors import HostLacks, TimedOut
 from labctl.base.run import Process, kill_group, run, spawn
 from labctl.base.text import Joined, Text
@@ -125,7 +125,7 @@ def boots(console: Callable[[], str], is_running: Callable[[], bool], limit: flo
     def outcome() -> str:
         return "booted" if MARKER in console() else "" if is_running() else "exited"
 
-    deadline = Deadline.fixed(limit)
+    deadline = Deadline.fixed(limit / clock_slowdown())  # the test VM's clock is never slowed
     return wait_until(Text("the test VM to boot"), outcome, timeout=deadline, every=0.05) == "booted"
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from labctl.api.course import convert, other_labs, results, selection
 from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
+from labctl.base.errors import HostLacks
 from labctl.base.text import Text
 from labctl.course import attempt, cases, catalog, needs, next_exercise, progress, sizes
 from labctl.course import student as students
@@ -147,11 +148,20 @@ def _provide(
         if plan.options or lab.description().has_machines:
             raise rooms.refusal(home, exercise, plan, room)
         room = rooms.Room()  # the memory of containers is only estimated
-    with rooms.made(home, room, wait):
-        if plan.options:
-            return other_labs.create(home, exercise, plan, wait)
-        if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
-            rooms.power_on(lab, wait)
+    try:
+        with rooms.made(home, room, wait):
+            if plan.options:
+                return other_labs.create(home, exercise, plan, wait)
+            if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
+                rooms.power_on(lab, wait)
+    except HostLacks as error:
+        if error.code != rooms.NO_MEMORY:
+            raise
+        # The test of KVM may just have failed, and emulated machines need more memory than was planned.
+        larger = rooms.room_for(home, choice.student, exercise, plan)
+        if larger.power_off == room.power_off:
+            raise
+        raise rooms.refusal(home, exercise, plan, larger) from None
     return False
 
 

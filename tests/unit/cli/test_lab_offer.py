@@ -76,14 +76,14 @@ def test_only_a_terminal_is_offered_a_first_lab(host, capsys):
 
 def test_no_is_an_answer_and_names_an_exercise_for_this_lab(host, capsys):
     host.add_lab("default")
-    host.answer, host.available = False, 4500
+    host.answer, host.available = False, 3000
     assert run(GFS2) == OK
     assert host.events == ["asked"]
     assert "day3/apache" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
-    ("available", "power_off"), [(6000, []), (4500, ["vm-2"]), (3300, ["vm-2", "default"])]
+    ("available", "power_off"), [(4500, []), (3000, ["vm-2"]), (1800, ["vm-2", "default"])]
 )
 def test_as_few_labs_as_possible_are_powered_off_and_only_the_students(host, available, power_off):
     host.add_lab("default")
@@ -105,7 +105,7 @@ def test_the_way_back_powers_the_machines_off_if_memory_is_short(host, available
 
 def test_yes_alone_powers_nothing_off(host, capsys):
     host.add_lab("default")
-    host.available = 4500
+    host.available = 3000
     refuses(capsys, [*GFS2, "--yes"], HOST_LACKS, "exercise.no_capacity")
     host.available = 2000
     refuses(capsys, [*GFS2, "--power-off"], HOST_LACKS, "exercise.no_capacity")
@@ -114,9 +114,21 @@ def test_yes_alone_powers_nothing_off(host, capsys):
 
 def test_one_question_covers_the_power_off_which_a_failure_undoes(host, capsys):
     host.add_lab("default")
-    host.answer, host.available = True, 4500
+    host.answer, host.available = True, 3000
     refuses(capsys, GFS2, HOST_LACKS, "host.program_missing")
     assert host.events == ["asked", "off default", "up vm", "on default"]
+
+
+def test_a_failed_test_of_kvm_leads_to_the_power_off_that_emulation_needs(host, capsys, monkeypatch):
+    def emulate(_lab, **_options):
+        monkeypatch.setattr(acceleration, "unusable", lambda: "no KVM")
+        raise HostLacks("Not enough memory.", code="host.not_enough_memory")
+
+    host.add_lab("default")
+    host.available = 4000
+    monkeypatch.setattr(up, "up", emulate)
+    assert run([*GFS2, "--yes"]) == HOST_LACKS
+    assert "--power-off" in capsys.readouterr().err
 
 
 def test_the_launcher_has_one_code_for_machines_that_do_not_start(host, capsys, monkeypatch):

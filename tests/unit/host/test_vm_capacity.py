@@ -44,7 +44,7 @@ def test_a_small_host_shares_out_what_it_can_spare_and_says_so() -> None:
     assert 768 < sizes["node1"] < 4096
     assert sizes["node1"] % 64 == 0
     assert found.reason == (
-        "Only 6.4 GiB of memory is available for 5 virtual machines, so their memory is reduced:"
+        "Only 7.0 GiB of memory is available for 5 virtual machines, so their memory is reduced:"
         f" node1, node2, node3, node4: {sizes['node1']} MiB of memory instead of 4096 MiB."
     )
 
@@ -60,21 +60,21 @@ def test_what_a_node_was_given_by_itself_counts() -> None:
 
 def test_the_floor_is_the_last_that_fits() -> None:
     least = 4 * 768 + 512 + 5 * capacity.OVERHEAD_MIB["kvm"]
-    there = host(least + 1024, memory=4096)
+    there = host(least + 512, memory=4096)
     assert [guest.memory_mib for guest in fitted(course(), there).guests] == [768, 768, 768, 768, 512]
     with pytest.raises(HostLacks):
-        fitted(course(), host(least + 1023, memory=4096))
+        fitted(course(), host(least + 511, memory=4096))
 
 
-def test_a_large_host_keeps_a_tenth() -> None:
-    assert host(60 * 1024, memory=64 * 1024).spare_mib == 60 * 1024 - 6554
-    assert host(900).spare_mib == 0
+def test_a_large_host_keeps_a_sixteenth() -> None:
+    assert host(60 * 1024, memory=64 * 1024).spare_mib == 56 * 1024
+    assert host(500).spare_mib == 0
 
 
 def test_emulation_takes_more_memory() -> None:
     least = 4 * 768 + 512 + 5 * capacity.OVERHEAD_MIB["kvm"]
     with pytest.raises(HostLacks):
-        fitted(course(), host(least + 1024, memory=4096), "tcg")
+        fitted(course(), host(least + 512, memory=4096), "tcg")
 
 
 def test_what_emulation_keeps_of_its_work_shrinks_with_the_machines() -> None:

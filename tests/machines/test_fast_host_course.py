@@ -19,4 +19,4 @@ def test_exercise(tester, exercise):
     result = tester.test(exercise, "near-misses")
     print({step.id: step.seconds for step in result.steps})  # noqa: T201 - shown with -s
     assert result.status == "passed", f"{result.message}\n{result.explanation()}"
-    assert Lab(result.lab).resolved().timeout_factor == 1, "this host needs a higher LABCTL_TEST_SLOWDOWN"
+    assert Lab(result.lab).resolved().timeout_factor == 1

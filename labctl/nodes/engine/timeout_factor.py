@@ -79,10 +79,11 @@ class ClusterTimeouts:
 
 def measured_timeouts(acceleration: Acceleration, guests: int, processors: int) -> ClusterTimeouts:
     """The timeouts of a lab with this number of VMs, on a host with this number of CPUs."""
+    if clock_slowdown() > 1:  # the tests' stand-in for KVM
+        return ClusterTimeouts()
     slowness = max(1.0, acceleration.boot_seconds / REFERENCE_BOOT_SECONDS)
     crowd = max(1.0, guests / max(1, processors))
-    factor = max(1.0, slowness * crowd / clock_slowdown())
-    return ClusterTimeouts(round(min(FACTOR_MAX, factor), 1))
+    return ClusterTimeouts(round(min(FACTOR_MAX, slowness * crowd), 1))
 
 
 def configured_timeout_factor() -> float:

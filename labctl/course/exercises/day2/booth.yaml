@@ -141,8 +141,8 @@ solution:
   - on: node1
     run: |
       pcs booth ticket grant web
+      timeout {pace.start} bash -c 'until crm_ticket --ticket web --get-attr granted | grep -qx true; do sleep 0.5; done'
       pcs booth status
-    until: crm_ticket --ticket web --get-attr granted | grep -x true
     unless: "booth list | grep -q 'web, leader: [0-9]'"
     timeout: 240
     settle: true

@@ -125,7 +125,7 @@ solution:
       pcs cluster stop --all
       pcs quorum device update model algorithm=lms
       pcs cluster start --all
-    until: "pcs quorum status | grep 'Total votes: *7'"
+      timeout {pace.start} bash -c 'until pcs quorum status | grep -q "Total votes: *7"; do sleep 0.5; done'
     unless: grep -q 'algorithm. lms' /etc/corosync/corosync.conf
     timeout: 300
     settle: true

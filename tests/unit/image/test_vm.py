@@ -124,7 +124,8 @@ def test_staging_fixes_modes_and_masks_units(family: str, tree: Path, tmp_path: 
     stage_additions(tree, family, target)
     files = [path for path in target.rglob("*") if path.is_file() and not path.is_symlink()]
     scripts = {path.name for path in files if path.stat().st_mode & 0o777 == 0o755}
-    assert scripts == {"vm-init", "pacemaker-patience", "fence_ipmilan"}
+    agents = {"fence-agent", "fence_ipmilan", "fence_sbd", "fence_scsi"}
+    assert scripts == {"vm-init", "pacemaker-patience", *agents}
     assert {path.stat().st_mode & 0o777 for path in files if path.name not in scripts} == {0o644}
     folders = [target, *(path for path in target.rglob("*") if path.is_dir())]
     assert {path.stat().st_mode & 0o777 for path in folders} == {0o755}

@@ -375,6 +375,8 @@ checks:
       en: systemd does not start the NFS server at boot
       ko: 부팅할 때 systemd가 NFS 서버를 시작하지 않습니다
     look: labctl exec {node} -- systemctl status {unit.nfs_server}
+  - type: intact
+    id: fencing  # a stable id
   - id: failover
     type: again
     task: 5
@@ -392,7 +394,7 @@ checks:
       remove: rm -f /mnt/test_nfs/.labctl*
     failover: fencing
     checks: [client, notify]
-    requires: [state, autoactivation, fstab, boot, client-only]
+    requires: [system-id, volume, state, export-options, name, client-only, autoactivation, fstab, boot, fencing]
     point:
       en: A client can keep writing to its file when the server's node is fenced, and no confirmed line is lost
       ko: 서버의 노드가 펜싱되어도 클라이언트가 파일에 계속 쓸 수 있고, 기록이 확인된 줄은 사라지지 않습니다
@@ -409,8 +411,6 @@ checks:
       en: The server can run on every node except node4
       ko: node4 노드를 제외한 모든 노드에서 서버가 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status --full"
-  - type: intact
-    id: fencing  # a stable id
 at_start: [system-id, order, state, name, client-only]
 also_right:
   - why:

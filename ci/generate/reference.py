@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from enum import Enum
 from inspect import cleandoc
 from pathlib import Path
@@ -22,15 +23,20 @@ from labctl.api.handle import ROOT_REQUIRED
 from labctl.base import crashes, errors, internal_failures
 from labctl.bubble.faults.client import HEAL_PENDING
 from labctl.cli.app import app
-from labctl.cli.help import argument_usage
+from labctl.cli.help import argument_usage, sections
 from labctl.image.auto_order import WITHDRAWN
 
 Command = TyperCommand | TyperGroup
+Row = tuple[str, ...]
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "commands.md"
 
 # What an option's value is called where the program gives it no name.
 VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
+
+OPTION_COLUMNS = ("option", "meaning", "default")
+# Described once. A command in which one has another meaning or default keeps its own row.
+COMMON_OPTIONS = ("--lab", "--json", "--junit", "--dry-run", "--wait", "--lang", "--course", "--class")
 
 # Each variable that a user may set; "" for one that only takes an option's place.
 VARIABLES = {
@@ -95,10 +101,7 @@ EXIT_CODES = {
 HEAD = """\
 # Commands
 
-Every command, option, environment variable and exit code of labctl. A script writes this page from the
-program, and a test compares the two. After a change of the command line, write the page again:
-
-    .venv/bin/python ci/generate/reference.py
+Every command, option, environment variable and exit code of labctl. This page is generated from the program.
 
 `./lab` runs `.venv/bin/labctl` with the same commands. It also creates that environment, asks for root, and
 has two commands of its own, `./lab test` and `./lab messages` ([CONTRIBUTING.md](../../CONTRIBUTING.md)).
@@ -125,14 +128,18 @@ specific code has the general one of its class, and may get a specific one in a 
 def page() -> str:
     """The whole page."""
     known = commands()
-    rows = [[f"[{name}](#{name.replace(' ', '-')})", _summary(command)] for name, command in known.items()]
+    common, of_up = _common_rows(known), _option_rows(known["labctl up"])
     variables = [[f"`{name}`", meaning or _as_option(name, known)] for name, meaning in VARIABLES.items()]
     codes = [[str(code), meaning] for code, meaning in EXIT_CODES.items()]
     parts = [
         HEAD,
         "## Overview\n",
-        _table(["command", "description"], rows),
-        *(_section(name, command) for name, command in known.items()),
+        _table(["subject", "commands"], _overview()),
+        "## Common options\n",
+        "Each command below names those that it takes.\n",
+        _table(OPTION_COLUMNS, list(common.values())),
+        "## All commands\n",
+        *(_section(name, command, common, of_up) for name, command in known.items()),
         "## Environment variables\n",
         _table(["variable", "meaning"], variables),
         MORE_VARIABLES,
@@ -157,24 +164,54 @@ def _below(name: str, command: Command) -> Iterator[tuple[str, Command]]:
             yield from _below(f"{name} {word}", cast("Command", subcommand))
 
 
-def _section(name: str, command: Command) -> str:
-    """A command's heading, help, usage, and a table of its arguments and options."""
+def _overview() -> list[Row]:
+    """The sections of the help, with links to their commands."""
+    rows: list[Row] = []
+    for heading, names in sections().items():
+        rows.append((heading, ", ".join(f"[{name}](#labctl-{name})" for name in names)))
+    return rows
+
+
+def _option_rows(command: Command) -> dict[str, Row]:
+    options = [parameter for parameter in command.params if isinstance(parameter, TyperOption)]
+    return {option.opts[0]: _option(option, command) for option in options}
+
+
+def _common_rows(known: dict[str, Command]) -> dict[str, Row]:
+    """For each common option, the row that most commands have."""
+    tables = [_option_rows(command) for command in known.values()]
+    common = {}
+    for option in COMMON_OPTIONS:
+        variants = Counter(table[option] for table in tables if option in table)
+        [(common[option], _)] = variants.most_common(1)
+    return common
+
+
+def _section(name: str, command: Command, common: dict[str, Row], of_up: dict[str, Row]) -> str:
+    """A command's heading, help, usage, arguments, options and examples."""
     rows = [
         _argument(parameter)
         for parameter in command.params
         if isinstance(parameter, TyperArgument) and parameter.help
     ]
-    rows += [
-        _option(parameter, command) for parameter in command.params if isinstance(parameter, TyperOption)
-    ]
-    table = "\n" + _table(["option", "meaning", "default"], rows) if rows else ""
-    examples = "".join(f"    {example}\n" for example in getattr(command.callback, "examples", ()))
-    table += f"\nExamples:\n\n{examples}" if examples else ""
-    return f"### {name}\n\n{cleandoc(command.help or '')}\n\n    {_usage(name, command)}\n{table}"
-
-
-def _summary(command: Command) -> str:
-    return cleandoc(command.help or "").partition("\n\n")[0].replace("\n", " ")
+    shared, as_in_up = [], []
+    for option, row in _option_rows(command).items():
+        if row == common.get(option):
+            shared.append(f"`{option}`")
+        elif name == "labctl web" and row == of_up.get(option):
+            as_in_up.append(f"`{option}`")
+        else:
+            rows.append(row)
+    parts = [f"### {name}\n", f"{cleandoc(command.help or '')}\n", f"    {_usage(name, command)}\n"]
+    if rows:
+        parts.append(_table(OPTION_COLUMNS, rows))
+    if as_in_up:
+        parts.append(f"[Options of `up`](#labctl-up): {', '.join(as_in_up)}.\n")
+    if shared:
+        parts.append(f"[Common options](#common-options): {', '.join(shared)}.\n")
+    if examples := getattr(command.callback, "examples", ()):
+        parts += ["Examples:\n", "".join(f"    {example}\n" for example in examples)]
+    return "\n".join(parts)
 
 
 def _usage(name: str, command: Command) -> str:
@@ -188,11 +225,11 @@ def _usage(name: str, command: Command) -> str:
     return " ".join([name, *options, *words])
 
 
-def _argument(argument: TyperArgument) -> list[str]:
-    return [f"`{argument_usage(argument)}`", argument.help or "", _default(argument)]
+def _argument(argument: TyperArgument) -> Row:
+    return (f"`{argument_usage(argument)}`", argument.help or "", _default(argument))
 
 
-def _option(option: TyperOption, command: Command) -> list[str]:
+def _option(option: TyperOption, command: Command) -> Row:
     value = ""
     if not option.is_flag:
         kind = option.display_type(typer.Context(command))
@@ -202,7 +239,7 @@ def _option(option: TyperOption, command: Command) -> list[str]:
     names += "".join(f", `{name}`" for name in option.secondary_opts)
     help_ = cleandoc(option.help or "")
     help_ += " May be repeated." if option.multiple and "repeat" not in help_ else ""
-    return [names, help_, _default(option)]
+    return (names, help_, _default(option))
 
 
 def _default(parameter: TyperArgument | TyperOption) -> str:
@@ -252,7 +289,7 @@ def _error_code_rows() -> list[list[str]]:
     return [[area, ", ".join(f"`{code}`" for code in codes)] for area, codes in areas.items()]
 
 
-def _table(columns: list[str], rows: list[list[str]]) -> str:
+def _table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     lines = [columns, ["---"] * len(columns), *rows]
     cells = ([cell.replace("\n", " ").replace("|", r"\|") for cell in line] for line in lines)
     return "".join(f"| {' | '.join(line)} |\n" for line in cells)

@@ -21,6 +21,7 @@ from labctl.lab import logins
 from labctl.labfile.load import load_lab
 from labctl.labfile.parser.form import ComposeForm
 from tests.fakes import recorded
+from tests.rig.docs import page as page_of
 
 ROOT = Path(__file__).parents[3]
 PAGES = [
@@ -50,6 +51,14 @@ def test_the_reference_fits_the_program(tmp_path: Path) -> None:
     assert written == page.read_text(encoding="utf-8"), (
         "write it again: .venv/bin/python ci/generate/reference.py"
     )
+
+
+def test_the_reference_names_every_option_with_its_command() -> None:
+    text = page_of("reference/commands.md")
+    for name, command in COMMANDS.items():
+        named = set(re.findall(r"`(--[a-z-]+)", text.section(name).markdown))
+        options = {parameter.opts[0] for parameter in command.params if isinstance(parameter, TyperOption)}
+        assert options - named == set(), name
 
 
 def variables() -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Sequence
 from inspect import cleandoc
@@ -10,10 +11,24 @@ from typing import Any
 import typer
 from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
 
-from labctl.base.text import Text
+from labctl.base.text import Text, invoked_program
 from labctl.cli import console
 from labctl.cli.language import localized
 from labctl.cli.plain_values import skip_needless_conversions
+
+
+def first_steps() -> dict[str, str]:
+    """The commands with which `labctl --help` opens, and what they do. The README has the same."""
+    steps: dict[str, str] = {
+        "labctl up": Text("Start a cluster of four nodes."),
+        "labctl web": Text("Open the lab in a browser."),
+        "labctl exercise path": Text("Learn clustering from the beginning."),
+        "labctl exercise day3": Text("Continue with a day of the course, 1 to 4."),
+        "labctl up --lab vm --mode vm": Text("Use VMs, for GFS2, SBD and fence_scsi."),
+    }
+    if "LABCTL_INVOKED_AS" in os.environ:  # only ./lab has this command
+        steps[f"{invoked_program()} test"] = Text("Run labctl's own tests.")
+    return steps
 
 
 def sections() -> dict[str, tuple[str, ...]]:
@@ -101,7 +116,7 @@ class Command(TyperCommand):
 
 
 class Group(TyperGroup):
-    """A group of commands with translated help. The top-level group lists its commands by section."""
+    """A group of commands with translated help. The top-level help has first steps and sections."""
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         skip_needless_conversions(self.get_params(ctx))
@@ -115,6 +130,7 @@ class Group(TyperGroup):
         for command in self.commands.values():
             command.help = _translated(command.help)
         if ctx.parent is None:
+            _print_first_steps()
             listed: dict[str, Any] = {}
             for heading, names in sections().items():
                 for name in filter(self.commands.__contains__, names):
@@ -130,6 +146,15 @@ def argument_usage(argument: TyperArgument) -> str:
     if argument.nargs != 1 and not name.endswith(("…", "]")):
         name += "…"
     return name if argument.required or (name[0], name[-1]) == ("[", "]") else f"[{name}]"
+
+
+def _print_first_steps() -> None:
+    steps = {console.command(command): purpose for command, purpose in first_steps().items()}
+    width = max(len(command) for command in steps)
+    console.line("")
+    console.line(Text(" Where to start:"))
+    for command, purpose in steps.items():
+        console.labelled(f"   {command:{width}}   ", purpose)
 
 
 def _prepare(command: Any, ctx: Any) -> None:

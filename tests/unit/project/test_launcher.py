@@ -141,6 +141,14 @@ def test_alone_shows_the_help(clone: Clone) -> None:
     assert clone.lab().stdout == "labctl[--help]"
 
 
+@pytest.mark.parametrize(("language", "usage"), [("en", "Usage:"), ("ko", "사용법:")])
+@pytest.mark.parametrize("option", ["-h", "--help"])
+def test_the_help_of_test_needs_no_root_and_installs_nothing(clone: Clone, option, language, usage) -> None:
+    clone.put("id", "echo 1000")
+    result = clone.lab("test", option, LABCTL_LANG=language)
+    assert (result.rc, result.stdout.split()[0], clone.log()) == (0, usage, [])
+
+
 def test_the_exit_code_is_labctls(clone: Clone) -> None:
     assert clone.lab("validate", STANDIN_LABCTL_RC="65").rc == 65
 

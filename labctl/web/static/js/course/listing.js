@@ -105,7 +105,7 @@ export function NextUp({ listing }) {
         disabled=${!canStart()}
         onClick=${() => startExercise(next)}
       >
-        ${first ? t("Start the first exercise") : t("Start")}
+        ${first ? t("Start the beginners' path") : t("Start")}
       <//>
       ${!labRuns() &&
       html`

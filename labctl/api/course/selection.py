@@ -60,7 +60,7 @@ def active_id(lab: LabHandle, record: CourseProgress) -> str:
     if record.active:
         return record.active
     lab.require_exists()
-    details, fix = Text("`labctl exercise list` shows all exercises."), f"labctl exercise day1{lab.flag}"
+    details, fix = Text("`labctl exercise list` shows all exercises."), f"labctl exercise path{lab.flag}"
     for other, state in other_labs.states(lab):
         if state.active and state.owner and state.belongs_to(record.student):
             details = Text("Your exercise {id} is active in lab {lab}.", id=state.active, lab=other.name)

@@ -267,7 +267,7 @@ def test_the_language_of_an_exercise_is_remembered(course, capsys):
 
 def test_nothing_is_checked_after_the_exercise_is_finished(course, capsys):
     assert run(["finish"]) == OK
-    refuses(capsys, ["check"], USAGE, "exercise.none_active", fix="labctl exercise day1")
+    refuses(capsys, ["check"], USAGE, "exercise.none_active", fix="labctl exercise path")
 
 
 def test_a_teachers_exercise_that_needs_a_kernel_is_refused_in_containers(host, directory, capsys):

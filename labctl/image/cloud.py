@@ -63,7 +63,7 @@ def folder() -> Path:
 
 def identity(file: CloudFile, archive: bytes) -> str:
     """16 hex digits over the image's content and all that the guest is given."""
-    beginning = f"{_FORMAT} {DISK_MIB} {file.digest} {user_data('', '', {})}"
+    beginning = f"{_FORMAT} {DISK_MIB} {file.digest} {user_data('', '')}"
     return hashlib.sha256(beginning.encode() + b"\0" + archive).hexdigest()[:16]
 
 

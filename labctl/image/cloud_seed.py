@@ -1,7 +1,8 @@
 """What a distribution's cloud image gets at its first boot: cloud-init's NoCloud seed, the lab's files in it.
 
 The seed is a CD image with the label cidata (https://docs.cloud-init.io, "NoCloud"). Its user-data, a script,
-unpacks the archive next to it and runs images/vm/prepare/prepare.
+unpacks the archive next to it and runs images/vm/prepare/prepare. cloud-init keeps copies of the user-data in
+/var/lib/cloud, so the proxy settings, which may contain a password, are in a file that it does not read.
 """
 
 from __future__ import annotations
@@ -40,10 +41,11 @@ ended() {{
 trap ended EXIT
 set -eu
 export LC_ALL=C.UTF-8 HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin
-{proxies}echo "$word began"
+echo "$word began"
 seed=/run/labctl-seed folder=/run/labctl-prepare
 mkdir -p "$seed" "$folder" /usr/lib/labctl
 mount -o ro LABEL={label} "$seed"
+. "$seed/proxies"
 tar -xf "$seed/labctl.tar" -C "$folder"
 tar -xf "$seed/iscsi.tar" -C /usr/lib/labctl
 umount "$seed"
@@ -56,23 +58,27 @@ def word(nonce: str) -> str:
     return f"labctl-prepare-{nonce}"
 
 
-def user_data(nonce: str, family: str, environment: Mapping[str, str]) -> str:
-    """The script. family: the wanted one, or auto.  environment: whose proxies the guest uses."""
-    proxies = "".join(
-        f"export {name}={shlex.quote(environment[name])}\n" for name in PROXIES if environment.get(name)
-    )
-    return _USER_DATA.format(
-        word=word(nonce), label=LABEL, out=OUT_SERIAL, family=shlex.quote(family), proxies=proxies
-    )
+def user_data(nonce: str, family: str) -> str:
+    """The script. family: the wanted one, or auto."""
+    return _USER_DATA.format(word=word(nonce), label=LABEL, out=OUT_SERIAL, family=shlex.quote(family))
+
+
+def _proxies(environment: Mapping[str, str]) -> str:
+    names = (name for name in PROXIES if environment.get(name))
+    return "".join(f"export {name}={shlex.quote(environment[name])}\n" for name in names) or "# none\n"
 
 
 def seed(
     archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
 ) -> bytes:
-    """The CD image. archive: from payload().  bundle: from labctl.image.bundle."""
+    """The CD image. archive: from payload().  bundle: from labctl.image.bundle.
+
+    environment: whose proxies the guest uses, so only root may read the result.
+    """
     return _cd_image(
         {
-            "user-data": user_data(nonce, family, environment).encode(),
+            "user-data": user_data(nonce, family).encode(),
+            "proxies": _proxies(environment).encode(),
             "meta-data": f"instance-id: {word(nonce)}\nlocal-hostname: labctl\n".encode(),
             "labctl.tar": archive,
             "iscsi.tar": bundle,

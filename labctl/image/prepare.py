@@ -80,6 +80,7 @@ def _booted(
         nonce = secrets.token_hex(8)
         work = cloud.begin(name, file)
         try:
+            work.seed.touch(mode=0o600)  # it may hold a proxy's password
             work.seed.write_bytes(seed(archive, bundle, nonce, family))
             if kind == "tcg":
                 say(Text("the VM uses software emulation, so this will be slow"))

@@ -142,11 +142,20 @@ def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
     assert run(["sh", "-n", script], timeout=20).ok
 
 
-def test_the_guest_uses_the_hosts_proxies() -> None:
-    text = user_data("f00", "debian", {"http_proxy": "http://a b:1", "HOME": "/x", "no_proxy": ""})
-    assert "export http_proxy='http://a b:1'\n" in text
-    assert "no_proxy" not in text
-    assert f"/dev/disk/by-id/virtio-{OUT_SERIAL} debian\n" in text
+def test_the_guest_uses_the_hosts_proxy_but_cloud_init_gets_no_password(tmp_path: Path) -> None:
+    proxy = "http://kim:s3cret'$@proxy.test:1"
+    files = files_of(seed(b"", b"", "f00", "debian", {"http_proxy": proxy, "HOME": "/x", "no_proxy": ""}))
+    assert [name for name, content in files.items() if b"s3cret" in content] == ["proxies"]
+    (tmp_path / "proxies").write_bytes(files["proxies"])
+    [reading] = [line for line in files["user-data"].decode().splitlines() if "/proxies" in line]
+    exported = run(["env", "-i", f"seed={tmp_path}", "sh", "-c", f"{reading}; env"], timeout=20).stdout
+    assert [line for line in exported.splitlines() if "_proxy" in line or "HOME" in line] == [
+        f"http_proxy={proxy}"
+    ]
+
+
+def test_the_script_names_the_disk_for_the_results_and_the_family() -> None:
+    assert f"/dev/disk/by-id/virtio-{OUT_SERIAL} debian\n" in user_data("f00", "debian")
 
 
 @pytest.fixture(scope="module")

@@ -51,6 +51,7 @@ VARIABLES = {
     "[your own families](../development/extending.md#a-node-family), separated by colons.",
     "LABCTL_DEBIAN_MIRROR": "The [Debian mirror](../how-to/install.md#proxies-certificates-and-mirrors) "
     "for builds and nodes.",
+    "LABCTL_EL_MIRROR": "The same for CentOS Stream, AlmaLinux or Rocky Linux.",
     "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` "
     "[pulls the node image](../how-to/portable-images.md) instead of building it.",
     "LABCTL_IMAGE_TIMEOUT": "Seconds after which a push or pull that transfers nothing fails. Default: 60.",

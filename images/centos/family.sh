@@ -5,9 +5,37 @@ repositories="baseos appstream crb highavailability"
 # DLM and GFS2 need virtual machines, which need x86_64. On arm64 the repository may not exist.
 [ "$(uname -m)" != x86_64 ] || repositories="$repositories resilientstorage"
 
-# labctl mounts this file if the host trusts additional certificate authorities (labctl/image/host_access.py).
+# The release's directory in a mirror.
+# shellcheck disable=SC2016  # dnf's variable
+mirror_release='$stream'
+
+mirror_options() { # URL: print the options of dnf that take the distribution's repositories from this mirror
+    for pair in baseos:BaseOS appstream:AppStream crb:CRB highavailability:HighAvailability \
+        resilientstorage:ResilientStorage extras:extras extras-common:; do
+        id=${pair%:*} path=$mirror_release/${pair#*:}/\$basearch/os
+        [ "$id" != extras-common ] || path=SIGs/$mirror_release/extras/\$basearch/extras-common
+        grep -qsxF "[$id]" /etc/yum.repos.d/*.repo || continue
+        echo "--setopt=$id.metalink= --setopt=$id.mirrorlist= --setopt=$id.baseurl=$1/$path"
+    done
+}
+
+# In a running node (labctl/lab/host_network.py). A network that needs a mirror may have no way to EPEL.
+save_mirror() { # URL
+    # shellcheck disable=SC2046  # a list of words
+    set -- $(mirror_options "$1")
+    [ ! -e "$epel" ] || set -- "$@" '--setopt=epel*.skip_if_unavailable=1'
+    command dnf config-manager --save "$@"
+}
+
+# In a build, labctl mounts the host's certificate authorities and mirror, if there are any
+# (labctl/image/host_access.py). config-manager would save them in the image.
 dnf() {
-    [ ! -e /run/labctl-host/ca.pem ] || [ "$1" = config-manager ] || set -- --setopt=sslcacert=/run/labctl-host/ca.pem "$@"
+    lent=/run/labctl-host
+    if [ "$1" != config-manager ]; then
+        [ ! -e "$lent/ca.pem" ] || set -- "--setopt=sslcacert=$lent/ca.pem" "$@"
+        # shellcheck disable=SC2046
+        [ ! -e "$lent/mirror" ] || set -- $(mirror_options "$(cat "$lent/mirror")") "$@"
+    fi
     command dnf "$@"
 }
 

@@ -1,4 +1,4 @@
-"""The Debian mirror that the user has chosen for builds and nodes."""
+"""The mirrors that the user has chosen for builds and nodes."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import re
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 
-VARIABLE = "LABCTL_DEBIAN_MIRROR"
+VARIABLE, EL_VARIABLE = "LABCTL_DEBIAN_MIRROR", "LABCTL_EL_MIRROR"
 _URL = re.compile(r"https?://[^\s@\"#]+")  # without a login, which would stay in images
 
 
@@ -27,3 +27,15 @@ def mirror_sources(suite: str) -> list[str]:
         )
     suites = (suite, f"{suite}-security")
     return [f"deb {url} {name} main" for url, name in zip(urls, suites, strict=False)]
+
+
+def enterprise_linux_mirror() -> str:
+    """The URL of the directory above the releases; empty if none is set. Raises UsageError."""
+    url = os.environ.get(EL_VARIABLE, "").strip()
+    if url and not _URL.fullmatch(url):
+        raise UsageError(
+            Text("{variable} must be the URL of a mirror, without a password.", variable=EL_VARIABLE),
+            fix=f"export {EL_VARIABLE}=https://mirror.stream.centos.org",
+            code="env.invalid_value",
+        )
+    return url.rstrip("/")

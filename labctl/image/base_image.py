@@ -22,7 +22,7 @@ from labctl.host.mirror import mirror_sources
 from labctl.image import host_access, registry_answer, watchdog
 from labctl.image.auto_order import WITHDRAWN
 from labctl.image.build_log import BuildLog
-from labctl.image.inputs import input_files, packages_hash, stage
+from labctl.image.inputs import family_files, input_files, packages_hash, stage
 from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
 from labctl.labfile.family import Family, load_family, sources
@@ -126,19 +126,22 @@ def require_repositories(
 ) -> None:
     """Raises HostLacks if no mirror has the family's packages: a base image outlives its repositories.
 
+    The test runs after the family's family.sh, which gives dnf the host's mirror and certificate authorities.
     A test that is slow, or fails for another reason, proves nothing, so the build then starts anyway.
     """
     if not family.repository_test:
         return
     log, tag = BuildLog(on_line), f"{BASES}:repository-test"
-    text = f"FROM {base.reference}\nRUN {family.repository_test}\n"
-    options = ("--no-cache", *ulimit_options(container_limits()))
-    try:
-        result = store.build(
-            tag, text, *options, timeout=REPOSITORY_SECONDS, on_line=log.line, suite=family.suite
-        )
-    except TimedOut:
-        return
+    text = f"FROM {base.reference}\nRUN . /run/labctl/family.sh; {family.repository_test}\n"
+    with store.temporary_directory() as scripts:
+        stage(family_files(sources(), family, "family.sh"), scripts)
+        options = ("--no-cache", *ulimit_options(container_limits()), "--volume", f"{scripts}:/run/labctl:ro")
+        try:
+            result = store.build(
+                tag, text, *options, timeout=REPOSITORY_SECONDS, on_line=log.line, suite=family.suite
+            )
+        except TimedOut:
+            return
     if result.ok:
         store.podman("rmi", "--no-prune", tag, timeout=60, check=False)
     elif log.unfetched:

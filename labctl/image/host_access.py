@@ -10,7 +10,7 @@ from pathlib import Path
 
 from labctl.base import files
 from labctl.host.authorities import host_authorities
-from labctl.host.mirror import mirror_sources
+from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import apt_proxy, host_proxy
 
 LENT = "/run/labctl-host"  # images/centos/family.sh looks here
@@ -42,6 +42,8 @@ def build_options(directory: Path, suite: str) -> list[str]:
     if suite and (sources := mirror_sources(suite)):
         files.write(lent / "sources.list", "\n".join(sources) + "\n")
         settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
+    if not suite and (url := enterprise_linux_mirror()):
+        files.write(lent / "mirror", f"{url}\n")
     options = ["--volume", f"{lent}:{LENT}:ro"] if any(lent.iterdir()) else []
     if suite and settings:
         files.write(directory / "apt.conf", "\n".join(settings) + "\n", mode=0o600)

@@ -15,7 +15,7 @@ from labctl.base import files
 from labctl.base.paths import LabPaths
 from labctl.bubble import start as bubble
 from labctl.host.authorities import HostAuthorities, host_authorities
-from labctl.host.mirror import mirror_sources
+from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
 from labctl.lab.transport import PROXY_PROFILE
 from labctl.labfile.family import load_family
@@ -41,6 +41,9 @@ Acquire::http::Proxy "{url}";
 Acquire::https::Proxy "{url}";
 Acquire::http::Pipeline-Depth "0";
 """
+# dnf's repositories are in files of the distribution, so a running node edits them when this file changes.
+DNF_MIRROR = "/etc/dnf/labctl-mirror"
+SAVE_DNF_MIRROR = f'url=$(cat {DNF_MIRROR}) && . /usr/lib/labctl/family.sh && save_mirror "$url"'
 
 
 @dataclass(frozen=True)
@@ -74,10 +77,12 @@ class HostNetwork:
         self._proxy: HostProxy | None = None if lab.isolated else host_proxy()
         self._authorities: HostAuthorities | None = None if lab.isolated else host_authorities()
         self._sources = mirror_sources(suite) if suite and not lab.isolated else []
+        self._dnf_mirror = "" if suite or lab.isolated else enterprise_linux_mirror()
 
     def for_new_node(self, node: NodeSpec) -> list[File]:
         """The files to create a node with. The host's bundle saves it a second for generating its own."""
         wanted = self._contents(node)
+        wanted.pop(DNF_MIRROR, None)  # left to update()
         self._remember(node, wanted)
         if self._authorities and not _is_mounted(node, self._trust.bundle):
             wanted[self._trust.bundle] = self._authorities.bundle
@@ -95,6 +100,8 @@ class HostNetwork:
         access.put([_file(path, text) for path, text in changed.items()])
         if self._trust.anchor in changed:
             access.run([self._trust.update], timeout=120, check=False)
+        if changed.get(DNF_MIRROR):
+            access.run(["sh", "-c", SAVE_DNF_MIRROR], timeout=120)
         self._remember(node, wanted)
 
     def configure_relay(self) -> None:
@@ -118,6 +125,8 @@ class HostNetwork:
         if self._sources:
             contents["/etc/apt/sources.list"] = "\n".join(self._sources) + "\n"
             contents["/etc/apt/sources.list.d/debian.sources"] = ""
+        if self._dnf_mirror:
+            contents[DNF_MIRROR] = f"{self._dnf_mirror}\n"
         return {path: text for path, text in contents.items() if not _is_mounted(node, path)}
 
     def _proxy_contents(self, node: NodeSpec) -> dict[str, str]:

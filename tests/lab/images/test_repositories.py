@@ -35,7 +35,7 @@ def test_a_repository_that_is_gone_is_found_before_the_build(require):
     with socket.socket() as closed, raises_code(auto_order.WITHDRAWN):
         closed.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{closed.getsockname()[1]}/"
-        require(f"if command -v dnf; then {DNF}; else {APT}; fi".format(url=url))
+        require(f"if [ -x /usr/bin/dnf ]; then {DNF}; else {APT}; fi".format(url=url))
 
 
 @pytest.mark.parametrize("command", ["true", "no-such-program"])

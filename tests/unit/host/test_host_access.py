@@ -10,7 +10,7 @@ from labctl.base.errors import UsageError
 from labctl.bubble.proxy import RelaySettings
 from labctl.host import proxy
 from labctl.host.authorities import host_authorities
-from labctl.host.mirror import VARIABLE, mirror_sources
+from labctl.host.mirror import EL_VARIABLE, VARIABLE, enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
 from labctl.image import host_access
 
@@ -21,7 +21,7 @@ WITH_LOGIN = "http://kim:s3cret@proxy.test:3128"
 def plain_host(tmp_path, monkeypatch):
     monkeypatch.setattr(proxy, "APT_DIRECTORY", tmp_path)
     monkeypatch.setattr(proxy, "DNF_CONF", tmp_path / "dnf.conf")
-    for name in ("APT_CONFIG", "SSL_CERT_FILE", VARIABLE):
+    for name in ("APT_CONFIG", "SSL_CERT_FILE", VARIABLE, EL_VARIABLE):
         monkeypatch.delenv(name, raising=False)
 
 
@@ -106,4 +106,12 @@ def test_a_wrong_mirror_is_refused_without_being_printed(value, monkeypatch):
     monkeypatch.setenv(VARIABLE, value)
     with pytest.raises(UsageError) as raised:
         mirror_sources("trixie")
+    assert value not in raised.value.text
+
+
+@pytest.mark.parametrize("value", [WITH_LOGIN, "m.test/centos-stream", "http://a http://b"])
+def test_so_is_a_wrong_mirror_of_enterprise_linux(value, monkeypatch):
+    monkeypatch.setenv(EL_VARIABLE, value)
+    with pytest.raises(UsageError) as raised:
+        enterprise_linux_mirror()
     assert value not in raised.value.text

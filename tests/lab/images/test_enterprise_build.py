@@ -1,0 +1,146 @@
+"""The build scripts of CentOS Stream and its relatives, with a real dnf and placeholder packages.
+
+This proves the scripts. It says nothing about the real packages, or about nodes that run them.
+"""
+
+from __future__ import annotations
+
+import shlex
+from types import SimpleNamespace
+
+import pytest
+
+from labctl.base.paths import LabPaths
+from labctl.base.run import RunResult
+from labctl.host.mirror import EL_VARIABLE
+from labctl.image import auto_order
+from labctl.image.base_image import BaseImage, require_repositories
+from labctl.image.build import build
+from labctl.image.build_log import BuildFailed
+from labctl.image.custom import CustomImageSpec, custom_image
+from labctl.image.vm import provide_layer, vm_tag
+from labctl.lab.host_network import HostNetwork
+from labctl.lab.options import LabOptions
+from labctl.labfile.family import load_family
+from tests.rig.enterprise_linux import FAMILIES, KERNEL, StandIn, listed_packages, repository_paths
+from tests.rig.errors import raises_code
+from tests.rig.tiny_images import empty_state
+
+pytestmark = pytest.mark.minutes(5)
+
+RESILIENT_STORAGE = {"dlm", "gfs2-utils"}
+
+
+@pytest.fixture(scope="module")
+def prepared(tmp_path_factory):
+    with empty_state() as state:
+        stand_in = StandIn(tmp_path_factory.mktemp("dnf"), state)
+        with stand_in.official.running(), stand_in.mirror.running():
+            yield stand_in
+
+
+@pytest.fixture
+def stand_in(prepared, monkeypatch):
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    monkeypatch.delenv(EL_VARIABLE, raising=False)
+    # A test of the repositories that times out is ignored, which would hide its faults on a busy machine.
+    monkeypatch.setattr("labctl.image.base_image.REPOSITORY_SECONDS", 1200)
+    for server in (prepared.official, prepared.mirror):
+        server.requests.clear()
+        server.missing.clear()
+    return prepared
+
+
+def built(stand_in, family):
+    stand_in.provide_base(family)
+    return build(family, store=stand_in.store, on_line=print)
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_the_node_image_is_built(stand_in, family):
+    image = built(stand_in, family)
+    left_out = listed_packages(family, "packages") - set(image.packages)
+    assert left_out == (RESILIENT_STORAGE if family == "centos10" else set())
+    assert "crm_feature_set" in image.empty_cib
+
+    units = ("sshd", "chronyd", "corosync", "NetworkManager", "systemd-logind")
+    script = f"""systemctl is-enabled {" ".join(units)}
+        test -e /usr/share/man/man8/pcs.8
+        find /var/cache -name '*.rpm' -o -name repomd.xml"""
+    states = stand_in.run(image.id, script).split()
+    assert states == ["enabled", "enabled", "disabled", "disabled", "static"]
+
+
+@pytest.mark.parametrize("family", ["centos", "alma9", "centos10"])
+def test_a_kernel_is_added_although_epel_is_unreachable(stand_in, family):
+    provide_layer(built(stand_in, family), stand_in.store, print)
+    boot = stand_in.run(vm_tag(family), "ls /boot").split()
+    assert boot == [f"initrd.img-{KERNEL}", f"vmlinuz-{KERNEL}"]
+
+
+def test_a_lab_files_package_is_added(stand_in):
+    wanted = CustomImageSpec(packages=("users-own",))
+    image = custom_image(wanted, built(stand_in, "centos"), stand_in.store, print)
+    assert stand_in.run(image, "rpm -q --qf '%{NAME}' users-own") == "users-own"
+
+
+def test_a_failed_download_is_named_and_the_other_packages_are_kept(stand_in):
+    stand_in.start_over("alma9")
+    stand_in.official.missing.append("/xz-1")
+    with pytest.raises(BuildFailed, match="xz-1"):
+        built(stand_in, "alma9")
+    kept = {path.name for path in stand_in.store.archives().rglob("*.rpm")}
+    assert kept
+    stand_in.official.missing.clear()
+    stand_in.official.requests.clear()
+    built(stand_in, "alma9")
+    assert not kept & {path.rpartition("/")[2] for path in stand_in.official.requests}
+
+
+def test_a_repository_that_is_gone_is_found_before_the_build(stand_in):
+    stand_in.provide_base("centos")
+    stand_in.official.missing.append("HighAvailability")
+    centos = load_family("centos")
+    with raises_code(auto_order.WITHDRAWN, naming="highavailability"):
+        require_repositories(stand_in.store, centos, BaseImage(centos.base, "local"), print)
+
+
+@pytest.mark.parametrize("family", ["centos", "alma9"])
+def test_a_build_uses_the_mirror_and_the_hosts_authority_and_keeps_neither(stand_in, family, monkeypatch):
+    stand_in.start_over(family)
+    monkeypatch.setenv(EL_VARIABLE, f"{stand_in.mirror.url}/{family}/")
+    monkeypatch.setenv("SSL_CERT_FILE", str(stand_in.certificate))
+    image = built(stand_in, family)
+    assert listed_packages(family, "packages") <= set(image.packages)
+    assert stand_in.official.requests == []
+    search = f"grep -rlsE '{stand_in.mirror.url}|sslcacert' /etc/dnf /etc/yum.repos.d /run || :"
+    assert stand_in.run(image.id, search) == ""
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_a_node_gets_the_mirror_although_epel_is_unreachable(stand_in, family, tmp_path, monkeypatch):
+    """No node boots: what `up` would write and run in one becomes a script, which runs in the image."""
+    image, script = built(stand_in, family), []
+
+    def put(files):
+        of_dnf = (file for file in files if file.path.startswith("/etc/dnf/"))
+        script.extend(f"printf %s {shlex.quote(file.content.decode())} >{file.path}" for file in of_dnf)
+
+    def run(argv, **_):
+        if argv[0] == "sh":
+            script.append(shlex.join(argv))
+        return RunResult(argv, 0, "", "")
+
+    monkeypatch.setenv(EL_VARIABLE, f"{stand_in.mirror.url}/{family}")
+    lab, paths = LabOptions(family=family).describe("t-mirror"), LabPaths("t-mirror", tmp_path)
+    paths.conf.mkdir()
+    network, node = HostNetwork(lab, paths), lab.nodes[0]
+    put(network.for_new_node(node))
+    network.update(node, SimpleNamespace(node=lambda _: SimpleNamespace(put=put, run=run)))
+
+    stand_in.official.requests.clear()
+    script.append("dnf install -y --setopt=sslverify=0 users-own")
+    stand_in.run(image.id, "\n".join(script))
+    assert stand_in.official.requests == []
+    asked = {path.removesuffix("/repodata/repomd.xml") for path in stand_in.mirror.requests}
+    assert {f"/{family}/{path}" for path in repository_paths(family).values()} <= asked

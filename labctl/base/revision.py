@@ -6,6 +6,7 @@ import json
 import re
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import labctl
 from labctl.base.errors import LabError
@@ -28,14 +29,28 @@ def commit(package: Path = PACKAGE) -> str | None:
     return _of_clone(package.parent) or _of_build(package) or _of_url(package.parent)
 
 
+def is_clone(top: Path) -> bool:
+    """Never searches upwards, where the repository of another project may be."""
+    return (top / ".git").exists() and (top / "Containerfile.node").exists()
+
+
+def installer_record(site_packages: Path) -> dict[str, Any]:
+    """What an installer has recorded about the URL that it installed from (PEP 610); empty if nothing."""
+    path = site_packages / f"labctl-{labctl.__version__}.dist-info" / "direct_url.json"
+    try:
+        return dict(json.loads(path.read_bytes()))
+    except (OSError, ValueError, TypeError):
+        return {}
+
+
 def _of_clone(top: Path) -> str | None:
-    """Never searches upwards, where the repository of another project may be.
+    """The commit that is checked out.
 
     git refuses root a user's repository that it has discovered, but not one named by --git-dir
     (git-config(1), safe.directory). That is safe here, because root is running this clone's code.
     Without optional locks, `status` does not replace the user's index with a file of root.
     """
-    if not ((top / ".git").exists() and (top / "Containerfile.node").exists()):
+    if not is_clone(top):
         return None
     git = ["git", "--no-optional-locks", f"--git-dir={top / '.git'}", f"--work-tree={top}"]
     status = ["status", "--porcelain=v2", "--branch", "--no-ahead-behind", "--untracked-files=no"]
@@ -55,9 +70,7 @@ def _of_build(package: Path) -> str | None:
 
 
 def _of_url(site_packages: Path) -> str | None:
-    """What an installer has recorded about a git URL (PEP 610)."""
-    path = site_packages / f"labctl-{labctl.__version__}.dist-info" / "direct_url.json"
     try:
-        return str(json.loads(path.read_bytes())["vcs_info"]["commit_id"][:DIGITS])
-    except (OSError, ValueError, KeyError, TypeError):
+        return str(installer_record(site_packages)["vcs_info"]["commit_id"][:DIGITS])
+    except (KeyError, TypeError):
         return None

@@ -1,0 +1,54 @@
+"""What the workflows promise: a release needs the default family, and a changed image is published."""
+
+import sys
+from fnmatch import fnmatch
+
+import pytest
+import yaml
+
+from labctl.base.run import run
+from labctl.image.inputs import input_files
+from labctl.labfile.family import auto_families, families, load_family
+from tests.rig.driver import ROOT
+
+
+def workflow(name):
+    """Without YAML's types, which would turn the key `on` into True."""
+    return yaml.load((ROOT / ".github/workflows" / name).read_text(), yaml.BaseLoader)  # noqa: S506
+
+
+def test_nothing_is_released_without_the_default_family():
+    jobs = workflow("release.yml")["jobs"]
+    required = jobs["default-family"]
+    assert not [part for part in (required, *required["steps"]) if "continue-on-error" in part]
+    for name in jobs.keys() - {"quick", "areas", "default-family"}:
+        assert "default-family" in jobs[name]["needs"]
+        assert "if" not in jobs[name]
+
+
+@pytest.mark.parametrize("failing", ["", "build", "doctor"])
+def test_that_job_builds_and_accepts_what_auto_tries_first(failing, tmp_path):
+    steps = workflow("release.yml")["jobs"]["default-family"]["steps"]
+    [script] = [step["run"] for step in steps if "--accept" in step.get("run", "")]
+    (tmp_path / ".venv").symlink_to(sys.prefix)
+    (tmp_path / "lab").write_text(f'#!/bin/sh\necho "$@"\n[ "$1" != "{failing}" ]\n')
+    (tmp_path / "lab").chmod(0o755)
+    result = run(["bash", "-ec", script], cwd=tmp_path, timeout=120, check=False)
+    assert result.ok == (not failing)
+    assert result.stdout
+    assert all(f"--family {auto_families()[0]}" in line for line in result.stdout.splitlines())
+
+
+def is_watched(path, patterns):
+    """GitHub's filter `paths`: the last pattern that matches decides."""
+    matching = [pattern for pattern in patterns if fnmatch(path, pattern.removeprefix("!"))]
+    return bool(matching) and not matching[-1].startswith("!")
+
+
+@pytest.mark.parametrize("name", families())
+def test_every_input_of_an_image_makes_main_publish_it(name):
+    images, family = workflow("images.yml"), load_family(name)
+    assert name in images["jobs"]["image"]["strategy"]["matrix"]["family"]
+    paths = {path.replace("family/", f"images/{name}/", 1) for path in input_files(ROOT, family)}
+    paths.add(f"images/{name}/family.yaml")
+    assert [path for path in paths if not is_watched(path, images["on"]["push"]["paths"])] == []

@@ -1,5 +1,5 @@
 name: labctl
-description: Start a Pacemaker cluster lab, with its node image from the cache, and put labctl on PATH.
+description: Start a Pacemaker cluster lab, with a cached or published node image, and put labctl on PATH.
 
 inputs:
   family:

@@ -33,6 +33,7 @@ def pytest_configure(config):
     """
     os.environ["LC_ALL"] = "C.UTF-8"
     os.environ.pop("LABCTL_LANG", None)
+    os.environ.setdefault("LABCTL_IMAGE_REPOSITORY", "")  # not the registry of this clone's origin
     signal.signal(signal.SIGINT, signal.default_int_handler)
     config.option.lab_family = config.option.lab_family or os.environ.get("LABCTL_FAMILY")
 

@@ -16,6 +16,9 @@ concurrency: # by event, too: a push to main must not end the weekly run
   group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  LABCTL_IMAGE_REPOSITORY: none # these jobs test the build, so they take no published image
+
 # A job is required only if its combination has passed somewhere (docs/reference/support.md). The others have
 # continue-on-error, and report their result.
 jobs:
@@ -81,6 +84,7 @@ jobs:
       - run: ci/hosts --expect-driver userspace here
 
   # The families that have never been built. In the job "hosts", `auto` may fall back to Debian.
+  # release.yml requires the default one.
   families:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -137,7 +141,8 @@ jobs:
           # Every installed system has find; some of these images lack it.
           PREPARE: ${{ matrix.install && format('{0} findutils', matrix.install) || 'true' }}
         run: |
-          docker run --rm --privileged --volume /var/lib/labctl --volume "$PWD:/labctl" --workdir /labctl "$IMAGE" \
+          docker run --rm --privileged --volume /var/lib/labctl --volume "$PWD:/labctl" --workdir /labctl \
+            --env LABCTL_IMAGE_REPOSITORY "$IMAGE" \
             sh -c "$PREPARE && ci/hosts --expect-family debian --expect-driver userspace here -- --family debian"
 
   quick:

@@ -1,6 +1,7 @@
-"""A first start from a saved image against one with a build, and the cost of the acceptance test.
+"""First starts from a saved and a published image against one with a build, and the acceptance test's cost.
 
-Both starts begin with an empty state directory, and both include the acceptance test.
+Each start begins with an empty state directory, and includes the acceptance test. The registry is on
+127.0.0.1, with TLS and tokens, so a real download takes longer.
 """
 
 from __future__ import annotations
@@ -16,10 +17,14 @@ from unittest import mock
 
 from ci.benchmarks.bench_table import spread
 from ci.benchmarks.bench_table import table as markdown
+from labctl.base.errors import LabError
 from labctl.base.paths import state_root
+from tests.rig.registry import serving_as_github, write_login
 
 LAB = "bench-image"
+REPOSITORY = "bench/labctl/node"
 GOALS = {
+    "up with a pull / up with a build": 0.4,
     "load and up / up with a build": 0.4,
     "archive (MB)": 400,
     "acceptance / warm up": 3,
@@ -32,13 +37,25 @@ def measure(nodes: int, family: str, timed: Timed) -> dict[str, float]:
     """One round. timed: runs labctl, and returns its seconds and its JSON. Raises LabError."""
     up = ("up", "--lab", LAB, "--nodes", str(nodes), "--family", family, "--json")
     state_root().mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=state_root(), prefix="b") as name:
+    with (
+        tempfile.TemporaryDirectory(dir=state_root(), prefix="b") as name,
+        serving_as_github(Path(name, "registry")) as (registry, tokens),
+    ):
+        tokens.public.add(REPOSITORY)
+        login = write_login(Path(name, "auth.json"), registry.address)
         archive = f"{name}/node.tar.zst"
         with _empty_state(Path(name, "1"), timed):
             built, with_build = timed(*up)
             timed("down", "--lab", LAB, "--json")
             save, saved = timed("image", "save", archive, "--family", family, "--json")
-        with _empty_state(Path(name, "2"), timed):
+            with mock.patch.dict(os.environ, registry.env, REGISTRY_AUTH_FILE=str(login)):
+                timed("image", "push", f"{registry.address}/{REPOSITORY}", "--family", family, "--json")
+        published = {**registry.env, "LABCTL_IMAGE_REPOSITORY": f"ghcr.io/{REPOSITORY}"}
+        with _empty_state(Path(name, "2"), timed), mock.patch.dict(os.environ, published):
+            pulled, with_pull = timed(*up)
+            if saved["id"] not in [image["id"] for image in timed("image", "ls", "--json")[1]["images"]]:
+                raise LabError("up has built the image instead of pulling it.")
+        with _empty_state(Path(name, "3"), timed):
             load, _ = timed("image", "load", archive, "--json")
             first, after_load = timed(*up)
             timed("down", "--lab", LAB, "--json")
@@ -46,6 +63,9 @@ def measure(nodes: int, family: str, timed: Timed) -> dict[str, float]:
     return {
         "up with a build (s)": built,
         "the build in it (s)": _stages(with_build)["image"],
+        "up with a pull (s)": pulled,
+        "the pull in it (s)": _stages(with_pull)["image"],
+        "up with a pull / up with a build": pulled / built,
         "image save (s)": save,
         "image load (s)": load,
         "up after the load (s)": first,

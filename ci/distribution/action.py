@@ -46,6 +46,20 @@ def up(options: list[str], archive: Path, *, cache: bool) -> None:
     )
 
 
+def origin() -> str:
+    """The URL of the repository that the runner has downloaded this action from; empty for a local action.
+
+    The runner unpacks it into _actions/OWNER/NAME/REF, next to its temporary directory. The context
+    github.action_repository names the outer action if another one uses this (actions/runner#2473).
+    """
+    downloads = Path(os.environ["RUNNER_TEMP"]).resolve().with_name("_actions")
+    server = os.environ.get("GITHUB_SERVER_URL")
+    if not server or not LAUNCHER.is_relative_to(downloads):
+        return ""
+    owner, name, *_ = LAUNCHER.relative_to(downloads).parts
+    return f"{server}/{owner}/{name}"
+
+
 def lab(*arguments: str) -> Any:
     """The JSON result of a command; its progress and errors go to the job's log."""
     return json.loads(subprocess.check_output([LAUNCHER, *arguments, "--json"], timeout=COMMAND_SECONDS))
@@ -78,6 +92,7 @@ def main(step: str) -> int:
         print("::error::Input cache must be true or false")
         return USAGE
     archive = Path(os.environ["RUNNER_TEMP"], "labctl", "node.tar.zst")
+    os.environ["LABCTL_ORIGIN"] = origin()  # for labctl/image/origin.py
     try:
         if step == "prepare":
             prepare(options, archive)

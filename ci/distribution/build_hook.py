@@ -1,4 +1,4 @@
-"""Hatchling's build hook: records the commit, and puts the web page's third-party JavaScript into a wheel.
+"""Hatchling's build hook: records commit and origin, and adds the web page's JavaScript libraries to a wheel.
 
 Without access to an npm registry the wheel is built without it, and the first `labctl web` downloads it.
 The release workflow checks that its wheel has the files.
@@ -20,18 +20,20 @@ class AddFiles(BuildHookInterface):  # type: ignore[misc]
         if version == "editable":
             return
         sys.path.insert(0, self.root)
-        self._add_commit(build_data["force_include"])
+        self._add_stamps(build_data["force_include"])
         if self.target_name == "wheel":
             self._add_libraries(build_data["force_include"])
 
-    def _add_commit(self, included: dict[str, str]) -> None:
-        """An sdist carries it, too, and passes it on to the wheels that are built from it."""
+    def _add_stamps(self, included: dict[str, str]) -> None:
+        """An sdist carries them, too, and passes them on to the wheels that are built from it."""
         from labctl.base import revision
+        from labctl.image import origin
 
-        if not (revision.PACKAGE / revision.STAMP).exists() and (commit := revision.commit()):
-            stamp = Path(self._directory.name, "commit")
-            stamp.write_text(f"{commit}\n")
-            included[str(stamp)] = f"labctl/{revision.STAMP}"
+        for name, value in ((revision.STAMP, revision.commit()), (origin.STAMP, origin.public_url())):
+            if value and not (revision.PACKAGE / name).exists():
+                stamp = Path(self._directory.name, Path(name).name)
+                stamp.write_text(f"{value}\n")
+                included[str(stamp)] = f"labctl/{name}"
 
     def _add_libraries(self, included: dict[str, str]) -> None:
         from labctl.base.errors import HostLacks

@@ -52,8 +52,8 @@ VARIABLES = {
     "LABCTL_DEBIAN_MIRROR": "The [Debian mirror](../how-to/install.md#proxies-certificates-and-mirrors) "
     "for builds and nodes.",
     "LABCTL_EL_MIRROR": "The same for CentOS Stream, AlmaLinux or Rocky Linux.",
-    "LABCTL_IMAGE_REPOSITORY": "A repository from which `up` "
-    "[pulls the node image](../how-to/portable-images.md) instead of building it.",
+    "LABCTL_IMAGE_REPOSITORY": "The repository from which `up` "
+    "[pulls the node image](../how-to/portable-images.md#published-images); `none` or empty: always build.",
     "LABCTL_IMAGE_TIMEOUT": "Seconds after which a push or pull that transfers nothing fails. Default: 60.",
     "LABCTL_LAB": "",
     "LABCTL_LANG": "`en` or `ko`: the language of everything on the terminal. Without it the lab's last "
@@ -84,6 +84,7 @@ INTERNAL = frozenset(
         "LABCTL_FILE_",
         "LABCTL_IN_PAGE",
         "LABCTL_INVOKED_AS",
+        "LABCTL_ORIGIN",
     }
 )
 

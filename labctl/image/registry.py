@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import re
 from collections.abc import Iterator
 
 from labctl.base.errors import ActionFailed, CommandFailed, LabError, NotPermitted, TimedOut, UsageError
 from labctl.base.text import ProgressCallback, Text
-from labctl.image import auto_order, registry_answer
+from labctl.image import auto_order, origin, registry_answer
 from labctl.image.base_image import pull_reason
 from labctl.image.build import BuiltImage, find_image
 from labctl.image.identity import published_tag, require_image, require_usable
@@ -19,7 +20,9 @@ from labctl.image.transaction import Transaction, transaction
 from labctl.image.transfer import drain, transfer
 
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
+NONE = "none"
 IDLE_SECONDS = 60
+FIND_SECONDS = 10  # for the origin's repository: nobody has asked for it, so it must not delay the build
 
 
 class NotPublished(ActionFailed):
@@ -33,7 +36,7 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
 
     Returns the image and its name there. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
     """
-    reference, idle = parse(target), _idle_seconds()
+    reference, idle = parse(target), _seconds(IDLE_SECONDS)
     if reference.version.startswith("@"):
         raise UsageError(
             Text("An image cannot be pushed to a digest (@sha256:…); use a tag."),
@@ -62,38 +65,69 @@ def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> 
 
     Returns the image and its name there. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
     """
-    reference, idle = parse(source), _idle_seconds()
+    reference, idle = parse(source), _seconds(IDLE_SECONDS)
     with transaction(store, say) as current:
-        return _pull_first(family, reference, current, say, idle)
+        return _pull_first(family, reference, current, say, idle_seconds=idle)
 
 
-def pull_matching(family: str, store: ImageStore, say: ProgressCallback) -> BuiltImage | None:
-    """The image with this labctl's inputs from the configured repository; None if it has to be built.
+def pull_matching(
+    family: str, store: ImageStore, say: ProgressCallback, note: ProgressCallback = lambda _: None
+) -> BuiltImage | None:
+    """The image with this labctl's inputs from the configured repository, or else from that of its origin.
 
-    A failed pull is reported through say. The caller must not hold the store's lock.
+    None if it has to be built. A failed pull is reported through say, and an image from the origin through
+    note. The caller must not hold the store's lock.
     Raises UsageError for an invalid setting, OSError for a full disk.
     """
-    configured = os.environ.get(REPOSITORY)
-    if not configured:
+    is_configured = REPOSITORY in os.environ
+    reference = _configured_repository() if is_configured else _origins_repository()
+    if reference is None:
         return None
-    try:
-        reference = parse(configured)
-    except UsageError as error:
-        error.details = f"{REPOSITORY}={configured}"
-        raise
-    idle = _idle_seconds()
+    idle, find = _seconds(IDLE_SECONDS), math.inf if is_configured else _seconds(FIND_SECONDS)
+    values = {"repository": reference.repository, "setting": f"{REPOSITORY}={NONE}"}
     with transaction(store, say) as current:
         if found := find_image(family, store=store):  # by the labctl that had the lock
             return found
+        if not is_configured:
+            say(
+                Text(
+                    "Looking for a node image in {repository}. To build it instead, set {setting}.", **values
+                )
+            )
         try:
-            return _pull_first(family, reference, current, say, idle)[0]
+            image, _ = _pull_first(family, reference, current, say, idle_seconds=idle, find_seconds=find)
         except LabError as error:
             say(Text("{failure} Building the image locally instead.", failure=error.message))
             return None
+    if not is_configured:
+        note(Text("The node image is from {repository}. To build images instead, set {setting}.", **values))
+    return image
+
+
+def _configured_repository() -> Reference | None:
+    configured = os.environ[REPOSITORY]
+    if configured.lower() in ("", NONE):
+        return None
+    try:
+        return parse(configured)
+    except UsageError as error:
+        error.details = f"{REPOSITORY}={configured}"
+        raise
+
+
+def _origins_repository() -> Reference | None:
+    repository = origin.image_repository()
+    return parse(repository) if repository else None
 
 
 def _pull_first(
-    family: str, reference: Reference, current: Transaction, say: ProgressCallback, idle: int
+    family: str,
+    reference: Reference,
+    current: Transaction,
+    say: ProgressCallback,
+    *,
+    idle_seconds: float,
+    find_seconds: float = math.inf,
 ) -> tuple[BuiltImage, str]:
     """With auto, the first family in auto's order that the repository has."""
     store = current.store
@@ -101,16 +135,26 @@ def _pull_first(
     *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
     current.begin_changes(*preferred, last)
 
-    def fetch(name: str) -> tuple[BuiltImage, str]:
+    def download(name: str, login: dict[str, str]) -> None:
         with _explained(reference, name):
             transfer(
                 current,
                 lambda images: drain(images.pull(name, stream_logs=True)),
                 Text("pulling {image}", image=name),
                 say,
-                env=login_environment(reference),
-                idle_seconds=idle,
+                env=login,
+                idle_seconds=idle_seconds,
+                find_seconds=find_seconds,
             )
+
+    def fetch(name: str) -> tuple[BuiltImage, str]:
+        login = login_environment(reference)
+        try:
+            download(name, login)
+        except NotPermitted:
+            if not login:
+                raise
+            download(name, {})  # a registry refuses an expired login even for a public image
         image = require_usable(store.inspect(name) or {}, name, family)
         store.podman("tag", image.id, image.tag, timeout=60)
         return image, name
@@ -121,8 +165,9 @@ def _pull_first(
     return fetch(last)
 
 
-def _idle_seconds() -> int:
-    value = os.environ.get(TIMEOUT) or str(IDLE_SECONDS)
+def _seconds(default: int) -> int:
+    """The timeout that the user has set, or else this one. Raises UsageError."""
+    value = os.environ.get(TIMEOUT) or str(default)
     if not re.fullmatch(r"[1-9][0-9]{0,5}", value):
         raise UsageError(
             Text("{variable} must be a positive number of seconds: {value!r}", variable=TIMEOUT, value=value),

@@ -29,7 +29,9 @@ POLL_SECONDS = 0.1
 IDLE_BYTES = 16 * 1024  # Go's runtime reads a few bytes to wake its threads, even while it waits
 _BAR = re.compile(r"Copying blob (\w+) (?:.*?([\d.]+) ?(\w+) / ([\d.]+) ?(\w+)|done|skipped)")
 _UNITS = {"KiB": 1024, "MiB": 1024**2, "GiB": 1024**3}
-_ROUTINE = ("Copying ", "Getting image source", "Writing manifest", "Storing signatures", "Trying to pull")
+_BEFORE_MANIFEST = "Trying to pull"
+_AFTER_MANIFEST = ("Copying ", "Getting image source")
+_ROUTINE = (_BEFORE_MANIFEST, *_AFTER_MANIFEST, "Writing manifest", "Storing signatures")
 
 
 class Output:
@@ -37,12 +39,17 @@ class Output:
 
     def __init__(self) -> None:
         self.messages: list[str] = []
+        self.searching_since = math.inf  # until a pull has begun, and once it has the manifest
         self._blobs: dict[str, tuple[float, float]] = {}
         self._rest = b""
 
     def feed(self, data: bytes) -> None:
         *lines, self._rest = (self._rest + data).split(b"\n")
         for line in (without_colours(raw.decode(errors="replace")).strip() for raw in lines):
+            if line.startswith(_BEFORE_MANIFEST):
+                self.searching_since = time.monotonic()
+            elif line.startswith(_AFTER_MANIFEST):
+                self.searching_since = math.inf
             if bar := _BAR.match(line):
                 done = total = self._blobs.get(bar[1], (0, 0))[1]
                 if bar[2]:
@@ -65,11 +72,12 @@ def transfer(
     *,
     env: Mapping[str, str] | None = None,
     idle_seconds: float = math.inf,
+    find_seconds: float = math.inf,
 ) -> None:
     """Run call with python-on-whales' image commands for the store, and report its progress as step.
 
-    Raises TimedOut if podman reads no data for idle_seconds, OSError for a full disk, and CommandFailed
-    with podman's messages as details.
+    Raises TimedOut if podman reads no data for idle_seconds, or has not found the image after find_seconds;
+    OSError for a full disk, and CommandFailed with podman's messages as details.
     """
     from python_on_whales import DockerClient, DockerException
 
@@ -95,15 +103,14 @@ def transfer(
             if readable:
                 output.feed(os.read(ours, 1 << 16))
             say(output.progress(step))
+            if time.monotonic() - output.searching_since > find_seconds:
+                raise _no_data(find_seconds)
             if time.monotonic() - active < 1:
                 continue
             if abs((now_read := _bytes_read(marker)) - read) > IDLE_BYTES:
                 read, active = now_read, time.monotonic()
             elif time.monotonic() - active > idle_seconds:
-                raise TimedOut(
-                    Text("No data was transferred for {seconds:g} s.", seconds=idle_seconds),
-                    code="image.transfer_timed_out",
-                )
+                raise _no_data(idle_seconds)
         if select.select([ours], [], [], 0)[0]:  # written between the last poll and the exit
             output.feed(os.read(ours, 1 << 16))
     try:
@@ -115,6 +122,11 @@ def transfer(
 def drain(lines: object) -> None:
     """Run a call with stream_logs=True to its end: the only form that neither prints nor passes --quiet."""
     list(cast("Iterable[object]", lines))
+
+
+def _no_data(seconds: float) -> TimedOut:
+    message = Text("No data was transferred for {seconds:g} s.", seconds=seconds)
+    return TimedOut(message, code="image.transfer_timed_out")
 
 
 def _failure(current: Transaction, code: int, messages: str) -> Exception:

@@ -69,7 +69,8 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
 def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:
     """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
     with progress.during(Text("image")), staged(store, progress.say) as say:
-        if image := find_image(family, store=store) or pull_matching(family, store, say):
+        image = find_image(family, store=store) or pull_matching(family, store, say, progress.notes.append)
+        if image:
             return image
         say(Text("building the {family} node image (needed only once)", family=family))
         return build(family, store=store, on_line=say)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import json
 import re
@@ -10,6 +11,7 @@ import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
@@ -17,6 +19,8 @@ from labctl.host import packages
 from labctl.image.base_image import from_packages
 from labctl.image.store import ImageStore
 from labctl.labfile.family import Family
+from tests.rig.certificate import loopback_certificate
+from tests.rig.token_server import TokenServer
 
 PACKAGES = {"dnf": "docker-distribution", "zypper": "distribution-registry"}
 LOGIN = ("learner", "secret")
@@ -25,7 +29,7 @@ HTPASSWD = "learner:$2b$04$Dry3amayvF2FlrVzTioIFeztOpI3hjarJ30q04ll710x2zj54B8UO
 
 @dataclass(frozen=True)
 class Registry:
-    """address: 127.0.0.1:PORT.  env: lets podman use plain HTTP for it.  log: has a line per request."""
+    """address: 127.0.0.1:PORT.  env: lets podman reach it.  log: has a line per request."""
 
     address: str
     env: dict[str, str]
@@ -36,29 +40,68 @@ class Registry:
 def serving(directory: Path, *, login: bool = False) -> Iterator[Registry]:
     """Run a registry that keeps its data in this directory. login: admit LOGIN only."""
     directory.mkdir(parents=True, exist_ok=True)
-    config, log = directory / "config.yml", directory / "log"
-    settings = {
-        "version": "0.1",
-        "storage": {"filesystem": {"rootdirectory": str(directory / "data")}},
-        "http": {"addr": "127.0.0.1:0"},
-    }
+    settings = {}
     if login:
         (directory / "htpasswd").write_text(HTPASSWD)
         settings["auth"] = {"htpasswd": {"realm": "tests", "path": str(directory / "htpasswd")}}
-    config.write_text(json.dumps(settings))
+    with _running(directory, settings) as address:
+        yield Registry(address, plain_http(directory, address), directory / "log")
+
+
+@contextlib.contextmanager
+def serving_as_github(directory: Path) -> Iterator[tuple[Registry, TokenServer]]:
+    """Run a registry with TLS and tokens. In its env, podman trusts it and takes it for ghcr.io."""
+    directory.mkdir(parents=True, exist_ok=True)
+    certificate, key = loopback_certificate(directory)
+    tokens = TokenServer(certificate, key, LOGIN)
+    http = {"addr": "127.0.0.1:0", "tls": {"certificate": str(certificate), "key": str(key)}}
+    with tokens.running() as token, _running(directory, {"http": http, "auth": {"token": token}}) as address:
+        env = {**instead_of_github(directory, address), "SSL_CERT_FILE": str(certificate)}
+        yield Registry(address, env, directory / "log"), tokens
+
+
+def instead_of_github(directory: Path, address: str) -> dict[str, str]:
+    """The environment in which podman pulls from this address instead of ghcr.io."""
+    conf = directory / "registries.conf"
+    conf.write_text(f'[[registry]]\nprefix = "ghcr.io"\nlocation = "{address}"\n')
+    return {"CONTAINERS_REGISTRIES_CONF": str(conf)}
+
+
+def clone_of(url: str, top: Path) -> Path:
+    """Make a directory look like a clone of labctl with this origin. Nothing is fetched."""
+    (top / "Containerfile.node").touch()
+    run(["git", "init", "--quiet", top], timeout=60)
+    run(["git", f"--git-dir={top / '.git'}", "remote", "add", "origin", url], timeout=60)
+    return top
+
+
+def write_login(path: Path, *hosts: str, password: str = LOGIN[1]) -> Path:
+    """Write a file of containers-auth.json(5)."""
+    entry = {"auth": base64.b64encode(f"{LOGIN[0]}:{password}".encode()).decode()}
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(json.dumps({"auths": dict.fromkeys(hosts, entry)}))
+    return path
+
+
+@contextlib.contextmanager
+def _running(directory: Path, settings: dict[str, Any]) -> Iterator[str]:
+    """Yields the registry's address."""
+    config, log = directory / "config.yml", directory / "log"
+    storage = {"filesystem": {"rootdirectory": str(directory / "data")}}
+    usual = {"version": "0.1", "storage": storage, "http": {"addr": "127.0.0.1:0"}}
+    config.write_text(json.dumps(usual | settings))
     log.write_text("")
     # It reads every REGISTRY_* variable as a setting, podman's REGISTRY_AUTH_FILE too.
     clean = ("env", "--ignore-environment", "OTEL_TRACES_EXPORTER=none")
     process = spawn(["setpriv", "--pdeathsig", "KILL", *clean, _program(), "serve", config], log_file=log)
     try:
-        address = wait_until(
+        yield wait_until(
             "the registry to listen",
             lambda: re.search(r"listening on (127\.0\.0\.1:\d+)", log.read_text()),
             timeout=60,
             every=0.02,
             last_seen=log.read_text,
         )[1]
-        yield Registry(address, plain_http(directory, address), log)
     finally:
         process.kill()
         process.wait(timeout=30)

@@ -16,9 +16,9 @@ import pytest
 
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, INTERRUPTED, NOT_PERMITTED, USAGE
 from labctl.base.text import Measured
-from labctl.image import reference
+from labctl.image import origin, reference
 from labctl.image.identity import published_tag
-from labctl.image.registry import pull, pull_matching, push
+from labctl.image.registry import FIND_SECONDS, pull, pull_matching, push
 from labctl.lab.progress import UpProgress
 from labctl.lab.resolve import node_image
 from tests.rig.driver import TIMEOUT, refused
@@ -178,6 +178,15 @@ def test_a_slow_pull_outlasts_the_timeout_and_reports_bytes(host, link, reposito
     link.delay = 0.125  # 8 s in all
     assert pull("debian", repository, host.store, said.append)[0].id == image
     assert any(MIB < step.done < step.total == pytest.approx(4 * MIB, rel=0.05) for step in said)
+
+
+def test_a_download_from_the_origin_may_take_longer_than_the_search_for_it(link, repository, monkeypatch):
+    image = publish(repository, {"data": os.urandom(4 * MIB)})
+    monkeypatch.delenv("LABCTL_IMAGE_REPOSITORY")
+    monkeypatch.setattr(origin, "image_repository", lambda: repository)
+    link.delay = (FIND_SECONDS + 3) / 64
+    with empty_state() as new:
+        assert pull_matching("debian", new.store, print).id == image
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -9)])

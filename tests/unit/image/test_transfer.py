@@ -36,12 +36,6 @@ def test_anything_else_is_refused(text):
         parse(text)
 
 
-def test_there_is_no_default_repository(tmp_path, monkeypatch):
-    monkeypatch.delenv(REPOSITORY, raising=False)
-    assert pull_matching("debian", ImageStore(tmp_path), pytest.fail) is None
-    assert not list(tmp_path.iterdir())
-
-
 @pytest.mark.parametrize(("variable", "value"), [(REPOSITORY, "node"), (TIMEOUT, "0"), (TIMEOUT, "1m")])
 def test_an_invalid_setting_is_named(tmp_path, monkeypatch, variable, value):
     monkeypatch.setenv(REPOSITORY, "127.0.0.1:1/node")

@@ -44,7 +44,7 @@ def stored(tmp_path, monkeypatch, failures, attempts):
 
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
     monkeypatch.setenv("LABCTL_ACCEPTANCE", "skip")
-    monkeypatch.delenv("LABCTL_IMAGE_REPOSITORY", raising=False)
+    monkeypatch.setenv("LABCTL_IMAGE_REPOSITORY", "none")
     monkeypatch.setattr(build, "_run_steps", steps)
     monkeypatch.setattr(build, "_find", lambda family, _: images.get(family.name))
     monkeypatch.setattr(ImageStore, "require_free_space", lambda _: None)

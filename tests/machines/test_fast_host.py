@@ -22,7 +22,7 @@ def vm(fast_host):
         with pytest.MonkeyPatch.context() as patch:
             # Emulated machines get a second vCPU only on a host with a CPU for each.
             patch.setattr(os, "sched_getaffinity", lambda _: LAPTOP_CPUS)
-            Lab(lab.name).up(mode="vm", storage="lio", family=FAMILY)
+            Lab.up(lab.name, mode="vm", storage="lio", family=FAMILY)
         yield lab
     finally:
         lab.down()

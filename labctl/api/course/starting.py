@@ -154,6 +154,7 @@ def _provide(
                 return other_labs.create(home, exercise, plan, wait)
             if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
                 rooms.power_on(lab, wait)
+                _warn_of_lost_preparation(lab, exercise)
     except HostLacks as error:
         if error.code != rooms.NO_MEMORY:
             raise
@@ -163,6 +164,17 @@ def _provide(
             raise
         raise rooms.refusal(home, exercise, plan, larger) from None
     return False
+
+
+def _warn_of_lost_preparation(lab: LabHandle, exercise: Exercise) -> None:
+    if exercise.prepare or exercise.cases:
+        lab.context.note(
+            Text(
+                "The nodes were rebooted, so processes and files in memory that the exercise had prepared are"
+                " gone. If a task needs them, start again: `{reset}`",
+                reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
+            )
+        )
 
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:

@@ -46,8 +46,8 @@ class LabChoice(LabOptions):
             given |= needs.MACHINES
             # All exercises share one lab, of the lab file's size.
             needed.pop("vm_memory", None)
-            if needed.get("nodes") in range(len(self._default_lab.nodes) + 1):
-                del needed["nodes"]
+            if int(needed.get("nodes", 0)) <= len(self._default_lab.nodes):
+                needed.pop("nodes", None)
         return given | needed
 
     def obstacle(self, exercise: Exercise, family: str | None = None) -> str:

@@ -54,7 +54,7 @@ def _scripts(exercises: Iterable[Exercise]) -> Iterator[str]:
         steps += [step for case in exercise.cases.values() for step in (*case.prepare, *case.solution)]
         for step in steps:
             if step.on != (HOST,):
-                yield from filter(None, (step.run, step.unless, getattr(step, "until", None)))
+                yield from (step.run, *step.conditions.values())
         for check in exercise.checks:
             if isinstance(check, CommandCheck):
                 yield check.run

@@ -31,7 +31,6 @@ from labctl.course.experiment import MEASURED, Experiment
 from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
-CONDITIONS = ("unless", "until")
 # The only commands that a course may run on the host.
 HOST_COMMANDS = (("snapshot", "create"), ("snapshot", "restore"), ("snapshot", "delete"))
 
@@ -198,9 +197,8 @@ def _steps(exercise: Exercise) -> Iterator[Problem]:
             allowed = ", ".join(f"labctl {' '.join(known)} NAME" for known in HOST_COMMANDS)
             text = Text("on the host, an exercise may run only {commands}", commands=allowed)
             yield (*where, "run"), "host", text
-        for key in CONDITIONS:
-            if getattr(step, key, None):
-                yield (*where, key), "host", Text("cannot be combined with a step on the host")
+        for key in step.conditions:
+            yield (*where, key), "host", Text("cannot be combined with a step on the host")
 
 
 def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:
@@ -217,9 +215,8 @@ def _filled(exercise: Exercise) -> Iterator[tuple[KeyPath, str]]:
     """Every text in which variables are filled, with its key path."""
     for where, step in _all_steps(exercise):
         yield (*where, "run"), step.run
-        for key in CONDITIONS:
-            if condition := getattr(step, key, None):
-                yield (*where, key), condition
+        for key, condition in step.conditions.items():
+            yield (*where, key), condition
     for number, check in enumerate(exercise.checks):
         for keys, text in _filled_in_check(check):
             yield ("checks", number, *keys), text

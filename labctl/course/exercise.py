@@ -42,6 +42,11 @@ class ExerciseStep(Frozen):
     settle: bool = False
     timeout: Seconds = 120
 
+    @property
+    def conditions(self) -> dict[str, str]:
+        """The step's commands besides `run`, by their keys."""
+        return {"unless": self.unless} if self.unless else {}
+
 
 class ExplainedStep(ExerciseStep):
     """A step of the reference solution, with its explanation.
@@ -55,6 +60,10 @@ class ExplainedStep(ExerciseStep):
     until: NonEmpty | None = None
     graded: bool = True
     examples: tuple[NonEmpty, ...] = ()
+
+    @property
+    def conditions(self) -> dict[str, str]:
+        return super().conditions | ({"until": self.until} if self.until else {})
 
 
 class NearMiss(Frozen):

@@ -169,7 +169,7 @@ def _make_repositories(work):
     for package in (work / "RPMS/noarch").iterdir():
         homes = (name for name, beginnings in CONTENTS.items() if package.name.startswith(beginnings))
         package.rename(work / "repositories" / next(homes, "baseos") / package.name)
-    _in_user_land(work, 'for each in /work/repositories/*; do createrepo_c --no-database "$each"; done')
+    _in_user_land(work, 'for repo in /work/repositories/*; do createrepo_c --no-database "$repo"; done')
 
 
 class _Request(http.server.SimpleHTTPRequestHandler):

@@ -22,7 +22,7 @@ epoch=$epochs/${{BASH_REMATCH[1]}}.epoch now=$(date +%s)
 [[ -e $epoch && $* != *-incoming* ]] || touch "$epoch"
 behind=$(((now - $(stat -c %Y "$epoch")) * (slowdown - 1) / slowdown))
 
-# QEMU passes the host's time stamp counter through, so the kernel is told a higher rate for it.
+# QEMU passes the host's time stamp counter through, so the kernel gets a higher TSC rate.
 [[ ! $* =~ tsc_early_khz=([0-9]+) ]] ||
     set -- "${{@/${{BASH_REMATCH[0]}}/tsc_early_khz=$((BASH_REMATCH[1] * slowdown))}}"
 

@@ -14,7 +14,7 @@ from labctl.api.handle import require_root
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, NotPermitted, UsageError
 from labctl.base.paths import image_store
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.image.sandbox import (
     HOST,
     OLDEST_ON_HOST,
@@ -58,7 +58,7 @@ def read_saved(
 
     source = cibfile.read(file, convert)
     if needs_nodes:
-        fragment.require_nodes(source, unpack.shown(str(file)))
+        fragment.require_nodes(source, printable(str(file)))
     return replace(source, corosync_conf=conf or source.corosync_conf)
 
 

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.base.errors import BadFile
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import (
     CibFile,
@@ -31,7 +31,7 @@ from labctl.pacemaker.cibfile import (
     unpack,
 )
 from labctl.pacemaker.cibfile.streams import InputStream
-from labctl.pacemaker.cibfile.unpack import Walk, plain_name, shown
+from labctl.pacemaker.cibfile.unpack import Walk, plain_name
 
 CIB_NAMES = ("cib.xml", "cib.xml.live")
 COROSYNC_CONF = "corosync.conf"
@@ -98,14 +98,14 @@ def best_cib(path: Path, convert: TextConverter | None) -> CibFile:
     """Read the file or archive member that the path names, or else the best CIB among the files there."""
     if _enclosing_archive(path):
         data, conf = one_file(path)
-        cib = _parse_or_convert(data, shown(str(path)), convert)
+        cib = _parse_or_convert(data, printable(str(path)), convert)
         return replace(cib, corosync_conf=conf or cib.corosync_conf)
     walk, search = Walk(path), _Search()
     for file in walk:
         if not file.stream:
             continue
         if walk.is_single_file:
-            return _parse_or_convert(unpack.content(file.stream, file.name), shown(file.name), convert)
+            return _parse_or_convert(unpack.content(file.stream, file.name), printable(file.name), convert)
         search.consider(file.name, file.modified, file.stream)
     return search.result(walk)
 
@@ -236,8 +236,10 @@ class _Search:
             cib, name = self._best, best.name
         elif self._newest_input:
             name = self._newest_input.name
-            cib = parse(self._newest_input.data, shown(name))
-            notes.append(Text("There is no CIB; using the newest scheduler input, {path}.", path=shown(name)))
+            cib = parse(self._newest_input.data, printable(name))
+            notes.append(
+                Text("There is no CIB; using the newest scheduler input, {path}.", path=printable(name))
+            )
         else:
             raise errors[0] if errors else _no_cib(walk)
         notes += [error.message for error in errors[:10]]
@@ -245,7 +247,7 @@ class _Search:
 
     def _add_cib(self, name: str, stream: InputStream) -> None:
         """Record a copy of the CIB, and keep it if it is the best so far."""
-        cib = parse(unpack.content(stream, name), shown(name))
+        cib = parse(unpack.content(stream, name), printable(name))
         copy = CibCopy.of(cib.root, name)
         if all(copy.rank > other.rank for other in self._copies):
             self._best = cib
@@ -275,7 +277,7 @@ class _Search:
         if strangers := [copy for copy in self._copies if copy.is_of_another_cluster(best)]:
             raise BadFile(
                 Text("{path} holds the CIBs of several clusters.", path=path),
-                details="\n".join(shown(copy.name) for copy in [best, *strangers[:9]]),
+                details="\n".join(printable(copy.name) for copy in [best, *strangers[:9]]),
                 fix=Text("Use one of these paths as the file's name."),
                 code="cib.several",
             )
@@ -284,7 +286,7 @@ class _Search:
         """A note on the first copy whose configuration differs from the best one's, if there is any."""
         for copy in self._copies:
             if copy.configuration != best.configuration:
-                names = {"path": shown(best.name), "other": shown(copy.name)}
+                names = {"path": printable(best.name), "other": printable(copy.name)}
                 return [Text("The configurations differ: using {path}, and not {other}.", **names)]
         return []
 

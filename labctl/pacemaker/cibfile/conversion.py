@@ -8,12 +8,11 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from labctl.base.errors import CommandFailed
-from labctl.base.text import Text, without_colours
+from labctl.base.text import Text, printable, without_colours
 from labctl.guest import scripts
 from labctl.pacemaker.cib.schema import SECONDS, CommandRunner
 from labctl.pacemaker.cibfile import ASSUMED_SCHEMA, CibFile, encoding, parse, shell
 from labctl.pacemaker.cibfile.line_report import InputLine, LineReport
-from labctl.pacemaker.cibfile.unpack import shown
 
 MAX_STEPS = 2000
 STEP_SECONDS = 5.0
@@ -87,7 +86,7 @@ def convert(
     if "error" in answer:
         error = without_colours(answer["error"])
         failed_step = steps[answer["step"]]
-        report.record_refusal(failed_step.line_of(error), f"{tool}: {shown(error[:600])}")
+        report.record_refusal(failed_step.line_of(error), f"{tool}: {printable(error[:600])}")
         report.raise_if_refused("cib.pcs_syntax" if tool == "pcs" else "cib.crm_syntax")
     root = parse(answer["cib"].encode(), report.name).root
     for attribute in ("crm_feature_set", "cib-last-written"):  # they describe the converter

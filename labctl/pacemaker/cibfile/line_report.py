@@ -7,8 +7,7 @@ import re
 from dataclasses import dataclass, field
 
 from labctl.base.errors import BadFile
-from labctl.base.text import Joined, Text, listed
-from labctl.pacemaker.cibfile.unpack import shown
+from labctl.base.text import Joined, Text, listed, printable
 
 SHOWN_LINES = 10
 
@@ -56,7 +55,7 @@ class LineReport:
         """Record why a line cannot be applied, for raise_if_refused(). Only its first reason is kept."""
         text = " ".join(line.text.split())
         without_values = re.sub(r"(=| -p ).*", r"\1…", text)  # values may be passwords
-        excerpt = shown(without_values[:60])
+        excerpt = printable(without_values[:60])
         entry = Text("Line {line} ({text}): {reason}", line=line.number, text=excerpt, reason=reason)
         self.refused.setdefault(line.number, entry)
 

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from labctl.base.errors import BadFile, UsageError
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.pacemaker.cibfile import archives
 from labctl.pacemaker.cibfile.streams import Budget, Damaged, InputStream, decompressed
 
@@ -185,11 +185,11 @@ def content(stream: InputStream, name: str, limit: int = MAX_BYTES) -> bytes:
     """Read a small file into memory, decompressed. Raises BadFile."""
     data = bytearray()
     try:
-        for block in decompressed(stream, Budget(shown(name), 0)).blocks():
+        for block in decompressed(stream, Budget(printable(name), 0)).blocks():
             data += block
             if len(data) > limit:
                 raise BadFile(
-                    Text("{path} holds more than {limit} MiB.", path=shown(name), limit=limit >> 20),
+                    Text("{path} holds more than {limit} MiB.", path=printable(name), limit=limit >> 20),
                     fix=Text("Save the configuration without the status: pcs cluster cib --config > cib.xml"),
                     code="cib.too_large",
                 )
@@ -221,14 +221,9 @@ def plain_name(name: str) -> str:
     return COMPRESSED.sub("", posixpath.basename(name))
 
 
-def shown(name: str) -> str:
-    """Escape the control characters and invalid bytes that a name may have, for use in a message."""
-    return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in name)
-
-
 def unreadable(name: str, reason: str) -> BadFile:
     return BadFile(
-        Text("Cannot read {path}: {reason}.", path=shown(name), reason=reason),
+        Text("Cannot read {path}: {reason}.", path=printable(name), reason=reason),
         fix=Text("Check the file's name and permissions."),
         code="cib.unreadable",
     )
@@ -236,21 +231,23 @@ def unreadable(name: str, reason: str) -> BadFile:
 
 def damaged(name: str, reason: str) -> BadFile:
     return BadFile(
-        Text("{path} cannot be unpacked: it is damaged, incomplete or encrypted.", path=shown(name)),
-        details=shown(reason),
+        Text("{path} cannot be unpacked: it is damaged, incomplete or encrypted.", path=printable(name)),
+        details=printable(reason),
         fix=Text("Copy the file again, in binary mode."),
         code="cib.damaged",
     )
 
 
 def incomplete(name: str) -> Text:
-    return Text("{path} is incomplete or damaged; only its beginning was read.", path=shown(name))
+    return Text("{path} is incomplete or damaged; only its beginning was read.", path=printable(name))
 
 
 def unsafe(member: str, archive: str) -> BadFile:
     return BadFile(
         Text(
-            "The member {name!r} of {path} leaves the archive's directory.", name=member, path=shown(archive)
+            "The member {name!r} of {path} leaves the archive's directory.",
+            name=member,
+            path=printable(archive),
         ),
         fix=Text("Do not unpack this archive. Ask for a new one."),
         code="cib.unsafe_archive",

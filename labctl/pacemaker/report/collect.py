@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from labctl.base.errors import BadFile, HostLacks
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.pacemaker.cibfile import encoding, unpack
 from labctl.pacemaker.cibfile.streams import Damaged, InputStream, decompressed
-from labctl.pacemaker.cibfile.unpack import InputFile, Walk, shown
+from labctl.pacemaker.cibfile.unpack import InputFile, Walk
 from labctl.pacemaker.report import kinds
 from labctl.pacemaker.report.kinds import FileKind
 from labctl.pacemaker.report.model import ReportFile, ReportGap, truncated
@@ -77,7 +77,9 @@ class Collection:
                 _text_head(member.stream), is_named=walk.is_single_file, is_in_host_tree=bool(top)
             )
             if kind is FileKind.OTHER and walk.is_single_file:
-                message = Text("{path} is neither a log nor a CIB, and was skipped.", path=shown(member.name))
+                message = Text(
+                    "{path} is neither a log nor a CIB, and was skipped.", path=printable(member.name)
+                )
                 self.add_gap(ReportGap("report.unreadable", message, file=member.name))
         if kind in (FileKind.OTHER, FileKind.UNKNOWN):
             return

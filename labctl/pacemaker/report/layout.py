@@ -15,11 +15,11 @@ from collections.abc import Iterator, Sequence
 
 from labctl.base.errors import BadFile
 from labctl.base.host_names import matching_name
-from labctl.base.text import Text
+from labctl.base.text import Text, printable
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cibfile import unpack
 from labctl.pacemaker.cibfile.choice import MAX_COPIES, MAX_LINKS, CibCopy
-from labctl.pacemaker.cibfile.unpack import plain_name, shown
+from labctl.pacemaker.cibfile.unpack import plain_name
 from labctl.pacemaker.report.clock import time_zone
 from labctl.pacemaker.report.collect import Collection, KeptFile
 from labctl.pacemaker.report.kinds import NESTED_REPORT, FileKind
@@ -100,8 +100,8 @@ class _Layout:
         if best and (other := next(filter(best.is_of_another_cluster, self._copies.values()), None)):
             message = Text(
                 "{path} and {other} belong to different clusters.",
-                path=shown(best.name),
-                other=shown(other.name),
+                path=printable(best.name),
+                other=printable(other.name),
             )
             self._collection.add_gap(ReportGap("report.several_clusters", message, file=other.name))
 
@@ -153,18 +153,18 @@ class _Layout:
         for node in nodes:
             for log in node.logs:
                 if log.name.endswith(".tailed"):
-                    message = Text("sos kept only the end of {path}.", path=shown(log.name))
+                    message = Text("sos kept only the end of {path}.", path=printable(log.name))
                     yield ReportGap("report.log_shortened", message, node.name, log.name)
             if node.name and not node.logs and not has_loose_logs:
                 yield ReportGap(
-                    "report.no_logs", Text("There is no log of {node}.", node=shown(node.name)), node.name
+                    "report.no_logs", Text("There is no log of {node}.", node=printable(node.name)), node.name
                 )
         if names == {""} and not has_loose_logs:
             yield ReportGap("report.no_logs", Text("There are no logs."))
         elif not has_loose_logs:  # they may be anyone's
             for name in self._members:
                 if name not in names:
-                    message = Text("There are no files of {node}.", node=shown(name))
+                    message = Text("There are no files of {node}.", node=printable(name))
                     yield ReportGap("report.missing_node", message, name)
         if not any(node.scheduler_inputs for node in nodes):
             yield ReportGap(
@@ -180,7 +180,7 @@ class _Layout:
             if journal and not any("/journalctl_" in kept.name for kept in files):
                 message = Text(
                     "{path} is a binary journal. Convert it: journalctl --file FILE -o short-iso-precise",
-                    path=shown(journal.name),
+                    path=printable(journal.name),
                 )
                 yield ReportGap("report.binary_journal", message, file=journal.name)
 

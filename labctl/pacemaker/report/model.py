@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from labctl.base.host_names import matching_name
+from labctl.base.text import printable
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import encoding, streams, unpack
 
@@ -59,7 +60,7 @@ class ReportFile:
         A damaged file ends early and adds a gap to the report. Raises BadFile if it expands beyond the limit.
         """
         with unpack.open_file(self.path, self.name) as file:
-            budget = streams.Budget(unpack.shown(self.name), self.path.stat().st_size)
+            budget = streams.Budget(printable(self.name), self.path.stat().st_size)
             stream = streams.decompressed(streams.InputStream(file), budget)
             with io.BufferedReader(_UntilDamage(encoding.as_utf8(stream), self), streams.BLOCK) as reader:
                 yield reader
@@ -67,9 +68,7 @@ class ReportFile:
     def read_cib(self) -> cibfile.CibFile:
         """The content of a CIB or a scheduler input. Raises BadFile."""
         with unpack.open_file(self.path, self.name) as file:
-            return cibfile.parse(
-                unpack.content(streams.InputStream(file), self.name), unpack.shown(self.name)
-            )
+            return cibfile.parse(unpack.content(streams.InputStream(file), self.name), printable(self.name))
 
     def read_text(self) -> str:
         """The content of a small file, such as corosync.conf. Raises BadFile."""

@@ -23,7 +23,7 @@ from labctl.base import output_file
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, BadFile, UsageError, unknown
 from labctl.base.text import Text
-from labctl.diagnose.audit.baseline import Baseline, has_status
+from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.proofs import FixProver
@@ -37,6 +37,7 @@ from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.cib.status import has_status
 from labctl.pacemaker.cibfile.fragment import FragmentAssumptions
 from labctl.pacemaker.scheduler.decision import scheduler_version
 

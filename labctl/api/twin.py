@@ -16,7 +16,7 @@ from labctl.api.result import Result
 from labctl.api.sandbox import blaming_the_image, pacemaker_sandbox, read_saved, saved_cluster
 from labctl.base.callers import caller_account
 from labctl.base.context import Context
-from labctl.diagnose.audit.baseline import Baseline, has_status
+from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.batches import BatchScheduler
 from labctl.image.sandbox import HOST, Sandbox
 from labctl.labfile.family import AUTO, families_with
@@ -30,6 +30,7 @@ from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.building import child
 from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.status import has_status
 
 LAB_FILE = "compose.yaml"
 LIST_FILE = "substitutions.txt"

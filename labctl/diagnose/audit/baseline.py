@@ -23,7 +23,7 @@ from labctl.pacemaker.cib.changes import promoted_role
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration, CibOptions
 from labctl.pacemaker.cib.elements import INFINITY, STUB_PROVIDER
-from labctl.pacemaker.cib.status import node_records, ticket_states
+from labctl.pacemaker.cib.status import ticket_states
 from labctl.pacemaker.fencer import FenceAttempt
 from labctl.pacemaker.protections import Protections
 from labctl.pacemaker.scheduler.history import SimulatedCib, count_failures_by_operation, simplify_digests
@@ -261,11 +261,6 @@ class Baseline:
             if self.is_in_clone(name) or agent.provider not in ("heartbeat", "pacemaker"):
                 return True
         return False
-
-
-def has_status(cib: ET.Element) -> bool:
-    """Tell whether the status section of a CIB has the state of any node."""
-    return bool(node_records(cib))
 
 
 def _seen_running(cluster: ExplainedCluster) -> set[str]:

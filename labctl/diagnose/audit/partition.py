@@ -9,11 +9,11 @@ from typing import TypeAlias
 from labctl.base.text import Text
 from labctl.diagnose.audit.attributes import AgentAttributes
 from labctl.diagnose.audit.reasons import reason
-from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT, OPERATION_SECONDS, Span
+from labctl.diagnose.audit.timing import OPERATION_SECONDS, Span
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.elements import INFINITY, is_true
+from labctl.pacemaker.cib.elements import DEFAULT_TIMEOUT, INFINITY, is_true
 from labctl.pacemaker.fencer import FenceAttempt, seconds
 from labctl.pacemaker.scheduler.decision import Transition
 from labctl.pacemaker.scheduler.history import SimulatedCib

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-DEFAULT_TIMEOUT = 20.0  # Pacemaker's, for an operation
 # For the expected outage. A CIB only says how long these may take.
 OPERATION_SECONDS, FENCING_SECONDS = 1.0, 5.0
 

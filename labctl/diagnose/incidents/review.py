@@ -189,9 +189,7 @@ def _read(source: LogSource) -> ParsedLog:
 def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
     """Collect the names of the fence devices, from the CIB and from the fencer's messages."""
     devices = {record.event.device for record in index.all(events.FenceDeviceAdded)}
-    for primitive in configuration.primitives():
-        if configuration.agent(primitive).standard == "stonith":
-            devices.add(primitive.get("id", ""))
+    devices.update(device.get("id", "") for device in configuration.fence_devices())
     return devices
 
 

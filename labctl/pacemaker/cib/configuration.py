@@ -85,6 +85,9 @@ class CibConfiguration:
     def primitives(self) -> list[ET.Element]:
         return self.element.findall("resources//primitive")
 
+    def fence_devices(self) -> list[ET.Element]:
+        return [primitive for primitive in self.primitives() if self.agent(primitive).standard == "stonith"]
+
     def members(self, resource: ET.Element) -> list[str]:
         """The ids of the primitives in a resource; a primitive's own."""
         return [primitive.get("id", "") for primitive in resource.iter("primitive")]
@@ -263,9 +266,13 @@ class CibConfiguration:
         """Append a set of name-value pairs."""
         block = self.add(parent, kind, wanted_id)
         for name, value in values.items():
-            suffix = "".join(letter if letter.isascii() and letter.isalnum() else "-" for letter in name)
-            self.add(block, "nvpair", f"{block.get('id')}-{suffix}", name=name, value=value)
+            self.add_pair(block, name, value)
         return block
+
+    def add_pair(self, block: ET.Element, name: str, value: str) -> None:
+        """Append a name-value pair to a set."""
+        suffix = "".join(letter if letter.isascii() and letter.isalnum() else "-" for letter in name)
+        self.add(block, "nvpair", f"{block.get('id')}-{suffix}", name=name, value=value)
 
     def replace_parameters(self, parameters: Mapping[ET.Element, Mapping[str, str]]) -> None:
         """Give each resource exactly these instance attributes; its template loses its own."""

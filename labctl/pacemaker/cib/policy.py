@@ -153,8 +153,7 @@ def parse_cib(text: str) -> FenceSetup | None:
             banned=tuple(banned.get(item.get("id", ""), ())),
             options=options,
         )
-        for item in cib.primitives()
-        if cib.agent(item).standard == "stonith"
+        for item in cib.fence_devices()
     ]
     timeout = properties.get("fencing-watchdog-timeout", properties.get("stonith-watchdog-timeout", ""))
     return FenceSetup(

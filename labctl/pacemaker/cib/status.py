@@ -97,6 +97,11 @@ def node_records(cib: ET.Element) -> dict[str, NodeRecord]:
     return {record.name.lower(): record for record in map(NodeRecord, cib.iter("node_state"))}
 
 
+def has_status(cib: ET.Element) -> bool:
+    """Whether a CIB has the state of any node, as that of a running cluster does."""
+    return bool(node_records(cib))
+
+
 def rule_attributes(
     configuration: CibConfiguration, cib: ET.Element, node: str, node_id: str, kind: str = "cluster"
 ) -> dict[str, str]:

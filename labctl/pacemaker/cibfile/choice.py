@@ -19,6 +19,8 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import BadFile
 from labctl.base.text import Text, printable
 from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import is_true
+from labctl.pacemaker.cib.status import has_status
 from labctl.pacemaker.cibfile import (
     CibFile,
     InputSyntax,
@@ -55,13 +57,12 @@ class CibCopy:
     @classmethod
     def of(cls, root: ET.Element, name: str) -> CibCopy:
         """Summarize the CIB in the file of this name."""
-        has_status = root.find("status/node_state") is not None
-        has_quorum = root.get("have-quorum") in ("1", "true")
+        has_quorum = is_true(root.get("have-quorum"))
         version = (_counter(root, "admin_epoch"), _counter(root, "epoch"))
         configuration = CibConfiguration(root)
         return cls(
             name=name,
-            rank=(*version, has_status, has_quorum, _counter(root, "num_updates")),
+            rank=(*version, has_status(root), has_quorum, _counter(root, "num_updates")),
             cluster=configuration.properties().get("cluster-name", ""),
             nodes=frozenset(configuration.nodes()),
             configuration=_configuration_hash(root),

@@ -13,7 +13,7 @@ from labctl.base.text import Joined, Text, listed
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, is_true
 from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
-from labctl.pacemaker.cib.status import node_records
+from labctl.pacemaker.cib.status import has_status
 from labctl.pacemaker.cibfile import CibFile
 from labctl.pacemaker.corosync_conf import parse_corosync_conf
 
@@ -41,8 +41,7 @@ class FragmentAssumptions:
         """
         configuration = CibConfiguration(source.root)
         is_excerpt = source.extent == "excerpt"
-        has_node_status = bool(node_records(source.root))  # it comes from a running cluster
-        if has_node_status or not configuration.primitives():
+        if has_status(source.root) or not configuration.primitives():
             return cls(is_excerpt=is_excerpt)
         nodes = {}
         if source.has_guessed_nodes or not configuration.cluster_nodes():
@@ -145,7 +144,7 @@ def named_nodes(configuration: CibConfiguration) -> list[str]:
 def fenced_nodes(configuration: CibConfiguration) -> set[str]:
     """The nodes in the host lists of the fence devices."""
     names: set[str] = set()
-    for device in _fence_devices(configuration):
+    for device in configuration.fence_devices():
         names.update(fence_hosts(configuration.parameters(device)))
     return names
 
@@ -181,15 +180,11 @@ def _remote_nodes(configuration: CibConfiguration) -> set[str]:
     return names
 
 
-def _fence_devices(configuration: CibConfiguration) -> list[ET.Element]:
-    return [item for item in configuration.primitives() if configuration.agent(item).standard == "stonith"]
-
-
 def _lacks_fence_device(configuration: CibConfiguration) -> bool:
     """Whether fencing is enabled, but there is neither a device nor SBD's watchdog."""
     properties = configuration.properties()
     has_watchdog = is_true(properties.get("have-watchdog"))
-    return is_fencing_on(properties) and not has_watchdog and not _fence_devices(configuration)
+    return is_fencing_on(properties) and not has_watchdog and not configuration.fence_devices()
 
 
 def _add_fence_device(configuration: CibConfiguration) -> None:

@@ -8,10 +8,9 @@ from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, may_not_work
 from labctl.diagnose.audit.run import AuditRun
-from labctl.diagnose.audit.timing import DEFAULT_TIMEOUT
 from labctl.pacemaker.cib.changes import SetMeta
 from labctl.pacemaker.cib.configuration import META
-from labctl.pacemaker.cib.elements import is_true
+from labctl.pacemaker.cib.elements import DEFAULT_TIMEOUT, is_true
 
 RULES = RuleList()
 

@@ -146,5 +146,4 @@ def _add_option(configuration: CibConfiguration, parent: ET.Element, tag: str, n
     block = parent.find(tag)
     if block is None:
         block = configuration.add(parent, tag, PROPERTY_SET if tag == PROPERTIES else f"{parent.tag}-options")
-    suffix = re.sub(r"[^A-Za-z0-9]", "-", name)
-    configuration.add(block, "nvpair", f"{block.get('id')}-{suffix}", name=name, value=value)
+    configuration.add_pair(block, name, value)

@@ -22,6 +22,11 @@ class NodelistEntry:
     addresses: tuple[str, ...]
     votes: int = 1
 
+    @property
+    def node_name(self) -> str:
+        """Its name, or else its first address (Pacemaker Explained, "Where Pacemaker Gets the Node Name")."""
+        return self.name or next(iter(self.addresses), "")
+
 
 @dataclass(frozen=True)
 class CorosyncConf:
@@ -46,6 +51,10 @@ class CorosyncConf:
     @property
     def nodelist(self) -> tuple[NodelistEntry, ...]:
         return tuple(nodelist_entry(values) for path, values in self.sections if path == "nodelist.node")
+
+    @property
+    def has_several_links(self) -> bool:
+        return any(len(entry.addresses) > 1 for entry in self.nodelist)
 
 
 def significant_lines(text: str) -> list[str]:

@@ -57,7 +57,7 @@ def parse_corosync(links: str, quorum: str, cmap: str) -> Corosync | None:
         return None
     values = _cmap_values(cmap)
     entries = [nodelist_entry(node) for node in _numbered(values, "nodelist.node")]
-    nodelist = {node.id: (node.name or "".join(node.addresses[:1]), node.addresses) for node in entries}
+    nodelist = {node.id: (node.node_name, node.addresses) for node in entries}
     fields = dict(re.findall(r"^([A-Z][\w ]+): +(.*?) *$", quorum, re.MULTILINE))
     local_id, own_links = _number(fields.get("Node ID", "")), _links(links)
     if re.search(r"transport udpu?$", links, re.MULTILINE):

@@ -64,8 +64,7 @@ def _name_in_cib(members: Sequence[ClusterNode], entry: NodelistEntry) -> str:
 
     Pacemaker Explained, "Where Pacemaker Gets the Node Name".
     """
-    first_address = entry.addresses[0] if entry.addresses else ""
-    name = entry.name or first_address
+    name = entry.node_name
     by_name = {node.name.lower(): node.name for node in members}
     if name.lower() in by_name:
         return by_name[name.lower()]

@@ -109,7 +109,7 @@ def _advice_for_failures(draft: IncidentDraft, *, is_explained: bool) -> Iterato
 
 def _advice_for_links(corosync: CorosyncConf | None) -> str:
     """Advise a second link for corosync, or more independent ones if it has several."""
-    if corosync and any(len(node.addresses) > 1 for node in corosync.nodelist):
+    if corosync and corosync.has_several_links:
         return Text(
             "Separate corosync's links, so that they share no switch or firewall: all failed together."
         )

@@ -243,7 +243,7 @@ def _node_ids(configuration: CibConfiguration, corosync: CorosyncConf | None) ->
     if corosync and not members:
         for node in corosync.nodelist:
             if node.id:
-                names[node.id] = node.name or next(iter(node.addresses), "")
+                names[node.id] = node.node_name
     return names
 
 

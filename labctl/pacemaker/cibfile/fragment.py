@@ -119,8 +119,7 @@ def nodes_of_corosync_conf(text: str) -> dict[str, str]:
     """The ids of a corosync.conf's nodes by name. One without a name is called by its first address."""
     nodes = {}
     for number, entry in enumerate(parse_corosync_conf(text).nodelist, 1):
-        first_address = entry.addresses[0] if entry.addresses else ""
-        nodes[entry.name or first_address] = str(entry.id or number)
+        nodes[entry.node_name] = str(entry.id or number)
     return nodes
 
 

@@ -67,10 +67,9 @@ def _without_watcher(baseline: Baseline, service: AuditedService) -> Iterator[Ru
 
 def _sharing_with_corosync(baseline: Baseline, address: str) -> NetworkSharing:
     """Tell whether an address resource is on the network of corosync's only link."""
-    entries = baseline.quorum.conf.nodelist
-    if any(len(entry.addresses) > 1 for entry in entries):
+    if baseline.quorum.conf.has_several_links:
         return "separate"  # corosync survives the loss of any one network
-    options = baseline.parameters(address)
+    entries, options = baseline.quorum.conf.nodelist, baseline.parameters(address)
     try:
         network = ipaddress.ip_network(f"{options.get('ip')}/{options.get('cidr_netmask', 24)}", strict=False)
         node_addresses = [ipaddress.ip_address(entry.addresses[0]) for entry in entries if entry.addresses]

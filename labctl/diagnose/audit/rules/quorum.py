@@ -70,9 +70,8 @@ def _dlm(run: AuditRun) -> Iterator[RuleBreach]:
 @RULES.rule("corosync.one_link", "corosync.conf(5)")
 def _one_link(run: AuditRun) -> Iterator[RuleBreach]:
     """Note that corosync has no second link."""
-    nodes = run.baseline.quorum.conf.nodelist
-    has_second_link = any(len(node.addresses) > 1 for node in nodes)
-    if len(nodes) > 1 and not has_second_link:
+    conf = run.baseline.quorum.conf
+    if len(conf.nodelist) > 1 and not conf.has_several_links:
         text = Text("Corosync has one link. Unless that is redundant itself, one fault splits the cluster.")
         fix = Text("Add a second link on another network.")
         yield RuleBreach("", text, fix, causes=(ONE_LINK,), severity="info")

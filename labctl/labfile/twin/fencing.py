@@ -38,7 +38,7 @@ def connect(
 ) -> None:
     """Call it before the agents are replaced. watchdog: its timeout, if production relies on one."""
     in_levels = _using_watchdog(configuration, nodes)
-    devices = [item for item in configuration.primitives() if configuration.agent(item).standard == "stonith"]
+    devices = configuration.fence_devices()
     parameters, watchdog_device = {}, ""
     covered: set[str] = set()
     for device in devices:

@@ -108,7 +108,7 @@ def _members(
     by_name = {node.get("uname", "").lower(): node for node in nodes}
     found: dict[ET.Element, NodelistEntry | None] = {}
     for entry in nodelist:
-        name = entry.name or "".join(entry.addresses[:1])
+        name = entry.node_name
         node = by_name.get(name.lower(), None if entry.name else by_id.get(str(entry.id)))
         if node is None:
             node = ET.SubElement(configuration.section("nodes"), "node", id=str(entry.id), uname=name)

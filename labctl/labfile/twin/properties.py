@@ -14,7 +14,7 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
     """If the cluster relied on self-fencing with a watchdog, returns the seconds that it waits for that."""
     _rename(configuration, report)
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
-    has_devices = any(configuration.agent(item).standard == "stonith" for item in configuration.primitives())
+    has_devices = bool(configuration.fence_devices())
     # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
     has_watchdog = is_true(values.get("have-watchdog")) and not has_devices
     timeout = values.get(WATCHDOG_TIMEOUT, "")

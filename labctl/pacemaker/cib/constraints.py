@@ -7,7 +7,7 @@ lib/pacemaker read them.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Literal
@@ -79,10 +79,17 @@ def constrained(cib: CibConfiguration, item: ET.Element) -> tuple[str, ...]:
     return (*direct, *(name for group in _sets(cib, item) for name in group.names))
 
 
-def named_nodes(item: ET.Element) -> list[str]:
-    """The nodes that a location constraint names, also in its rules."""
-    expressions = item.iterfind(".//expression[@attribute='#uname'][@operation='eq']")
-    return list(filter(None, [item.get("node"), *(expression.get("value") for expression in expressions)]))
+def named_nodes(item: ET.Element, operations: Container[str] = ("eq",)) -> list[str]:
+    """The node of a location constraint, and the names with which the rules in any element compare #uname.
+
+    A value that names a parameter, or that has a placeholder of rsc-pattern such as %1, is no name.
+    """
+    names = [item.get("node", "")]
+    for expression in item.iterfind(".//expression[@attribute='#uname']"):
+        is_literal = expression.get("value-source", "literal") == "literal"
+        if is_literal and expression.get("operation") in operations:
+            names.append(expression.get("value", ""))
+    return [name for name in dict.fromkeys(names) if name and "%" not in name]
 
 
 def locations(

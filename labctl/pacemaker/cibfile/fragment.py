@@ -10,6 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import BadFile
 from labctl.base.not_judged import NotJudged
 from labctl.base.text import Joined, Text, listed
+from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, is_true
 from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
@@ -134,7 +135,7 @@ def named_nodes(configuration: CibConfiguration) -> list[str]:
     names = {*configuration.cluster_nodes(), *fenced_nodes(configuration)}
     names.update(item.get("node", "") for item in root.iter("rsc_location"))
     names.update(item.get("target", "") for item in root.iter("fencing-level"))
-    names.update(item.get("value", "") for item in root.iterfind(".//expression[@attribute='#uname']"))
+    names.update(constraints.named_nodes(root, ("eq", "ne")))
     for primitive in configuration.primitives():
         names.update(configuration.parameters(primitive).get("node_list", "").replace(",", " ").split())
     return sorted(names - _remote_nodes(configuration) - {""})

@@ -8,7 +8,7 @@ import pytest
 
 from labctl.base.errors import BadFile
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
-from labctl.pacemaker.cibfile import fragment
+from labctl.pacemaker.cibfile import fragment, parse
 from labctl.pacemaker.cibfile.fragment import FragmentAssumptions
 from labctl.pacemaker.cibfile.pcs_text import PcsScript, is_pcs_text
 from tests.rig.errors import raises_code
@@ -159,6 +159,25 @@ def test_a_fragment_is_completed_and_is_no_pass(text, code, nodes):
     assert (assumptions.not_judged().code, list(configuration.nodes())) == (code, nodes)
     assert any(item.get("class") == "stonith" for item in configuration.primitives())
     assert source.xml == before
+
+
+@pytest.mark.parametrize(
+    ("comparison", "nodes"),
+    [
+        ('operation="eq" value="oak"', ["oak", "node1"]),
+        ('operation="ne" value="oak"', ["oak", "node1"]),
+        ('operation="eq" value="%1"', ["node1", "node2"]),
+        ('operation="eq" value="home" value-source="param"', ["node1", "node2"]),
+    ],
+)
+def test_only_a_literal_name_in_a_rule_is_assumed_to_be_a_node(comparison, nodes):
+    text = f"""<configuration>
+      <resources><primitive id="ip-oak" class="ocf" provider="pacemaker" type="Dummy"/></resources>
+      <constraints><rsc_location id="home" rsc-pattern="^ip-(.*)">
+        <rule id="rule" score="50"><expression id="name" attribute="#uname" {comparison}/></rule>
+      </rsc_location></constraints>
+    </configuration>"""
+    assert list(FragmentAssumptions.of(parse(text.encode(), "input")).nodes) == nodes
 
 
 def test_a_whole_cluster_without_a_fence_device_is_not_given_one():

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from xml.etree import ElementTree as ET
 
 from labctl.base.errors import did_you_mean
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
+from labctl.pacemaker.cib.constraints import named_nodes
 
 RULES = RuleList()
 
@@ -23,7 +23,7 @@ def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
         return
     lowercase_nodes = {node.lower() for node in nodes}  # Pacemaker ignores the case of node names
     for constraint in cluster.configuration.constraints("rsc_location"):
-        for name in _node_names(constraint):
+        for name in named_nodes(constraint, ("eq", "ne")):
             if name.lower() in lowercase_nodes:
                 continue
             text = Text(
@@ -34,17 +34,6 @@ def _unknown_node(run: AuditRun) -> Iterator[RuleBreach]:
             )
             fix = Text("Use the name that the node has in the cluster, or remove the constraint.")
             yield RuleBreach(constraint.get("id", ""), text, fix)
-
-
-def _node_names(constraint: ET.Element) -> list[str]:
-    """Return the node of a location constraint, or the names with which its rules compare #uname."""
-    names = [constraint.get("node", "")]
-    for expression in constraint.iterfind(".//expression[@attribute='#uname']"):
-        is_literal = expression.get("value-source", "literal") == "literal"
-        if is_literal and expression.get("operation") in ("eq", "ne"):
-            names.append(expression.get("value", ""))
-    # With rsc-pattern, a value can have a placeholder such as %1.
-    return [name for name in dict.fromkeys(names) if name and "%" not in name]
 
 
 def _suggestion(name: str, nodes: list[str]) -> str:

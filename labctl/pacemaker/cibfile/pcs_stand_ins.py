@@ -46,11 +46,11 @@ def add_promoted_monitors(root: ET.Element, missing_agents: Sequence[str], calls
     resources = _with_default_monitor(calls)
     configuration = CibConfiguration(root)
     for clone in root.iterfind("configuration/resources/clone"):
-        if "promotable" not in configuration.meta(clone):
+        if not configuration.is_promotable(clone):
             continue
         for primitive in clone.iter("primitive"):
             name = primitive.get("id")
-            agent = f"ocf:{primitive.get('provider')}:{primitive.get('type')}"
+            agent = str(configuration.agent(primitive))
             operations = primitive.find("operations")
             if name not in resources or agent not in missing_agents or operations is None:
                 continue

@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from labctl.base.errors import BadFile
-from labctl.pacemaker.cibfile import pcs_versions
+from labctl.pacemaker.cibfile import parse, pcs_stand_ins, pcs_versions
 from labctl.pacemaker.cibfile.crm_text import CrmSession, is_crm_text
 from labctl.pacemaker.cibfile.encoding import decode
 from labctl.pacemaker.cibfile.pcs_syntax import PcsCall
@@ -136,6 +136,18 @@ def test_meta_after_a_clone_is_the_clones_only_with_future(option, expected):
     script = PcsScript(f"pcs resource create db Dummy promotable a=1 meta notify=true {option}", "input")
     assert " ".join(script.steps[0].action["old"]).endswith(f"Dummy {expected}")
     assert bool(script.report.notes()) == (not option)
+
+
+@pytest.mark.parametrize(("promotable", "roles"), [("true", ["Promoted"]), ("false", [])])
+def test_a_missing_agent_gets_a_monitor_of_the_promoted_role_only_if_it_has_that_role(promotable, roles):
+    text = f"""<configuration><resources><clone id="db-clone">
+      <meta_attributes id="meta"><nvpair id="pair" name="promotable" value="{promotable}"/></meta_attributes>
+      <primitive id="db" class="ocf" provider="site" type="db"><operations/></primitive>
+    </clone></resources></configuration>"""
+    root = parse(text.encode(), "input").root
+    call = PcsCall.parse(["resource", "create", "db", "ocf:site:db", "clone", f"promotable={promotable}"])
+    pcs_stand_ins.add_promoted_monitors(root, ["ocf:site:db"], [call])
+    assert [operation.get("role") for operation in root.iter("op")] == roles
 
 
 def test_a_resource_may_be_called_master():

@@ -191,7 +191,7 @@ def require_memory(
 
 
 def host_memory(lab: LabSpec, hardware: Hardware) -> dict[str, int]:
-    """The MiB that each VM of a lab can take of the host, including QEMU's own."""
+    """The MiB that each VM of a lab can use on the host, including QEMU's overhead."""
     from labctl.host import capacity
 
     overhead = capacity.DEVICES_MIB + (0 if hardware.kind == "kvm" else hardware.translations_mib)

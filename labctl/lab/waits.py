@@ -1,6 +1,6 @@
 """Waits for nodes to boot, the cluster to form and shared disks to appear.
 
-Every wait has a deadline and tells what it last saw.
+Every wait has a deadline, and its error reports the last observed state.
 """
 
 from __future__ import annotations
@@ -25,24 +25,24 @@ from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
 
-# Generous: what a small machine takes for many nodes, not what a good one does.
+# These are long enough for many nodes on a small host.
 BOOT_SECONDS = 60.0
 CLUSTER_SECONDS = 90.0
 STORAGE_SECONDS = 60.0
-# A node that was fenced or rebooted is off until the others have noticed; for longer, it is broken.
+# A fenced or rebooted node stays off until the others have noticed. If it stays off longer, it has failed.
 OFF_SECONDS = 30.0
 # Pacemaker's default stonith-timeout. An action that is pending for longer is a stale entry of the history.
 FENCING_SECONDS = 60.0
-LOOK_SECONDS = 0.1  # between looks that each wait for one node (state.ask_until)
-# Where a boot stays until somebody comes: a kernel's panic, a shell of the initramfs (Debian's, dracut's),
-# systemd's emergency mode.  The last lines of a machine's console tell it minutes before the deadline does.
+POLL_SECONDS = 0.1  # between two calls of state.ask_until(), each of which waits for one node
+# A boot does not continue after a kernel panic, in a shell of the initramfs (Debian's or dracut's), or in
+# systemd's emergency mode. The last lines of a VM's console show these minutes before the deadline expires.
 STUCK = re.compile(
     r"end Kernel panic - .*?(?= \]---|$)|^\(initramfs\)|^dracut:/#"
     r"|^You are in emergency mode|^Give root password for maintenance|^Press Enter for maintenance"
 )
 STUCK_LINES = 3
 REPORT_SECONDS = 10.0
-SWITCHED_OFF = 128  # and more: the exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
+KILLED_BY_SIGNAL = 128  # the lowest exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
 
 
 class Pending:
@@ -59,9 +59,9 @@ class Pending:
 
 
 def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> None:
-    """Wait until every node has booted; a node that does not shows its journal's last lines.
+    """Wait until every node has booted. The error for one that does not has its journal's last lines.
 
-    nodes: only these.
+    nodes: wait only for these.
     """
     awaited = context.lab.nodes if nodes is None else nodes
     booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
@@ -104,7 +104,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 Text("{node} to boot", node=node.name),
                 booted,
                 timeout=context.deadline(BOOT_SECONDS),
-                every=scaled(LOOK_SECONDS, context),
+                every=scaled(POLL_SECONDS, context),
                 last_seen=lambda: member.failure or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
@@ -122,13 +122,13 @@ def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
 
 
 def gave_up(engine: Engine, name: str) -> bool:
-    """Whether a node's init ended by itself: neither a reboot nor a fencing, so nobody starts it again."""
+    """Whether a node's init has exited. Unlike after a reboot or a fencing, the node is not restarted."""
     machine = engine.observe().get(name)
-    return machine is not None and machine.state is State.OFF and 0 < machine.ended < SWITCHED_OFF
+    return machine is not None and machine.state is State.OFF and 0 < machine.ended < KILLED_BY_SIGNAL
 
 
 def stuck_at(console: str) -> str:
-    """The line of a console by which its last boot has come to a stop; "" while it may still continue."""
+    """The console line which shows that the latest boot is stuck; "" if that boot may still continue."""
     output = console.rpartition(SWITCHED_ON)[2]
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     stuck = [match[0] for line in lines[-STUCK_LINES:] if (match := STUCK.search(line))]
@@ -149,7 +149,7 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
 
     A device that has failed or cannot start is left to the checks, except in a new cluster: ActionFailed.
     A node that rejoins does not cancel the fence action against it, so that has to end, too.
-    Asks one node at a time, and none of a cluster that another has shown to be formed.
+    The nodes are queried in turn. Once one reports that its cluster has formed, its peers are skipped.
     """
     last = ""
     late: list[str] = []
@@ -207,7 +207,7 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
             Text("the cluster to form"),
             settled,
             timeout=context.deadline(CLUSTER_SECONDS),
-            every=scaled(LOOK_SECONDS, context),
+            every=scaled(POLL_SECONDS, context),
             last_seen=lambda: last,
             code="cluster.not_formed",
         )
@@ -256,7 +256,7 @@ def missing_members(roster: Roster) -> list[ClusterMember]:
 
 
 def is_formed(roster: Roster) -> bool:
-    """Whether starting the lab's machines can bring a cluster no further; quorum may need other nodes."""
+    """Whether a cluster has a DC and all its lab machines, and quorum unless it has outside members."""
     view = roster.view
     if view is None or not view.dc or missing_members(roster):
         return False

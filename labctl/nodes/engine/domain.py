@@ -46,8 +46,8 @@ class Hardware:
     image: str = ""
     reason: str = ""
     source: str = ""
-    translations_mib: int = 256  # the default is for records without this key
-    cpu_model: str = "Nehalem"  # emulated, from family.yaml; the default is for such labs, too
+    translations_mib: int = 256  # the default is for labs that an older labctl has created
+    cpu_model: str = "Nehalem"  # the emulated CPU, from family.yaml; its default is also for older labs
 
 
 @dataclass(frozen=True)

@@ -168,7 +168,7 @@ def timeout_files(timeout_factor: float) -> list[File]:
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
     units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
     manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
-    # Agents ask systemctl. Without a reply within 25 s (sd_bus_set_method_call_timeout(3)), nfsserver
+    # Agents call systemctl. Without a reply within 25 s (sd_bus_set_method_call_timeout(3)), nfsserver
     # reports that its program is not installed, and the service leaves the node.
     manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
     logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={limit}\n"  # sshd_config(5)
@@ -180,7 +180,10 @@ def timeout_files(timeout_factor: float) -> list[File]:
 
 
 def cluster_timeout_files(timeout_factor: float) -> list[File]:
-    """The same for Pacemaker, pcs and pcsd. Only for nodes: the timer would start pcsd in an appliance."""
+    """The files that lengthen the timeouts of Pacemaker, pcs and pcsd on a slow node; none for a fast one.
+
+    An appliance must not get them, because the timer would start pcsd there.
+    """
     if timeout_factor <= EMULATED:
         return []
     limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
@@ -200,7 +203,7 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
         File(f"{UNITS}/labctl-pcsd.timer", PCSD_TIMER.format(delay=delay, wants=WANTS).encode()),
         File(f"{UNITS}/timers.target.wants/labctl-pcsd.timer", b"", link_to=f"{UNITS}/labctl-pcsd.timer"),
         File(f"{UNITS}/{timeout_unit}", PCS_TIMEOUT_UNIT.encode()),
-        File(f"{WANTS}/{timeout_unit}", b"", link_to=f"{UNITS}/{timeout_unit}"),
+        at_boot(timeout_unit, UNITS),
         *pcs_timeout_files(timeout_factor),
     ]
 

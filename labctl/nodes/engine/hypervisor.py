@@ -35,7 +35,7 @@ def undefine(found: Any) -> None:
 class Hypervisor:
     """The lab's private libvirtd. Its VMs stop with the bubble, so most hooks do nothing."""
 
-    uri = ""  # of another libvirt, as the user named it
+    uri = ""  # the value of --libvirt-uri; empty for the private libvirtd
 
     def __init__(self, paths: LabPaths) -> None:
         self.paths = paths
@@ -136,7 +136,7 @@ class Hypervisor:
             return domain.about(found.XMLDesc())
         except api.libvirtError as error:
             if error.get_error_code() != api.VIR_ERR_NO_DOMAIN:
-                raise  # a libvirtd that has ended must not look like one without our machines
+                raise  # otherwise a lost connection would look as if the lab had no VMs
             return {}
 
     def find(self, connection: Any, machine: str) -> Any:
@@ -147,7 +147,7 @@ class Hypervisor:
         """Define a new VM, whose disks already exist in its directory."""
         connection.defineXML(domain.text(domain.document(machine, hardware)))
 
-    def start_lock(self, machine: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt does that)
+    def start_lock(self, machine: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt has a lock)
         """Prevent others, such as the VM's BMC, from starting the VM concurrently."""
         return contextlib.nullcontext()
 

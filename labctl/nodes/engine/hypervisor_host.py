@@ -37,7 +37,7 @@ LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
 
 
 class HostHypervisor(Hypervisor):
-    """The host's libvirtd. uri: independent of the caller's environment."""
+    """The host's libvirtd. uri: from libvirt_uri.absolute(), so that it is the same for every caller."""
 
     def __init__(self, paths: LabPaths, uri: str) -> None:
         super().__init__(paths)
@@ -56,7 +56,7 @@ class HostHypervisor(Hypervisor):
 
     # -- before there are machines --------------------------------------------------------
 
-    def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (nothing is different for the user)
+    def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (it reports no progress)
         self._require_short_path()
         with self._visited() as (connection, _):
             account = self._look(connection)
@@ -107,7 +107,7 @@ class HostHypervisor(Hypervisor):
     def services(self) -> dict[str, Any]:
         return {"wires": str(self.paths.wires), "seen": str(socket_folder(self.address))}
 
-    def define_all(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (its QEMU reads them here)
+    def define_all(self, boots: Sequence[Path]) -> None:  # noqa: ARG002 (QEMU reads them in place)
         lab = self.paths.lab
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
@@ -226,7 +226,7 @@ class HostHypervisor(Hypervisor):
     def _add_cards(self, document: ET.Element, machine: domain.DomainSpec) -> None:
         """Add network cards on Unix sockets, which libvirt's XML supports only for passt.
 
-        QEMU is the server: then a relay that was ended joins it again (labctl.bubble.wires).
+        QEMU listens on them, so that the relay (labctl.bubble.wires) can reconnect after a restart.
         """
         line = ET.SubElement(document, f"{{{QEMU}}}commandline")
         for number, nic in enumerate(machine.nics):
@@ -250,8 +250,8 @@ class HostHypervisor(Hypervisor):
     def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
         """Give libvirt's QEMU access to the disks in these VMs' directories, and to nothing else.
 
-        Folders stay root's, so that QEMU's account can put no link where root writes; that of sockets is
-        its own.
+        root keeps the directories, so that QEMU's account cannot create a link where root writes. That
+        account owns only the directory of the sockets.
         """
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         if account.uid == 0 or not machines:
@@ -260,7 +260,7 @@ class HostHypervisor(Hypervisor):
             os.chown(folder, 0, account.gid)
             folder.chmod(0o710)
         for folder in machines:
-            (folder / "console.log").touch(mode=0o600)  # its writer may not be root
+            (folder / "console.log").touch(mode=0o600)  # the program that writes it may not run as root
             for name in ("disk.qcow2", "files.tar", "console.log"):
                 os.chown(folder / name, account.uid, account.gid, follow_symlinks=False)
         os.chown(self.paths.wires, account.uid, account.gid)

@@ -120,7 +120,7 @@ def look(connection: Any, uri: str, folder: Path) -> QemuAccount:
 
 
 def account_of(capabilities: str, folder: Path) -> QemuAccount:
-    """The QEMU account from libvirt's capabilities XML. folder: of the socket, owned by the daemon's user."""
+    """The QEMU account from libvirt's capabilities XML. folder: the directory of the daemon's socket."""
     owner = folder.stat() if folder.exists() else None
     uid, gid = (owner.st_uid, owner.st_gid) if owner else (0, 0)
     models = []
@@ -137,8 +137,8 @@ def account_of(capabilities: str, folder: Path) -> QemuAccount:
 def confine(domain: ET.Element, account: QemuAccount) -> None:
     """Make a domain run under libvirt's QEMU account, without relabelling the lab's files.
 
-    libvirt would give each file to its account when a machine starts, the base disk of other labs, too, and
-    take it back at its end; and its profiles know nothing of the sockets that are a machine's networks.
+    By default, libvirt changes the owner of a VM's files while it runs, including the base disk that other
+    labs share. Its security profiles would also deny access to the sockets of the VM's network cards.
     """
     for model in account.models:
         if model == "dac":

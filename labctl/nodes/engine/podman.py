@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
-MAKING = "_making"  # what a container is called until it has its files; no host name has an underscore
+MAKING = "_making"  # the suffix of a container's name until it has its files; invalid in a host name
 # Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go).
 # pcs begins its errors alike, but exits with 1; podman's codes are in libpod/define/exec_codes.go.
 PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
@@ -64,9 +64,9 @@ class PodmanEngine:
         timeout_factor: float = 1.0,
         proc: Callable[[], Path | None] = lambda: None,
     ) -> None:
-        """limits: resource limits of new nodes, name (nofile, nproc) to (soft, hard); -1 is none.
+        """limits: resource limits of new nodes, (soft, hard) by name (nofile, nproc); -1 is unlimited.
 
-        blame: finds out, when podman refuses to start a node or a command, whether it would refuse any.
+        blame: called if podman cannot start a node or a command; returns an error if the host is the cause.
         timeout_factor: multiplies every timeout (labctl.nodes.engine.timeout_factor).
         proc: finds the /proc of podman's PID namespace.
         """
@@ -205,11 +205,11 @@ class PodmanEngine:
         )
         document = self._inspect(name) if answer.status_code >= 400 else None
         if document and document["State"]["Status"] == "paused":
-            # podman refuses to signal a paused container; a removed freeze would let it write on.
+            # podman refuses to signal a paused container, and unpausing it would let it write again.
             self._kill_frozen(name, int(document["State"]["Pid"]))
 
     def _kill_frozen(self, name: str, pid: int) -> None:
-        """Kill a frozen node's PID 1 ourselves; only the lab's own daemon shares its PID namespace."""
+        """Kill a frozen node's PID 1 without podman. Its process id is valid only inside the bubble."""
         if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
             raise ActionFailed(
                 Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
@@ -225,9 +225,9 @@ class PodmanEngine:
         )
 
     def power_on(self, name: str) -> None:
-        """Start a node that comes back by itself: the cluster is there, its pcsd need not wait for it."""
+        """Start a node again after a power-off or a reboot. Its pcsd need not wait for a new cluster."""
         self.start(name)
-        with contextlib.suppress(LabError):  # it waits for half a minute, then
+        with contextlib.suppress(LabError):  # pcsd then starts up to 30 s later
             self.execute(name, ["sh", "-c", RELEASE_PCSD], b"", timeout=10)
 
     def freeze(self, name: str) -> None:
@@ -283,7 +283,10 @@ class PodmanEngine:
         return code, out, err
 
     def _require_runtime(self, name: str) -> None:
-        """A node that is going down refuses commands, too. Only a trial container shows a broken runtime."""
+        """Raise ActionFailed if the container runtime is broken, which only a test container can show.
+
+        A failed command alone is no proof, because a node that is going down also refuses commands.
+        """
         directory = self._run_directory(name)
         is_alive = directory and os.access(directory, os.F_OK) and self._state(name) == "running"
         if is_alive and (blamed := self._diagnose()):
@@ -365,7 +368,7 @@ class PodmanEngine:
 
 
 def _cgroup(container_id: str, root: Path = Path("/")) -> Path:
-    """It exists only below the bubble's root directory."""
+    """The directory of a container's cgroup. root: the bubble's root directory."""
     return root / f"sys/fs/cgroup/libpod_parent/libpod-{container_id}"
 
 
@@ -377,7 +380,7 @@ def _mounts_kept(container_id: str, pid: int) -> Iterator[None]:
     out). If the last one is the FUSE server of a shared disk, unmounting the disk waits for it forever.
     """
     with contextlib.ExitStack() as held:
-        if _cgroup(container_id).exists():  # elsewhere, the id is that of another process
+        if _cgroup(container_id).exists():  # outside the bubble, the pid is that of another process
             with contextlib.suppress(OSError):
                 held.callback(os.close, os.open(f"/proc/{pid}/ns/mnt", os.O_RDONLY))
         yield

@@ -18,8 +18,8 @@ from labctl.host.acceleration import Acceleration
 REFERENCE_BOOT_SECONDS = 0.7
 EMULATED = 2.0  # beyond this factor a lab gets the settings for emulated nodes, even with KVM
 
-# corosync.conf(5): token is 3000 ms; token_coefficient adds 650 ms for every node beyond the second to it,
-# and to any other value that is given.
+# corosync.conf(5): the default token is 3000 ms. token_coefficient adds 650 ms for each node after the
+# second, also to a configured token.
 TOKEN_DEFAULT_MS = 3000
 TOKEN_PER_FACTOR_MS = 1000
 TOKEN_MAX_MS = 30_000
@@ -30,20 +30,20 @@ STONITH_PER_FACTOR = 15
 STONITH_MAX = 600
 OPERATION_MAX = 900
 WATCHDOG_SECONDS, WATCHDOG_MAX = 5, 40
-# Pacemaker's load-threshold is 80%, pacemaker-controld(7). With it a node of one processor is "high" from a
-# load average of 0.96 on, and while any node is, the whole cluster runs half as many actions at a time as it
-# has nodes (controld_throttle.c).
+# Pacemaker's default load-threshold (pacemaker-controld(7)). A node with one CPU then counts as highly loaded
+# above a load average of 0.96. While any node does, the number of concurrent actions in the cluster is
+# limited to half the number of its nodes (controld_throttle.c).
 LOAD_PERCENT = 80
 
 
 @dataclass(frozen=True)
 class ClusterTimeouts:
-    """factor: at least 1.0, which is a guest under KVM on an idle processor."""
+    """The cluster's timeouts for a timeout factor. The lowest factor, 1, is a KVM guest on an idle CPU."""
 
     factor: float = 1.0
 
     def operation_seconds(self, base: float) -> int:
-        """A cluster operation's timeout in seconds, in tens when longer than base, its value under KVM."""
+        """The timeout of an operation in seconds. base: its timeout at factor 1."""
         return _longer(base, base * self.factor, OPERATION_MAX)
 
     @property
@@ -92,7 +92,7 @@ def configured_timeout_factor() -> float:
 
 
 def _longer(base: float, grown: float, most: float) -> int:
-    """Rounded up to tens, never more than most, never less than base."""
+    """Round the grown timeout up to a multiple of ten seconds, and limit it to the range base to most."""
     if grown <= base:
         return math.ceil(base)
     return math.ceil(max(base, min(most, math.ceil(grown / 10) * 10)))

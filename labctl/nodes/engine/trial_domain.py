@@ -46,14 +46,14 @@ SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60
 class GuestFiles:
     """The files of a test VM, as paths for a QEMU that runs as `account`.
 
-    said: returns the VM's serial output.
+    read_serial: returns the VM's serial output.
     """
 
     kernel: str
     initramfs: str
     serial: str
     account: QemuAccount
-    said: Callable[[], str]
+    read_serial: Callable[[], str]
 
 
 PrepareGuest = Callable[[BootFiles, QemuAccount], AbstractContextManager[GuestFiles]]
@@ -62,7 +62,7 @@ PrepareGuest = Callable[[BootFiles, QemuAccount], AbstractContextManager[GuestFi
 @contextlib.contextmanager
 def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
     """Prepare the test VM's files for a libvirtd on this host."""
-    for folder in image.kernel.parents:  # root's umask may have closed them to that libvirt's account
+    for folder in image.kernel.parents:  # root's umask may have denied QEMU's account access to them
         if folder.is_relative_to(vm_images()):
             folder.chmod(0o755)
     with tempfile.TemporaryDirectory(prefix=".trial-", dir=vm_images(), ignore_cleanup_errors=True) as made:
@@ -71,8 +71,8 @@ def here(image: BootFiles, account: QemuAccount) -> Iterator[GuestFiles]:
         os.chown(made, 0, account.gid)
         Path(made).chmod(0o710)
         os.chown(serial, account.uid, account.gid)
-        said = partial(serial.read_text, errors="replace")
-        yield GuestFiles(str(image.kernel), str(image.initramfs), str(serial), account, said)
+        read_serial = partial(serial.read_text, errors="replace")
+        yield GuestFiles(str(image.kernel), str(image.initramfs), str(serial), account, read_serial)
 
 
 @contextlib.contextmanager
@@ -87,8 +87,8 @@ def there(ssh: SshConnection, image: BootFiles, account: QemuAccount) -> Iterato
         kernel, initramfs, serial = (
             f"{folder}/{name}" for name in (image.kernel.name, image.initramfs.name, "serial")
         )
-        said = partial(ssh.read, serial, SERIAL_BYTES)
-        yield GuestFiles(kernel, initramfs, serial, replace(account, gid=gid), said)
+        read_serial = partial(ssh.read, serial, SERIAL_BYTES)
+        yield GuestFiles(kernel, initramfs, serial, replace(account, gid=gid), read_serial)
     finally:
         with contextlib.suppress(LabError):
             ssh.remove_folder(folder)
@@ -139,12 +139,12 @@ class LibvirtRunner:
             guest = self._connection.createXML(
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
-            if boots(guest_files.said, is_running, limit):
+            if boots(guest_files.read_serial, is_running, limit):
                 return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
         except TimedOut:
-            return timed_out(guest_files.said(), limit)
+            return timed_out(guest_files.read_serial(), limit)
         finally:
             if guest is not None:
                 with contextlib.suppress(api.libvirtError):  # it has stopped by itself

@@ -19,6 +19,7 @@ from labctl.course.needs import require
 from labctl.course.observe import gather_facts
 from labctl.course.progress import CourseProgress
 from labctl.course.proofs import await_boot
+from labctl.course.quiescence import await_stable
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_steps
 from labctl.nodes.cluster.pcs import await_pcsd
@@ -116,6 +117,14 @@ def reset_for(
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
     return saved
+
+
+def resume(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
+    """Go on with the active exercise in a lab that has just been powered on. Raises LabError."""
+    say(Text("waiting for the cluster to start its resources"))
+    await_stable(env, exercise)
+    await_pcsd_everywhere(env)
+    journal.exclude_boot(env, exercise)
 
 
 def _conceal(paths: LabPaths, conceal: bool) -> None:

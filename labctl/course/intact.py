@@ -18,13 +18,11 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.guarantees import Assessment, fencing, files, nodes, resources
-from labctl.course.observe import observe
-from labctl.course.quiescence import too_slow, unsettled, wait_while
+from labctl.course.quiescence import await_stable
 from labctl.diagnose.checks.cluster import views
 from labctl.diagnose.checks.roster import rosters
 from labctl.pacemaker.cib.configuration import CibConfiguration
 
-SETTLE_SECONDS: Final = 60.0
 OF_RUNNING: Final = ("instances", "promoted", "address")
 # Causes before their consequences.
 ASPECTS: Final = (
@@ -59,14 +57,7 @@ def record_start(env: ExerciseEnv, exercise: Exercise) -> None:
     """Waits for the resources, which may still be starting after a restore. Raises LabError."""
     if not exercise.has_closing_check:
         return
-    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
-
-    def busy() -> str:
-        nonlocal observed
-        observed = observe(env, exercise)
-        return unsettled(observed, ()) or ", ".join(too_slow(observed))
-
-    wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
+    observed = await_stable(env, exercise)
     held = [guarantee for guarantee, problem in assess(env, observed).items() if not problem]
     attempt_notes.update(lab_paths(env.lab.name), guarantees=tuple(sorted(held)))
 

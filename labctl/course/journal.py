@@ -2,7 +2,7 @@
 
 The journals are the evidence because no cluster command rewrites them, whereas refresh and cleanup erase the
 operation history and the fencing history. labctl adds two kinds of lines of its own: the start of an
-exercise, and the period in which proofs disturbed the lab.
+exercise, and the periods in which proofs or a power-off disturbed the lab.
 """
 
 from __future__ import annotations
@@ -38,6 +38,8 @@ SECONDS = 20.0
 TAG = "labctl"
 STARTED = re.compile(r"Exercise \S+ started")
 TESTED = re.compile(r"Tests of the exercise ran since (\d+\.\d+)")
+# systemctl(1) has no format for seconds since the epoch before version 251.
+BOOT_TIME = ("sh", "-c", 'date +%s --date="$(systemctl show --property=UserspaceTimestamp --value)"')
 # The sync keeps the line if a virtual machine loses power right afterwards.
 WRITE = f'echo "$0" | systemd-cat --identifier={TAG} && journalctl --sync'
 
@@ -70,7 +72,18 @@ def excluded(env: ExerciseEnv, exercise: Exercise) -> Iterator[None]:
         yield
     finally:
         if began:
-            _write(env, exercise, f"Tests of the exercise ran since {began}")
+            _exclude_since(env, exercise, began)
+
+
+def exclude_boot(env: ExerciseEnv, exercise: Exercise) -> None:
+    """Exclude the events since labctl powered the lab on. Raises LabError."""
+    if _needs_events(exercise):
+        boots = in_parallel(lambda name: env.node(name).run(BOOT_TIME, timeout=SECONDS), exercise.nodes)
+        _exclude_since(env, exercise, str(min(float(boot.stdout) for boot in boots)))
+
+
+def _exclude_since(env: ExerciseEnv, exercise: Exercise, began: str) -> None:
+    _write(env, exercise, f"Tests of the exercise ran since {began}")
 
 
 def _needs_events(exercise: Exercise) -> bool:

@@ -25,6 +25,7 @@ RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boot
 # How long nodes may take to come back after a proof. Pacemaker 2.1 needs two minutes just to
 # give up a fencing that was interrupted by the end of a split.
 RECOVERY_SECONDS = 180.0
+SETTLE_SECONDS = 60.0
 MAX_WAIT_SECONDS = 600.0  # at any timeout factor
 
 
@@ -48,6 +49,19 @@ def wait_while(
     deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
     with contextlib.suppress(TimedOut):
         wait_until(what, stable, timeout=deadline, every=poll_interval(every, env.engine))
+
+
+def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
+    """Wait until a lab that has just booted stops changing. Returns its last state. Raises LabError."""
+    observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)
+
+    def busy() -> str:
+        nonlocal observed
+        observed = observe(env, exercise)
+        return unsettled(observed, ()) or ", ".join(too_slow(observed))
+
+    wait_while(env, Text("the lab to become stable"), busy, lambda _: None, limit=SETTLE_SECONDS, every=1)
+    return observed
 
 
 def recovered(

@@ -30,6 +30,7 @@ class UpRequest:
     fencing: wait until the fence devices run, too; a caller that changes the cluster next waits itself.
     check: run the checks of `validate`.  repair: fix the problems that they find.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
+    boot_only: start the machines, and leave their cluster, services and logins as the boot brings them.
     """
 
     lab: str
@@ -41,6 +42,7 @@ class UpRequest:
     check: bool = False
     repair: bool = True
     replaces: bool = False
+    boot_only: bool = False
 
 
 def asked_for(

@@ -26,7 +26,12 @@ ROUNDS = 4  # a round can reveal more to do
 
 
 def converge(
-    context: apply.UpContext, progress: UpProgress, memory_in: Path | None, examined: Examined | None
+    context: apply.UpContext,
+    progress: UpProgress,
+    memory_in: Path | None,
+    examined: Examined | None,
+    *,
+    boot_only: bool,
 ) -> tuple[list[PlanAction], ObservedLab]:
     """Plan and apply until the plan is empty. Returns the actions taken and the final state."""
     paths = context.paths
@@ -41,8 +46,29 @@ def converge(
     else:
         bubble.await_podman(paths)
     with internal_failures.raising(paths, tolerate_restarts=True):
-        actions, observed = _run_rounds(context, progress, examined)
+        actions, observed = (
+            _boot(context, progress) if boot_only else _run_rounds(context, progress, examined)
+        )
     return [*done, *actions], observed
+
+
+def _boot(context: apply.UpContext, progress: UpProgress) -> tuple[list[PlanAction], ObservedLab]:
+    with contextlib.closing(context.engine), progress.during(Text("nodes")):
+        observed = _observe(context)
+        planned = plan(context.lab, observed, context.until)
+        actions = [action for action in planned if action.do in (Do.SERVE_DISKS, Do.START_NODE)]
+        _apply(actions, context, observed)
+        progress.say(Text("waiting for the nodes to boot"))
+        waits.await_boot(context)
+        if context.until is not Until.NODES:
+            _start_late_pcsd(context)
+        return actions, observed
+
+
+def _start_late_pcsd(context: apply.UpContext) -> None:
+    """Slow nodes boot without pcsd (labctl.nodes.engine.guest_files)."""
+    if context.timeout_factor > EMULATED:
+        apply.apply([PlanAction(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
 
 
 def _run_rounds(
@@ -144,10 +170,7 @@ def _wait_for(
         waits.await_cluster(context, is_new=any(action.setup is ClusterSetup.FIRST for action in actions))
         if context.lab.others:
             waits.await_boot(context, context.lab.others)
-        if (
-            context.timeout_factor > EMULATED
-        ):  # slow nodes boot without pcsd (labctl.nodes.engine.guest_files)
-            apply.apply([PlanAction(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
+        _start_late_pcsd(context)
         own_cib.settle(context)
     if until.with_storage and context.driver:
         with progress.during(Text("storage")):

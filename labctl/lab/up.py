@@ -148,7 +148,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     )
     host_network = context.host_network  # refuses a wrong setting before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
-    actions, observed = converge(context, progress, memory_in, examined)
+    actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
     host_network.configure_relay()
     apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
     if before and changes:
@@ -157,7 +157,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
-    actions += remotes.connect(context, progress, observed, actions, repair=request.check)
+    if not request.boot_only:
+        actions += remotes.connect(context, progress, observed, actions, repair=request.check)
     if request.options.snapshot and prepared.is_new and made == {node.name for node in lab.nodes}:
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))

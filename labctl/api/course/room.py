@@ -1,6 +1,6 @@
 """Makes room for the lab of an exercise, by powering off the student's other labs if memory is short.
 
-A lab that is powered off keeps its disks, its snapshots and its active exercise.
+A lab that is powered off keeps its disks, its snapshots, its active exercise and its volatile state.
 """
 
 from __future__ import annotations
@@ -134,13 +134,11 @@ def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
 
 
 def _power_off(lab: LabHandle, lock_timeout: float) -> None:
-    from labctl.lab.down import switch_off
-    from labctl.lab.snapshots.live_copy import flush_caches
+    from labctl.lab.suspend import suspend
 
-    lab.context.say(Text("powering off lab {lab}", lab=lab.name))
-    with lab.engine() as engine:
-        flush_caches(engine, lab.description(), lab.context.say)
-    switch_off(lab.name, say=lab.context.say, lock_timeout=lock_timeout)
+    context = lab.context
+    context.say(Text("powering off lab {lab}", lab=lab.name))
+    suspend(lab.paths, lab.description(), say=context.say, warn=context.warn, lock_timeout=lock_timeout)
 
 
 def power_on(lab: LabHandle, lock_timeout: float) -> None:
@@ -152,5 +150,5 @@ def power_on(lab: LabHandle, lock_timeout: float) -> None:
 
     lab.context.say(Text("starting lab {lab} again", lab=lab.name))
     options = UpOptions(lock_timeout=lock_timeout)
-    request = UpRequest(lab.name, options, reread=False, until=lab.resolved().until)
+    request = UpRequest(lab.name, options, reread=False, until=lab.resolved().until, boot_only=True)
     bring_up(request, UpProgress(lab.context.say, lab.context.stage))

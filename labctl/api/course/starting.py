@@ -154,7 +154,7 @@ def _provide(
                 return other_labs.create(home, exercise, plan, wait)
             if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
                 rooms.power_on(lab, wait)
-                _warn_of_lost_preparation(lab, exercise)
+                _resume(lab, exercise)
     except HostLacks as error:
         if error.code != rooms.NO_MEMORY:
             raise
@@ -166,15 +166,12 @@ def _provide(
     return False
 
 
-def _warn_of_lost_preparation(lab: LabHandle, exercise: Exercise) -> None:
-    if exercise.prepare or exercise.cases:
-        lab.context.note(
-            Text(
-                "The nodes were rebooted, so processes and files in memory that the exercise had prepared are"
-                " gone. If a task needs them, start again: `{reset}`",
-                reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
-            )
-        )
+def _resume(lab: LabHandle, exercise: Exercise) -> None:
+    with connected(lab) as env:
+        attempt.resume(env, sizes.fitted(exercise, env.lab), lab.context.say)
+    lab.context.note(
+        Text("The nodes were rebooted. If you had mounted a disk or added an address by hand, do that again.")
+    )
 
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:

@@ -103,14 +103,6 @@ def test_the_way_back_powers_the_machines_off_if_memory_is_short(host, available
     assert (offer.lab, offer.resumes, offer.power_off) == ("default", True, power_off)
 
 
-def test_the_way_back_says_how_to_restart_a_prepared_exercise(host, capsys):
-    host.add_lab("default", active="day4/health")
-    host.running, host.answer = set(), True
-    run(["exercise", "day4/health"])
-    assert host.events == ["asked", "on default"]
-    assert "day4/health --reset" in capsys.readouterr().err
-
-
 def test_yes_alone_powers_nothing_off(host, capsys):
     host.add_lab("default")
     host.available = 3000

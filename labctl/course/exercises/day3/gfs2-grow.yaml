@@ -85,7 +85,9 @@ prepare:
     timeout: 600
   - on: [node1, node2, node3]
     run: |
-      systemd-run --quiet --unit=lab-writer sh -c 'exec >>/gfs2-share/log.$(hostname); while date; do sleep 1; done'
+      systemd-run --quiet --unit=lab-writer sh -c '
+        until mountpoint --quiet /gfs2-share; do sleep 1; done
+        exec >>/gfs2-share/log.$(hostname); while date; do sleep 1; done'
 solution:
   - on: node1
     run: lvextend --size 1536M vg_gfs2/lv_gfs2

@@ -46,6 +46,20 @@ def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver
 # -- a lab that is whole ---------------------------------------------------------------------------
 
 
+def test_the_command_server_runs_in_the_labs_cgroup(lab: Driver) -> None:
+    """`up` has started it: no other command has run yet. The last test shows that it ends with the lab."""
+
+    def server() -> int:
+        with contextlib.suppress(OSError), client.connect(str(lab.paths.root), client.SOCKET) as connection:
+            return client.peer(connection)
+        return 0
+
+    pid = wait_until("the command server to listen", server, timeout=TIMEOUT)
+    assert f"/{lab.paths.cgroup}/init\n" in Path(f"/proc/{pid}/cgroup").read_text()
+    assert lab.json("status")["state"] == "up"
+    assert server() == pid
+
+
 def test_up_makes_the_lab_that_status_shows(lab: Driver) -> None:
     document = lab.json("status")
     assert (document["lab"], document["mode"], document["state"]) == (NAME, "container", "up")
@@ -61,21 +75,6 @@ def test_up_makes_the_lab_that_status_shows(lab: Driver) -> None:
     assert cluster["dc"] in cluster["online"]
     assert {resource["id"] for resource in cluster["resources"]} == {f"fence-{name}" for name in ALL}
     assert [disk["name"] for disk in document["storage"]["disks"]] == ["sdb", "sdc", "sdd"]
-
-
-def test_the_command_server_runs_in_the_labs_cgroup(lab: Driver) -> None:
-    """The first `status` has started it. The last test shows that it ends with the lab."""
-
-    def server() -> int:
-        with contextlib.suppress(OSError), client.connect(str(lab.paths.root), client.SOCKET) as connection:
-            return client.peer(connection)
-        return 0
-
-    lab.json("status")
-    pid = wait_until("the command server to listen", server, timeout=TIMEOUT)
-    assert f"/{lab.paths.cgroup}/init\n" in Path(f"/proc/{pid}/cgroup").read_text()
-    assert lab.json("status")["state"] == "up"
-    assert server() == pid
 
 
 def test_validate_passes(lab: Driver) -> None:

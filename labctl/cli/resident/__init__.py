@@ -31,6 +31,14 @@ def delegate(arguments: list[str]) -> None:
             sys.exit(code)
 
 
+def start_early(lab: str) -> None:
+    """Start the lab's server, which imports with the CPU time that nothing else needs."""
+    if not os.environ.get(DISABLE):
+        from labctl.cli.resident import client
+
+        client.start_server(lab)
+
+
 def lab_of(arguments: list[str]) -> str | None:
     """The lab of a command that the server may run; None for any other, and for unusual spellings."""
     words = iter(arguments[1:] if arguments[:1] == ["--debug"] else arguments)

@@ -33,8 +33,7 @@ READ_ONCE = ("PYTHON", "PYDANTIC_", "TYPER_", "UNICODE_VERSION")
 
 def run(lab: str, arguments: list[str]) -> int | None:
     """The command's exit code. None if it has not been started; a missing server is then started."""
-    root = os.path.join(os.environ.get("LABCTL_STATE") or DEFAULT_STATE, "labs", lab)
-    if not (os.path.isabs(root) and _is_ordinary()):
+    if not (root := _served_directory(lab)):
         return None
     with contextlib.ExitStack() as stack:
         try:
@@ -52,6 +51,19 @@ def run(lab: str, arguments: list[str]) -> int | None:
                 _start_server(root)
             return None
         return worker.wait()
+
+
+def start_server(lab: str) -> None:
+    """Start the server of a running lab ahead of its first command, if this process could use it."""
+    if root := _served_directory(lab):
+        with contextlib.suppress(OSError):
+            _start_server(root)
+
+
+def _served_directory(lab: str) -> str:
+    """The lab's directory; "" if a server cannot run commands for this process."""
+    root = os.path.join(os.environ.get("LABCTL_STATE") or DEFAULT_STATE, "labs", lab)
+    return root if os.path.isabs(root) and _is_ordinary() else ""
 
 
 def _is_ordinary() -> bool:

@@ -117,6 +117,8 @@ def restore(state: dict[str, Any]) -> None:
     attempt("tar", "--extract", "--absolute-names", f"--file={FILES}")
     for table in state["tables"]:
         attempt("nft", "--file", "-", stdin=table)
+    if state["services"]:  # systemd does not watch the directory of transient units
+        attempt("systemctl", "daemon-reload")
     for service in state["services"]:
         attempt("systemctl", "start", "--no-block", "--", service)
     # attrd accepts connections a moment after pacemaker.service has started.

@@ -35,7 +35,7 @@ async def start_forwarding(
     """Forward the permitted users' connections to address:port in this thread's network namespace."""
     listener.setblocking(False)
 
-    async def one(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if not peer_filter.lets_in(writer.get_extra_info("sockname"), writer.get_extra_info("peername")):
             log.warning("port %s accepts only root and the lab's owner", listener.getsockname()[1])
             writer.close()
@@ -52,7 +52,7 @@ async def start_forwarding(
         writer.close()
         far_writer.close()
 
-    return await asyncio.start_server(one, sock=listener)
+    return await asyncio.start_server(relay, sock=listener)
 
 
 def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop: int) -> None:

@@ -19,6 +19,7 @@ from labctl.course.variables import of_lab, used
 from labctl.labfile.kernel_features import NEED_VM
 from labctl.labfile.model import LabSpec
 from labctl.labfile.other_lab import family_with, missing_capabilities, name_next_to
+from labctl.labfile.sections import MIN_NODES
 
 # These need the machines or clusters of the scenario with the same name.
 NEED_SCENARIO = {
@@ -29,7 +30,6 @@ NEED_SCENARIO = {
 # The lab file or LABCTL_STORAGE may name `userspace`, which virtual machines refuse.
 MACHINES = {"mode": "vm", "storage": "auto"}
 FOUR_NODES = frozenset({"node1", "node2", "node3", "node4"})  # the cluster of the built-in lab
-MIN_NODES = 2
 NUMBERED_NODE = re.compile(r"node\d+")
 # The labs of this host by name; None for one that cannot be used.
 Labs = Mapping[str, LabSpec | None]

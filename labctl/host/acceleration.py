@@ -72,7 +72,7 @@ class TrialVmRunner(Protocol):
 
 
 class QemuRunner:
-    """A Runner that starts QEMU directly. Raises HostLacks if QEMU is not installed."""
+    """A TrialVmRunner that starts QEMU directly. Raises HostLacks if QEMU is not installed."""
 
     def __init__(self, device: Path = KVM) -> None:
         self._program, self._device = emulator(), device

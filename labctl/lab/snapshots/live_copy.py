@@ -103,14 +103,14 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
     """Make virtual machines flush their caches, so that their disk images are complete."""
     say(Text("flushing the disk caches of the VMs"))
 
-    def one(name: str) -> None:
+    def sync(name: str) -> None:
         try:
             if engine.is_on(name):
                 engine.node(name).run(["sync"], timeout=FLUSH_SECONDS)
         except LabError as error:
             say(Text("{node}: could not flush the disk cache: {refused}", node=name, refused=error.message))
 
-    in_parallel(one, names)
+    in_parallel(sync, names)
 
 
 def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
@@ -172,7 +172,7 @@ def _observe(
     if not fast:  # also without disks of the lab: a node may be the target
         say(Text("flushing the shared disks"))
 
-    def one(name: str) -> NodeFacts:
+    def flush_and_ask(name: str) -> NodeFacts:
         if not fast:
             try:
                 engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
@@ -186,4 +186,6 @@ def _observe(
                 )
         return NodeFacts() if fast else state.ask(engine.node(name))
 
-    return machines, any(member.cluster and member.cluster.quorate for member in in_parallel(one, on))
+    return machines, any(
+        member.cluster and member.cluster.quorate for member in in_parallel(flush_and_ask, on)
+    )

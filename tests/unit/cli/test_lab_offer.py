@@ -4,12 +4,12 @@ import pytest
 
 from labctl import Lab
 from labctl.api import up
-from labctl.api.course import room
+from labctl.api.course import results, room
 from labctl.api.course.following import lab_change
 from labctl.api.handle import LabHandle
 from labctl.base.errors import FAILED, HOST_LACKS, OK, USAGE, HostLacks
 from labctl.base.paths import lab_paths
-from labctl.cli import console
+from labctl.cli import console, course_output
 from labctl.cli.main import run
 from labctl.course import progress
 from labctl.host import acceleration, capacity
@@ -146,3 +146,18 @@ def test_ssh_names_the_lab_of_the_active_exercise(host, capsys):
     progress.update(lab_paths("vm"), active="")
     run(["ssh", "node2"])
     assert "--lab vm" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("answer", "command"), [(True, "exercise day3`"), (None, "exercise day3 --yes`")])
+def test_the_rest_of_the_day_is_suggested_before_the_next_day(host, capsys, monkeypatch, answer, command):
+    """On a terminal, the suggested command asks, and so states the time and the memory."""
+    host.answer = answer
+    gfs2 = results.Unavailable(id="day3/gfs2", needs="virtual machines", lab="vm", command="")
+    day4 = results.Suggestion(target="day4", command="labctl exercise day4")
+    following = results.NextSteps(day="day3", day_complete=True, skipped=[gfs2], suggestions=[day4])
+    passed = results.Debrief(
+        lab="default", exercise="day3/tomcat", title="", history={}, solution=[], lesson=None
+    )
+    course_output.success(passed, following, "default")
+    printed = " ".join(capsys.readouterr().out.split())
+    assert printed.index(command) < printed.index(day4.command)

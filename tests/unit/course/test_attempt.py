@@ -19,7 +19,7 @@ from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
-from labctl.course.steps import run_step, run_steps
+from labctl.course.steps import UNTIL, run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
@@ -358,6 +358,15 @@ def test_a_step_that_is_so_already_is_left_out(here: ExerciseEnv, engine: FakeEn
     engine.script(["bash", "-c", "is it so"], RunResult((), 1, "", ""))
     run_steps(here, made(), made(solution=[step]).solution)
     assert len(commands(engine, "solve it")) == 1
+
+
+def test_a_step_fails_if_its_effect_does_not_come(here: ExerciseEnv, engine: FakeEngine) -> None:
+    solution = made(solution=[{"on": ["node1"], "run": "move it", "until": "it moved", "why": TEXT}]).solution
+    run_steps(here, made(), solution)
+    engine.script(["bash", "-c", UNTIL], RunResult((), 124, "", ""))
+    with raises_code("exercise.step_failed") as caught:
+        run_steps(here, made(), solution)
+    assert "it moved" in caught.value.details
 
 
 def waits(words: tuple[str, ...]) -> bool:

@@ -321,7 +321,7 @@ class ProgressDisplay:
         self._stage = ""
         self._began = time.monotonic()
         self._last = ("", 0.0)  # the last printed line, and when
-        self._status = _err().status(translate(what)) if _err().is_terminal and not quiet else None
+        self._status = _err().status(translate(what)) if _err().is_interactive and not quiet else None
 
     def __enter__(self) -> ProgressDisplay:
         if self._status:

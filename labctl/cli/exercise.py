@@ -229,7 +229,7 @@ def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Te
         yield Text("The previous state of the lab was saved. To return to it: `{restore}`", restore=restore)
     if result.resumed:
         yield Text(
-            "This exercise is already active, so the lab was not changed. To restart it: `{reset}`",
+            "This exercise is already active, so it was not reset. To restart it: `{reset}`",
             reset=f"labctl exercise {exercise} --reset{lab_flag(lab)}",
         )
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from rich.console import Console
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Measured, Text
-from labctl.cli import console
+from labctl.cli import console, streams
 from labctl.image import stages
 from labctl.image.stages import staged
 from labctl.image.store import ImageStore
@@ -47,6 +48,14 @@ def test_each_phase_is_one_line_and_the_log_has_all(tmp_path, capsys, monkeypatc
     first, *others = capsys.readouterr().err.splitlines()
     assert str(log) in first
     assert len(others) == phases
+
+
+def test_a_terminal_that_cannot_redraw_a_line_gets_a_line_for_each_step(capsys, monkeypatch):
+    monkeypatch.setenv("TERM", "dumb")
+    monkeypatch.setattr(streams, "ERR", Console(stderr=True, force_terminal=True))
+    with console.ProgressDisplay("build") as steps:
+        steps.say("unpacking")
+        assert "unpacking" in capsys.readouterr().err
 
 
 def test_an_error_names_its_log_and_old_logs_are_removed(tmp_path):

@@ -17,6 +17,7 @@ import pytest
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, INTERRUPTED, NOT_PERMITTED, USAGE
 from labctl.base.text import Measured
 from labctl.image import origin, reference
+from labctl.image.build import node_tag
 from labctl.image.identity import published_tag
 from labctl.image.registry import FIND_SECONDS, pull, pull_matching, push
 from labctl.lab.progress import UpProgress
@@ -95,6 +96,19 @@ def test_an_image_moves_through_a_registry(host, repository, tag):
         pulled = other.json("pull", LABCTL_IMAGE_REPOSITORY=repository + tag)
         assert (pulled["id"], pulled["reference"]) == (host.current(), pushed["reference"])
         assert other.contents()["images"] == before["images"]
+
+
+def test_an_image_in_the_format_of_a_build_can_be_saved_after_a_pull(host, repository, tmp_path):
+    """The action does that. It rules out zstd in the registry: podman 4.3 cannot save such an image."""
+    layout = f"oci:{tmp_path / 'layout'}"
+    host.store.podman("push", host.current(), layout, timeout=TIMEOUT)
+    with empty_state() as builder, empty_state() as other:
+        image = builder.store.copy_in(layout, timeout=TIMEOUT)
+        builder.store.podman("tag", image, node_tag("debian"), timeout=TIMEOUT)
+        builder.json("push", repository)
+        assert other.json("pull", repository)["id"] == image
+        other.json("save", tmp_path / "node.tar.zst")
+    assert host.json("load", tmp_path / "node.tar.zst")["family"] == "debian"
 
 
 def test_an_image_can_be_pinned_by_digest(host, repository, tmp_path):

@@ -48,3 +48,9 @@ runs:
       with:
         path: ${{ steps.prepare.outputs.archive }}
         key: ${{ steps.prepare.outputs.key }}-${{ steps.up.outputs.saved }}
+    - id: clean
+      if: ${{ always() && steps.prepare.outputs.archive }}
+      shell: bash
+      run: rm -f -- "$ARCHIVE"
+      env:
+        ARCHIVE: ${{ steps.prepare.outputs.archive }}

@@ -16,31 +16,33 @@ from pathlib import Path
 from typing import Any
 
 LAUNCHER = Path(__file__).resolve().parents[2] / "lab"
+# Relative to the workspace: the cache finds an entry only under the same path, and runners differ in theirs.
+ARCHIVE = Path(".labctl-node.tar.zst")
 COMMAND_SECONDS = 3 * 3600
 USAGE = 2
 
 
-def prepare(options: list[str], archive: Path) -> None:
+def prepare(options: list[str]) -> None:
     """Install labctl, put it on PATH, and compute the cache key."""
     tags = lab("image", "ls")["tags"]
-    link = archive.parent / "bin" / "labctl"
+    link = Path(os.environ["RUNNER_TEMP"], "labctl", "bin", "labctl")
     link.parent.mkdir(parents=True, exist_ok=True)
-    for earlier in (link, archive):  # of another use of the action in this job
-        earlier.unlink(missing_ok=True)
+    link.unlink(missing_ok=True)  # of another use of the action in this job
+    ARCHIVE.unlink(missing_ok=True)  # only the cache may provide an image, not a file of the repository
     link.symlink_to(LAUNCHER)
     append("GITHUB_PATH", str(link.parent))
     # Any option may select the family, so jobs with different options do not share an entry.
     digest = hashlib.sha256(json.dumps([tags, options], sort_keys=True).encode()).hexdigest()
-    append("GITHUB_OUTPUT", f"key=labctl-{digest[:32]}", f"archive={archive}")
+    append("GITHUB_OUTPUT", f"key=labctl-{digest[:32]}", f"archive={ARCHIVE}")
 
 
-def up(options: list[str], archive: Path, *, cache: bool) -> None:
+def up(options: list[str], *, cache: bool) -> None:
     """Load the cached image, start the lab, and save its image if that is another one."""
-    loaded = optional("image", "load", str(archive)) if archive.exists() else {}
+    loaded = optional("image", "load", str(ARCHIVE)) if ARCHIVE.exists() else {}
     name = lab("up", *options)["lab"]
     family = next(entry["family"] for entry in lab("ls")["labs"] if entry["lab"] == name)
     hit = loaded.get("family") == family
-    saved = optional("image", "save", str(archive), "--family", family) if cache and not hit else {}
+    saved = optional("image", "save", str(ARCHIVE), "--family", family) if cache and not hit else {}
     append(
         "GITHUB_OUTPUT", f"family={family}", f"cache-hit={json.dumps(hit)}", f"saved={saved.get('id', '')}"
     )
@@ -91,13 +93,12 @@ def main(step: str) -> int:
     if cache not in ("true", "false"):
         print("::error::Input cache must be true or false")
         return USAGE
-    archive = Path(os.environ["RUNNER_TEMP"], "labctl", "node.tar.zst")
     os.environ["LABCTL_ORIGIN"] = origin()  # for labctl/image/origin.py
     try:
         if step == "prepare":
-            prepare(options, archive)
+            prepare(options)
         else:
-            up(options, archive, cache=cache == "true")
+            up(options, cache=cache == "true")
     except subprocess.CalledProcessError as error:
         print(error.stdout.decode(errors="replace"), end="")
         return error.returncode

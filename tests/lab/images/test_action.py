@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-from pathlib import Path
 
 import pytest
 
@@ -34,7 +33,7 @@ def test_one_job_fills_the_cache_and_the_next_needs_no_network(image, make_lab, 
     family = image.rpartition(":")[2]
     inputs = {"family": family, "nodes": "2", "args": "--storage 'userspace'"}
     lab, first = make_lab(LAB), Job(tmp_path / "first job", inputs)
-    Path(first.step("prepare")["archive"]).write_text("a damaged cache entry")
+    (first.directory / first.step("prepare")["archive"]).write_text("a damaged cache entry")
     filled = first.step("up")
     lab.down()
     assert (filled["family"], filled["cache-hit"]) == (family, "false")
@@ -45,7 +44,7 @@ def test_one_job_fills_the_cache_and_the_next_needs_no_network(image, make_lab, 
         assert second.run("ip", "route").stdout == ""
         prepared = second.step("prepare")
         assert prepared["key"] == filled["key"]
-        shutil.move(filled["archive"], prepared["archive"])
+        shutil.move(first.directory / filled["archive"], second.directory / prepared["archive"])
         try:
             used = second.step("up")
             assert (used["cache-hit"], used["saved"], new.current(family)) == ("true", "", filled["saved"])

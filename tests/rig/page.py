@@ -70,6 +70,13 @@ def _axe() -> str:
     return vendor.fetch(vendor.AXE)["axe.min.js"].decode()
 
 
+def data_selector(data: dict[str, object]) -> str:
+    """The CSS selector for these data attributes; True stands for any value."""
+    return "".join(
+        f"[data-{name}]" if value is True else f'[data-{name}="{value}"]' for name, value in data.items()
+    )
+
+
 class Tab:
     def __init__(self, page: Page) -> None:
         self.page = page
@@ -85,11 +92,7 @@ class Tab:
         expect(self.find(connection="open")).to_be_visible()
 
     def find(self, within: Locator | None = None, **data: object) -> Locator:
-        """The elements with these data attributes; True stands for any value."""
-        selector = "".join(
-            f"[data-{name}]" if value is True else f'[data-{name}="{value}"]' for name, value in data.items()
-        )
-        return (within or self.page).locator(selector)
+        return (within or self.page).locator(data_selector(data))
 
     def see(self, **data: object) -> Locator:
         found = self.find(**data).first

@@ -33,7 +33,7 @@ jobs:
         with:
           python-version: "3.11"
       - run: python -m pip install --constraint constraints.txt --editable '.[dev]'
-      - run: zizmor --offline .github action.yml
+      - run: zizmor --offline .github action.yml report/action.yml
       - run: ci/testing/shellcheck.sh
       - run: labctl exercise lint
       - run: ruff check .
@@ -113,6 +113,8 @@ jobs:
           family: debian
           nodes: 2
       - run: labctl validate
+      - uses: ./report # zizmor: ignore[self-repository]
+        if: always() # also after a pass, to test it
 
   # The job "hosts" in other distributions, with the command that docs/how-to/install.md gives to those whose host is too old.
   # All of them use Ubuntu's kernel, so none tests SELinux.

@@ -24,9 +24,9 @@ jobs:
           second=$(labctl wait resource web --not-on "$first" --json | jq -r '.nodes[0]')
           page=$(labctl exec "$second" -- curl -fsS --retry 5 --retry-all-errors http://192.168.90.210:8080/)
           test "$page" = "$second"
-      - name: Show the journals
-        if: failure()
-        run: labctl logs
+      - name: Keep the logs
+        if: failure() || cancelled()
+        uses: OWNER/labctl/report@COMMIT
       - name: Remove the lab
         if: always()
         run: labctl down

@@ -23,7 +23,7 @@ COMMANDS = {
     "imports": ("lint-imports", "--no-cache"),
     "mypy": ("mypy", "--strict"),
     "shellcheck": (str(ROOT / "ci/testing/shellcheck.sh"),),
-    "zizmor": ("zizmor", "--offline", "--quiet", ".github/workflows", "action.yml"),
+    "zizmor": ("zizmor", "--offline", "--quiet", ".github/workflows", "action.yml", "report/action.yml"),
 }
 
 

@@ -8,7 +8,7 @@ import json
 import re
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -37,14 +37,14 @@ class Registry:
 
 
 @contextlib.contextmanager
-def serving(directory: Path, *, login: bool = False) -> Iterator[Registry]:
-    """Run a registry that keeps its data in this directory. login: admit LOGIN only."""
+def serving(directory: Path, *, login: bool = False, prefix: Sequence[str] = ()) -> Iterator[Registry]:
+    """Run a registry with its data in this directory. login: admit LOGIN only.  prefix: e.g. of nsenter."""
     directory.mkdir(parents=True, exist_ok=True)
     settings = {}
     if login:
         (directory / "htpasswd").write_text(HTPASSWD)
         settings["auth"] = {"htpasswd": {"realm": "tests", "path": str(directory / "htpasswd")}}
-    with _running(directory, settings) as address:
+    with _running(directory, settings, prefix) as address:
         yield Registry(address, plain_http(directory, address), directory / "log")
 
 
@@ -84,7 +84,7 @@ def write_login(path: Path, *hosts: str, password: str = LOGIN[1]) -> Path:
 
 
 @contextlib.contextmanager
-def _running(directory: Path, settings: dict[str, Any]) -> Iterator[str]:
+def _running(directory: Path, settings: dict[str, Any], prefix: Sequence[str] = ()) -> Iterator[str]:
     """Yields the registry's address."""
     config, log = directory / "config.yml", directory / "log"
     storage = {"filesystem": {"rootdirectory": str(directory / "data")}}
@@ -93,7 +93,8 @@ def _running(directory: Path, settings: dict[str, Any]) -> Iterator[str]:
     log.write_text("")
     # It reads every REGISTRY_* variable as a setting, podman's REGISTRY_AUTH_FILE too.
     clean = ("env", "--ignore-environment", "OTEL_TRACES_EXPORTER=none")
-    process = spawn(["setpriv", "--pdeathsig", "KILL", *clean, _program(), "serve", config], log_file=log)
+    argv = [*prefix, "setpriv", "--pdeathsig", "KILL", *clean, _program(), "serve", config]
+    process = spawn(argv, log_file=log)
     try:
         yield wait_until(
             "the registry to listen",

@@ -27,7 +27,7 @@ def test_the_web_suite_passes(image, wheel, tmp_path):
 
 
 def test_the_ci_job_deploys_with_ansible_and_survives_a_failover(image, make_lab, tmp_path):
-    """Runs every step except the checkout. The playbook runs twice, and changes nothing the second time."""
+    """Runs the action and the shell steps. The playbook runs twice, and changes nothing the second time."""
     steps = yaml.safe_load((EXAMPLES / "ci" / "workflow.yml").read_text())["jobs"]["failover"]["steps"]
     _, action, deploy, *others = steps
     inputs = {name: str(value) for name, value in action["with"].items()}
@@ -47,5 +47,6 @@ def test_the_ci_job_deploys_with_ansible_and_survives_a_failover(image, make_lab
     assert [count > 0 for count in changes()] == [True] * 3
     assert changes() == [0] * 3
     for step in others:
-        job.run("bash", "-ec", step["run"])
+        if "run" in step:
+            job.run("bash", "-ec", step["run"])
     assert not lab.paths.root.exists()

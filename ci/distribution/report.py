@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""The step of report/action.yml: collects the labs' state for the job's log, its summary and an artifact.
+
+It runs on the runner's Python, so it uses the standard library only. The syntax and the limits are those of
+GitHub's "Workflow commands for GitHub Actions".
+"""
+
+from __future__ import annotations
+
+import html
+import io
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import tarfile
+from dataclasses import dataclass
+from pathlib import Path
+
+# The installation that has started the labs, if the main action has put one on PATH.
+LABCTL = shutil.which("labctl") or str(Path(__file__).resolve().parents[2] / "lab")
+COMMAND_SECONDS = 600
+STORED_LINES = 100_000  # the maximum of `logs --lines`
+SHOWN_LINES = 200
+SECTION_CHARACTERS = 20_000
+SUMMARY_BYTES = 1024 * 1024  # GitHub drops a larger summary
+COMMANDS = ("status", "why", "validate")
+
+
+@dataclass(frozen=True)
+class Output:
+    """The result of a command. stdout is as it was written; text is for reading, and includes the errors."""
+
+    code: int
+    stdout: bytes
+    text: str
+
+
+def labctl(*arguments: str) -> Output:
+    """Never raises for a failed command: the other parts of the report are still wanted."""
+    environment = {**os.environ, "NO_COLOR": "1"}
+    try:
+        done = subprocess.run(
+            [LABCTL, *arguments], capture_output=True, env=environment, timeout=COMMAND_SECONDS, check=False
+        )
+    except subprocess.TimeoutExpired as error:
+        return Output(1, b"", str(error))
+    errors = done.stderr if done.returncode else b""
+    return Output(done.returncode, done.stdout, (done.stdout + errors).decode(errors="replace").rstrip())
+
+
+def read_logs(lab: str) -> dict[str, str]:
+    """The logs of the nodes and of the lab's daemons, by file name."""
+    result = labctl("logs", f"--lab={lab}", f"--lines={STORED_LINES}", "--json")
+    if result.code:
+        return {"error.log": result.text}
+    logs = {}
+    for log in json.loads(result.stdout)["logs"]:
+        name = log["name"]
+        if log["source"] == "file":
+            logs[f"labctl/{name}"] = log["text"]
+        elif log["source"] == "journal":
+            logs[f"{name}.log"] = log["text"]
+        else:
+            parts = (log.get("error"), log["text"], read_syslog(lab, name))
+            logs[f"{name}.log"] = "\n".join(filter(None, parts))
+    return logs
+
+
+def read_syslog(lab: str, node: str) -> str:
+    """The system log of a container that is off, and so cannot run journalctl; empty if there is none."""
+    result = labctl("podman", f"--lab={lab}", "--", "cp", f"{node}:/var/log/messages", "-")
+    try:
+        with tarfile.open(fileobj=io.BytesIO(result.stdout)) as archive:
+            file = archive.extractfile("messages")
+            return file.read().decode(errors="replace").rstrip() if file else ""
+    except (tarfile.TarError, KeyError):
+        return ""
+
+
+def report_lab(lab: str, directory: Path) -> list[str]:
+    """Store and print one lab's state. Returns its sections of the summary."""
+    # The logs come first, because the other commands add lines to them.
+    for name, text in read_logs(lab).items():
+        store(directory / "logs" / name, text)
+        if not name.startswith("labctl/"):
+            print_group(f"{lab}: end of {name}", "\n".join(text.splitlines()[-SHOWN_LINES:]))
+    sections = []
+    for command in COMMANDS:
+        result = labctl(command, f"--lab={lab}")
+        title = f"{lab}: labctl {command}" + (f" (exit code {result.code})" if result.code else "")
+        store(directory / f"{command}.txt", result.text)
+        print_group(title, result.text)
+        sections.append(summary_section(title, result.text))
+    return sections
+
+
+def store(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"{text}\n", encoding="utf-8", errors="replace")
+
+
+def print_group(title: str, text: str) -> None:
+    """A collapsed group in the job's log. The runner must not take a node's lines for its commands."""
+    token = secrets.token_hex(16)
+    print(f"::group::{title}\n::stop-commands::{token}\n{text}\n::{token}::\n::endgroup::", flush=True)
+
+
+def summary_section(title: str, text: str) -> str:
+    if len(text) > SECTION_CHARACTERS:
+        text = f"{text[:SECTION_CHARACTERS]}\n… (the artifact has the rest)"
+    return f"### {html.escape(title)}\n\n<pre>{html.escape(text)}</pre>\n\n"
+
+
+def write_summary(artifact: str, sections: list[str]) -> None:
+    summary = f"## labctl\n\nThe artifact `{artifact}` has the complete output and the logs.\n\n"
+    for section in sections:
+        if len((summary + section).encode()) > SUMMARY_BYTES:
+            break
+        summary += section
+    store(Path(os.environ["GITHUB_STEP_SUMMARY"]), summary)
+
+
+def main() -> None:
+    # An artifact's name must be unique in a run, whose jobs may be a matrix.
+    artifact = f"labctl-{os.environ['GITHUB_JOB']}-{secrets.token_hex(4)}"
+    directory = Path(os.environ["RUNNER_TEMP"], artifact)
+    directory.mkdir()
+    with Path(os.environ["GITHUB_OUTPUT"]).open("a", encoding="utf-8") as outputs:
+        outputs.write(f"name={artifact}\ndirectory={directory}\n")
+
+    listing = labctl("ls", "--json")
+    labs = [] if listing.code else [entry["lab"] for entry in json.loads(listing.stdout)["labs"]]
+    if wanted := os.environ.get("INPUT_LAB"):
+        labs = [lab for lab in labs if lab == wanted]
+    sections = []
+    for lab in labs:
+        sections += report_lab(lab, directory / "labs" / lab)
+
+    host = labctl("doctor", f"--report={directory / 'doctor.json'}")
+    store(directory / "doctor.txt", host.text)
+    print_group("labctl doctor", host.text)
+    if not labs:
+        print("::warning::labctl found no lab to report on. Either up failed, or the lab was removed.")
+        sections.append(summary_section("No lab was found: labctl doctor", host.text))
+    write_summary(artifact, sections)
+
+
+if __name__ == "__main__":
+    main()

@@ -15,13 +15,14 @@ from pathlib import Path
 import pytest
 
 from labctl.base.run import RunResult, run
+from labctl.base.wait import wait_until
 from labctl.host.packages import MORE_PATH
 
 ROOT = Path(__file__).parents[3]
 # What the launcher itself needs; everything else on PATH is a stand-in.
 TOOLS = (
     "sh", "env", "sed", "readlink", "dirname", "cksum", "cat", "tail", "mkdir", "rm", "find", "ls", "tr",
-    "sort", "flock", "cp", "chmod", "basename", "mv", "touch",
+    "sort", "flock", "cp", "chmod", "basename", "mv", "touch", "mktemp", "sleep",
 )  # fmt: skip
 
 # python -c …: fits or not; -m venv -- DIR: copies itself; -m pip install: makes bin/labctl.
@@ -325,6 +326,25 @@ def test_variables_of_a_lab_file_come_along_to_root(clone: Clone, command: str) 
     told = clone.lab(command, f"--override={file}", **words).stdout.splitlines()
     assert {"LABCTL_FILE_WORD=it's $1", "LABCTL_FILE_HOME=/home/kim", "HOME=/root"} <= set(told)
     assert [line for line in told if line.startswith(("LABCTL_FILE_OTHER", "LABCTL_FILE_LACKS"))] == []
+
+
+@pytest.mark.parametrize("granted", [True, False])
+def test_passwords_reach_root_in_no_argument_and_stay_in_no_file(clone: Clone, granted: bool) -> None:
+    """sudo logs its arguments, and every user can list them."""
+    clone.put("id", f'cat "{clone.base}/uid" 2>/dev/null || echo 1000')
+    clone.lab("--version")
+    (clone.venv / "bin/labctl").write_text("#!/bin/sh\nenv\n")
+    grant = f'echo 0 >"{clone.base}/uid"; unset https_proxy WORD; exec "$@"'
+    clone.put("sudo", f'printf "%s\\n" "$@" >"{clone.base}/arguments"; {grant if granted else "exit 1"}')
+    (clone.base / "lab.yaml").write_text("a: $WORD")
+    proxy = "http://kim:s3cret' $x@proxy.test"
+    result = clone.lab("up", "--file", "lab.yaml", cwd=clone.base, https_proxy=proxy, WORD="s3cret")
+    assert ({f"https_proxy={proxy}", "LABCTL_FILE_WORD=s3cret"} <= set(result.stdout.splitlines())) is granted
+    arguments = (clone.base / "arguments").read_text().splitlines()
+    assert "s3cret" not in str(arguments)
+    file = Path(arguments[arguments.index(str(clone.base)) - 1])
+    assert file.is_absolute()
+    wait_until("the removal of the file", lambda: not file.exists(), timeout=60)
 
 
 @pytest.mark.parametrize("system", ["Darwin", "MINGW64_NT-10.0-26100"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import time
 from typing import TYPE_CHECKING, Annotated
 
@@ -44,9 +45,10 @@ def check(
 ) -> int:
     """Grade the active exercise and record the result. Exits with 1 if a check fails."""
     if watch and (option := "--json" if as_json else "--junit" if junit else "--all" if every else ""):
+        words = [option, str(junit)] if option == "--junit" else [option]
         raise UsageError(
             Text("--watch cannot be combined with {option}.", option=option),
-            fix=f"labctl check {option}{f' {junit}' if option == '--junit' else ''}{lab_flag(lab)}",
+            fix=f"labctl check {shlex.join(words)}{lab_flag(lab)}",
             code="check.conflicting_options",
         )
     output_file.require_paths(junit, inputs=course or ())

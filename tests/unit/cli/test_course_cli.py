@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Callable
 from pathlib import Path
 
@@ -209,12 +210,12 @@ def test_a_result_that_can_be_written_nowhere_is_refused_at_once(
         refuses(capsys, [*words, str(path)], USAGE, "output.invalid_path")
 
 
-@pytest.mark.parametrize("option", [["--json"], ["--junit", "x.xml"], ["--all"]])
+@pytest.mark.parametrize("option", [["--json"], ["--junit", "my x.xml"], ["--all"]])
 def test_watching_goes_with_no_report(option: list[str], capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["check", "--watch", *option]) == USAGE
     told = capsys.readouterr()
     assert told.out == ""
-    assert f"labctl check {' '.join(option)}" in told.err
+    assert f"labctl check {shlex.join(option)}" in told.err
 
 
 @pytest.mark.parametrize(

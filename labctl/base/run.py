@@ -35,6 +35,9 @@ SIGNALLED = 128  # a shell reports signal N as this plus N
 ON_END_OF_INPUT = 'read -r _ && exit; for each; do eval "$each" & done; wait'
 CLEANUP_SECONDS = 30.0
 CLEAN_LOCALE = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
+# The user's settings for podman would lead labctl's to another service or storage. An empty value does that,
+# too (podman(1), ENVIRONMENT VARIABLES).
+NOT_INHERITED = ("CONTAINER_HOST", "CONTAINER_CONNECTION", "STORAGE_DRIVER", "STORAGE_OPTS")
 
 
 @dataclass(frozen=True)
@@ -371,7 +374,8 @@ def _strings(argv: Sequence[str | Path]) -> tuple[str, ...]:
 
 def _environment(env: Mapping[str, str] | None, *, clean: bool = True) -> dict[str, str]:
     state = {"LABCTL_STATE": str(path)} if (path := current().state_dir) else {}
-    return {**os.environ, **state, **(CLEAN_LOCALE if clean else {}), **(env or {})}
+    inherited = {name: value for name, value in os.environ.items() if name not in NOT_INHERITED}
+    return {**inherited, **state, **(CLEAN_LOCALE if clean else {}), **(env or {})}
 
 
 def _popen(args: tuple[str, ...], **options: Any) -> Process:

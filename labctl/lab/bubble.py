@@ -88,6 +88,8 @@ def prepare(
         podman=["env", f"PATH={podman_environment(paths)['PATH']}", "podman"],
         environment={
             **_own_files(paths),
+            # The bubble's own. The user's may be missing, be hidden by this one, or end with a CI job.
+            "TMPDIR": "/run",
             # The bubble's own Python processes import this very labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },

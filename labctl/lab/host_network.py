@@ -1,7 +1,7 @@
-"""Gives the nodes the host's proxy and certificate authorities, and the chosen mirror.
+"""Gives the nodes the host's proxy, search domains and certificate authorities, and the chosen mirror.
 
 A new node gets them with its other files. Every `up` and restore brings the existing nodes up to date.
-Services get no proxy, so neither the cluster nor its agents ever use one.
+Services get neither proxy nor search domains, so the cluster never takes a company's server for a node.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from labctl.bubble import start as bubble
 from labctl.host.authorities import HostAuthorities, host_authorities
 from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
-from labctl.lab.transport import PROXY_PROFILE
+from labctl.host.search_domains import search_domains
+from labctl.lab.transport import NETWORK_PROFILE
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
@@ -34,6 +35,11 @@ if [ -z "${{http_proxy-}}${{https_proxy-}}" ]; then
     HTTP_PROXY=$http_proxy HTTPS_PROXY=$https_proxy NO_PROXY=$no_proxy
     export {variables}
 fi
+"""
+# resolv.conf(5). That file stays the user's, and NetworkManager's.
+SEARCH = """\
+# labctl: the host's search domains, unless the node has its own.
+grep -Eqs '^(search|domain)[[:space:]]+[^.[:space:]]' /etc/resolv.conf || export LOCALDOMAIN='{domains}'
 """
 APT_PROXY = """\
 // labctl: the host's proxy, which takes one request per connection.
@@ -76,6 +82,7 @@ class HostNetwork:
         self._trust = DEBIAN if suite else RED_HAT
         self._proxy: HostProxy | None = None if lab.isolated else host_proxy()
         self._authorities: HostAuthorities | None = None if lab.isolated else host_authorities()
+        self._domains = [] if lab.isolated else search_domains()
         self._sources = mirror_sources(suite) if suite and not lab.isolated else []
         self._dnf_mirror = "" if suite or lab.isolated else enterprise_linux_mirror()
 
@@ -120,6 +127,9 @@ class HostNetwork:
 
     def _contents(self, node: NodeSpec) -> dict[str, str]:
         contents = self._proxy_contents(node)
+        if self._domains:
+            search = SEARCH.format(domains=" ".join(self._domains))
+            contents[NETWORK_PROFILE] = contents.get(NETWORK_PROFILE, "") + search
         if self._authorities:
             contents[self._trust.anchor] = self._authorities.added
         if self._sources:
@@ -140,7 +150,7 @@ class HostNetwork:
             contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)
         if not self._proxy.only_packages:
             subnets = ",".join(str(network.subnet) for network in self._lab.networks)
-            contents[PROXY_PROFILE] = PROFILE.format(url=url, subnets=subnets, variables=VARIABLES)
+            contents[NETWORK_PROFILE] = PROFILE.format(url=url, subnets=subnets, variables=VARIABLES)
             contents["/etc/sudoers.d/labctl-proxy"] = f'Defaults env_keep += "{VARIABLES}"\n'
         return contents
 

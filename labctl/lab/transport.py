@@ -26,9 +26,9 @@ UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null
 PODMAN_FAILED, SSH_FAILED = CLIENT_FAILED = 125, 255  # exit codes for the clients' own errors
 CHECK_SECONDS = 10.0
 LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
-PROXY_PROFILE = "/etc/profile.d/labctl-proxy.sh"  # exists if the host has a proxy (labctl.lab.host_network)
+NETWORK_PROFILE = "/etc/profile.d/labctl-network.sh"  # written by labctl.lab.host_network, if needed
 # labctl/guest/scripts/end_command.py finds the command by this variable.
-MARKED = f'export LABCTL_EXEC="$1.$$"; shift; [ ! -s {PROXY_PROFILE} ] || . {PROXY_PROFILE}; exec "$@"'
+MARKED = f'export LABCTL_EXEC="$1.$$"; shift; [ ! -s {NETWORK_PROFILE} ] || . {NETWORK_PROFILE}; exec "$@"'
 # The redirections hide only the shell's own report of a signal. `read -t 0` tests for input (bash(1)).
 LINGERING = (
     '{ "$@" 2>&3 3>&-; } 3>&2 2>/dev/null; code=$?; ! read -t 0 || timeout 1 cat >/dev/null; exit $code'

@@ -12,6 +12,7 @@ from labctl.host import proxy
 from labctl.host.authorities import host_authorities
 from labctl.host.mirror import EL_VARIABLE, VARIABLE, enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
+from labctl.host.search_domains import search_domains
 from labctl.image import host_access
 
 WITH_LOGIN = "http://kim:s3cret@proxy.test:3128"
@@ -72,6 +73,20 @@ def test_a_build_gets_apts_proxy_in_a_private_file(tmp_path, monkeypatch):
 def test_the_relay_spares_the_proxy_the_labs_traffic_and_the_hosts_exceptions(host, proxied):
     settings = RelaySettings(HostProxy(WITH_LOGIN, "", ".corp.test, 10.0.0.0/8"), ["192.168.122.0/24"], [])
     assert bool(settings.upstream(urlsplit(f"http://{host}/"))) is proxied
+
+
+@pytest.mark.parametrize(
+    ("text", "domains"),
+    [
+        ("nameserver 127.0.0.53\nsearch .\n", []),
+        ("domain old.test\nsearch a.test\tb.test. # c.test\r\n#search d.test\n", ["a.test", "b.test."]),
+        ("search a.test\ndomain b.test\n", ["b.test"]),
+        ("search it's.test $(id) a.test\n", ["a.test"]),
+    ],
+)
+def test_search_domains(tmp_path, text, domains):
+    (tmp_path / "resolv.conf").write_text(text)
+    assert search_domains(tmp_path / "resolv.conf") == domains
 
 
 def block(body, kind="CERTIFICATE"):

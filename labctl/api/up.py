@@ -13,9 +13,10 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
 from labctl.base.context import Interrupted
 from labctl.base.errors import BadFile, LabError
-from labctl.base.paths import state_root
+from labctl.base.paths import image_store, state_root
 from labctl.base.text import Text
 from labctl.host import packages, wsl_needs
+from labctl.image.store import ImageStore
 from labctl.lab import defaults, down, machines, resolved, storage
 from labctl.lab.options import BasicLabOptions, LabOptions, UntilName, UpKeywords, UpOptions
 from labctl.lab.plan import Until
@@ -188,6 +189,11 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
         asked_for(request, resolved.load(lab.paths, lab.paths.root), hypervisor_of(lab.paths))
         packages.install_missing(groups)
     packages.require(["up"])
+    if not request.dry_run and not ImageStore(image_store()).records("images"):
+        from labctl.host.doctor import unusable_state  # only the first `up` needs it
+
+        if error := unusable_state(state_root()):  # a build would find out only at its end
+            raise error
 
 
 def _result(outcome: UpOutcome, progress: UpProgress, until: Until, exercise: str) -> UpResult:

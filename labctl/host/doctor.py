@@ -170,7 +170,7 @@ def _programs() -> Iterator[RequirementFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
-        if need.group in ("vm", "iscsi", "pasta", "upgrade", "faketime"):
+        if need.group in ("vm", "iscsi", "pasta", "upgrade", "faketime", "sudo"):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)
@@ -224,13 +224,7 @@ def _kernel(state: Path) -> Iterator[RequirementFinding]:
     yield needs.judge_cgroups(
         cgroup_mode(), try_out([*REMOUNTED, "cat", "/sys/fs/cgroup/cgroup.controllers"]) is None
     )
-    with tempfile.TemporaryDirectory(prefix=".labctl-trial-", dir=existing(state)) as folder:
-        yield needs.judge_trial(
-            "overlay",
-            Text("overlay file system in {folder}", folder=existing(state)),
-            try_out(["sh", "-c", _OVERLAY, "sh", folder]),
-            Text("use a state directory on ext4 or XFS: LABCTL_STATE=/other/directory labctl …"),
-        )
+    yield from _state_file_system(state)
     yield needs.judge_trial(
         "bridge", Text("bridge and veth interfaces"), try_out(["sh", "-c", _LINKS]), _load("bridge veth")
     )
@@ -258,6 +252,37 @@ def _kernel(state: Path) -> Iterator[RequirementFinding]:
     yield needs.judge_trial(
         "tun", Text("TAP device for the nodes' external network access"), tun, _load("tun"), required=False
     )
+
+
+def _state_file_system(state: Path) -> Iterator[RequirementFinding]:
+    directory = existing(state)
+    with tempfile.TemporaryDirectory(prefix=".labctl-trial-", dir=directory) as folder:
+        failure = try_out(["sh", "-c", _OVERLAY, "sh", folder])
+    yield needs.judge_trial(
+        "overlay",
+        Text("overlay file system in {folder}", folder=directory),
+        failure,
+        Text("use a state directory on ext4 or XFS: LABCTL_STATE=/other/directory labctl …"),
+    )
+    yield needs.judge_trial(
+        "state-exec",
+        Text("running programs in {folder}", folder=directory),
+        "noexec" if os.statvfs(directory).f_flag & os.ST_NOEXEC else None,
+        Text("use a state directory that is not mounted with noexec: LABCTL_STATE=/other/directory labctl …"),
+    )
+
+
+def unusable_state(state: Path) -> HostLacks | None:
+    """The error for a state directory whose file system cannot hold images and nodes."""
+    for finding in _state_file_system(state):
+        if finding.blocks and try_out(["true"]) is None:  # without namespaces, every trial fails
+            return HostLacks(
+                Text("The state directory {path} is on an unsuitable file system.", path=state),
+                details=finding.message,
+                fix=finding.fix,
+                code="host.state_unsupported",
+            )
+    return None
 
 
 def _try_rules(ruleset: str) -> str | None:

@@ -11,10 +11,16 @@ import resource
 from collections.abc import Mapping
 from pathlib import Path
 
+from labctl.base.errors import HostLacks
+from labctl.base.text import Text
+
 # systemd's own defaults for services (systemd-system.conf(5)): DefaultLimitNOFILE=1024:524288.
 # A higher soft limit than this makes programs that close every possible descriptor slow.
 NOFILE_SOFT = 65_536
 NOFILE_HARD = 524_288
+
+# The kernel derives the limit of processes from the free memory at boot, and a container keeps its own.
+NPROC_SHARE = 0.9
 
 UNLIMITED = -1  # as podman and containers.conf write it
 
@@ -29,7 +35,30 @@ def container_limits() -> dict[str, tuple[int, int]]:
     nofile = _capped(resource.getrlimit(resource.RLIMIT_NOFILE)[1], NOFILE_HARD)
     # Per user, and every node's root is the same user: as much as there is.
     nproc = _capped(resource.getrlimit(resource.RLIMIT_NPROC)[1], None)
+    if nproc != UNLIMITED and not has_capability("SYS_RESOURCE"):
+        nproc = int(nproc * NPROC_SHARE)
     return {"nofile": (min(NOFILE_SOFT, nofile), nofile), "nproc": (nproc, nproc)}
+
+
+def out_of_reach(node: str, hard_limits: Mapping[str, int]) -> HostLacks | None:
+    """The error for a container that this process cannot give its limits. Their keys: RLIMIT_NOFILE etc."""
+    if has_capability("SYS_RESOURCE"):
+        return None
+    for name, wanted in hard_limits.items():
+        allowed = resource.getrlimit(getattr(resource, name))[1]
+        if allowed != resource.RLIM_INFINITY and wanted > allowed:
+            return HostLacks(
+                Text(
+                    "{node} was created with {name} at {wanted}, but the hard limit is now {allowed}.",
+                    node=node,
+                    name=name,
+                    wanted=wanted,
+                    allowed=allowed,
+                ),
+                fix=Text("raise the hard limit (limits.conf(5)), or remove the lab and create it again"),
+                code="host.limit_too_low",
+            )
+    return None
 
 
 def ulimit_options(limits: Mapping[str, tuple[int, int]]) -> list[str]:

@@ -20,7 +20,7 @@ from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.run import run
 from labctl.base.text import Joined, Text
 from labctl.bubble import start as bubble
-from labctl.host import packages
+from labctl.host import doctor, packages
 from labctl.host.containers_conf import programs
 from labctl.host.limits import container_limits
 from labctl.host.needs import RequirementFinding, parse_version
@@ -130,7 +130,9 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
         return error
     except LabError:
         return None
-    return verdict.error() if verdict.at_fault else None
+    if not verdict.at_fault:
+        return None
+    return doctor.unusable_state(paths.root.parent.parent) or verdict.error()
 
 
 def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:

@@ -22,6 +22,7 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.base.threads import SharedResults
+from labctl.host.limits import out_of_reach
 from labctl.nodes.engine import container
 from labctl.nodes.engine.archive import first_file, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
@@ -138,11 +139,19 @@ class PodmanEngine:
             return
         answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
         if answer.status_code == 500:
-            raise self._diagnose() or ActionFailed(
-                Text("podman failed to start {node}.", node=name),
-                details=reason_of(answer),
-                code="node.start_refused",
+            raise (
+                self._limit_out_of_reach(name)
+                or self._diagnose()
+                or ActionFailed(
+                    Text("podman failed to start {node}.", node=name),
+                    details=reason_of(answer),
+                    code="node.start_refused",
+                )
             )
+
+    def _limit_out_of_reach(self, name: str) -> LabError | None:
+        ulimits = (self._inspect(name) or {}).get("HostConfig", {}).get("Ulimits") or ()
+        return out_of_reach(name, {limit["Name"]: limit["Hard"] for limit in ulimits})
 
     def stop(self, name: str, *, timeout: float) -> None:
         if self._state(name) == "paused":

@@ -32,6 +32,7 @@ touch "$0/ready"; exec sleep 1800
 class Laptop:
     def __init__(self, directory):
         self.directory = directory
+        self.prefix, self.variables = [], {}  # for run() and labctl()
         self._processes = []
         certificate = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2"]
         names = ["-subj", "/CN=company", "-addext", f"subjectAltName=DNS:{NAME}"]
@@ -54,10 +55,14 @@ class Laptop:
         return run([*self.enter, "sh", "-ec", script], timeout=60, cwd=self.directory)
 
     def labctl(self, *words, check=True, **variables):
+        return self.run(sys.executable, "-m", "labctl", *words, check=check, **variables)
+
+    def run(self, *words, check=True, **variables):
         proxies = ("http_proxy", "https_proxy", "all_proxy", "no_proxy")
         unset = dict.fromkeys((*proxies, *map(str.upper, proxies), "SSL_CERT_FILE"), "")
-        argv = [*self.enter, sys.executable, "-m", "labctl", *words]
-        return run(argv, timeout=400, check=check, env={**unset, "LABCTL_NO_SERVER": "1", **variables})
+        argv = [*self.enter, *self.prefix, *words]
+        environment = {**unset, "LABCTL_NO_SERVER": "1", **self.variables, **variables}
+        return run(argv, timeout=400, check=check, env=environment)
 
     def serve(self, address):
         self._spawn(*self.enter, sys.executable, "-m", "tests.rig.laptop", address, self.directory)
@@ -88,11 +93,14 @@ class Site(http.server.BaseHTTPRequestHandler):
 
 
 class Proxy(Site):
-    """It requires the login, and its error pages quote the request."""
+    """It requires the login, and its error pages quote the request. Tunnels end here, at the files of www."""
+
+    def record(self, target):
+        with (self.server.directory / "proxy.log").open("a") as log:
+            print(target, file=log)
 
     def admits(self):
-        with (self.server.directory / "proxy.log").open("a") as log:
-            print(self.path, file=log)
+        self.record(self.path)
         login = base64.b64encode(LOGIN.replace("%40", "@").encode()).decode()
         status = 404 if self.headers["Proxy-Authorization"] == f"Basic {login}" else 407
         if status == 407 or not self.path.endswith(("/", "/Packages", ":443")):
@@ -110,8 +118,13 @@ class Proxy(Site):
             self.send_response(200)
             self.end_headers()
             with self.server.tls.wrap_socket(self.connection, server_side=True) as tunnel:
-                tunnel.recv(65536)
-                tunnel.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 9\r\n\r\ntunnelled")
+                path = tunnel.recv(65536).decode().split()[1]
+                self.record(f"https://{self.path}{path}")
+                file = self.server.directory / "www" / path.rpartition("/")[2]
+                body = file.read_bytes() if file.is_file() else b"tunnelled"
+                status = "200 OK" if file.is_file() or path == "/" else "404 Not Found"
+                head = f"HTTP/1.0 {status}\r\nContent-Length: {len(body)}\r\n\r\n"
+                tunnel.sendall(head.encode() + body)
 
 
 def main(address, directory):

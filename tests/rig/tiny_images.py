@@ -13,6 +13,7 @@ from pathlib import Path
 import psutil
 import zstandard
 
+from labctl.base.paths import image_store
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.image.build import find_image, node_tag
@@ -128,3 +129,22 @@ def small_state(mebibytes):
             yield state
         finally:
             run(["umount", "--lazy", state.root], timeout=30)
+
+
+@contextlib.contextmanager
+def state_with_image(tag):
+    """Like empty_state(), with this host's image of that tag. podman would take far longer to copy it."""
+    source = ImageStore(image_store())
+    [image] = [image for image in source.records("images") if tag in image.get("names", ())]
+    layers = source.layer_chains()[image["layer"]]
+    parts = ["overlay-layers", f"overlay-images/{image['id']}"]
+    for layer in layers:
+        link = (source.graph_root / "overlay" / layer["id"] / "link").read_text()
+        parts += [f"overlay/{layer['id']}", f"overlay/l/{link}"]
+    with empty_state() as state:
+        target = state.store.graph_root
+        target.mkdir(parents=True)
+        run(["cp", "--archive", "--parents", *parts, target], cwd=source.graph_root, timeout=900)
+        (target / "overlay-images/images.json").write_text(json.dumps([image]))
+        (target / "overlay-layers/layers.json").write_text(json.dumps(layers))
+        yield state

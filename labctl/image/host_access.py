@@ -52,12 +52,18 @@ def build_options(directory: Path, suite: str) -> list[str]:
 
 
 def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
-    """mmdebstrap's customize hooks, during which apt in the new root trusts the host's authorities."""
+    """Add hooks for mmdebstrap, so that its apt and that of the new root trust the host's authorities."""
     lent = _lend(directory)
-    if not hooks or not (settings := _trust(lent)):
+    if not (settings := _trust(lent)):
         return hooks
+    # apt ignores SSL_CERT_FILE. mmdebstrap(1) removes this configuration at the end.
+    setting = shlex.quote(f'Acquire::https::CaInfo "{lent / BUNDLE}";')
+    setup = f'--setup-hook=echo {setting} >>"$MMDEBSTRAP_APT_CONFIG"'
+    if not hooks:
+        return [setup]
     lend = f'cp -r {shlex.quote(str(lent))} "$1{LENT}" && echo {shlex.quote(settings[0])} >"$1{APT_CONF}"'
-    return [f"--customize-hook={lend}", *hooks, f'--customize-hook=rm -r "$1{LENT}" "$1{APT_CONF}"']
+    remove = f'rm -r "$1{LENT}" "$1{APT_CONF}"'
+    return [setup, f"--customize-hook={lend}", *hooks, f"--customize-hook={remove}"]
 
 
 def _lend(directory: Path) -> Path:

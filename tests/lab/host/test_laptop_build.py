@@ -60,9 +60,13 @@ def files_with_password(*paths):
 
 
 @pytest.mark.needs("sudo")
-def test_a_users_first_build_reaches_the_mirror_and_no_log_has_the_password(laptop):
+@pytest.mark.parametrize("authority", ["in the trust store", "in SSL_CERT_FILE"])
+def test_a_users_first_build_reaches_the_mirror_and_no_log_has_the_password(laptop, authority):
     """The mirror is empty, so the build ends after its first download."""
-    trust_company(laptop)
+    if authority == "in SSL_CERT_FILE":
+        laptop.variables["SSL_CERT_FILE"] = str(laptop.directory / "company.crt")
+    else:
+        trust_company(laptop)
     (laptop.directory / "sudoers").write_text(SUDOERS.format(directory=laptop.directory))
     laptop.sh(f"install --mode=0440 {laptop.directory}/sudoers /etc/sudoers")
     with empty_state() as state:

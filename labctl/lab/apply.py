@@ -272,28 +272,8 @@ def _on_storage(action: PlanAction, context: UpContext) -> None:
         storage.serve(driver, context.engine, lab, context.paths, context.image_of(mode))
     elif action.do is Do.UPDATE_TARGET:
         on = [node for node in lab.members if context.engine.is_on(node.name)]
-        if going := disks.leaving(lab, context.paths):
-            # The order that loses nothing: nobody uses a disk when it goes.
-            busy = [f"{node.name}: {use}" for node in on for use in driver.in_use(context.engine, lab, node)]
-            if busy:
-                raise ActionFailed(
-                    Text(
-                        "Cannot remove the disks {what}: the nodes must log out of the iSCSI target first,"
-                        " but shared disks are in use.",
-                        what=", ".join(going),
-                    ),
-                    details="\n".join(busy),
-                    fix=Text(
-                        "unmount the disks or stop the cluster resources that use them, then run labctl up"
-                    ),
-                    code="storage.disks_in_use",
-                )
-            context.say(
-                Text(
-                    "removing the disks {disks}: logging the nodes out of the iSCSI target first",
-                    disks=", ".join(going),
-                )
-            )
+        if notice := storage.log_out_notice(driver, context.engine, lab, context.paths, on):
+            context.say(notice)
             together(on, lambda node: driver.log_out(context.engine, lab, node))
         with disks.changing(lab, context.paths, on_host=driver.disks_on_host):
             driver.update(context.engine, lab, context.paths)

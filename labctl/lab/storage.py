@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from labctl.base.errors import LabError
+from collections.abc import Sequence
+
+from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.lab.options import settled
 from labctl.lab.plan import Until
-from labctl.labfile.model import LabSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import StorageFacts
 from labctl.nodes.storage import disks, lio_host
@@ -75,6 +77,41 @@ def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: 
         # It holds its configuration, which may be from before the lab's disks changed.
         engine.node(TARGET).put(driver.appliance_files(paths))
     engine.start(TARGET)
+
+
+def log_out_notice(
+    driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, nodes: Sequence[NodeSpec]
+) -> Text | None:
+    """Why these nodes must log out before the target is updated; None if their sessions can stay.
+
+    A session keeps the credentials of its login, so after a change of CHAP it could not reconnect.
+    Raises ActionFailed if the nodes must log out while a shared disk is in use.
+    """
+    if going := ", ".join(disks.leaving(lab, paths)):
+        refusal = Text(
+            "Cannot remove the disks {what}: the nodes must log out of the iSCSI target first,"
+            " but shared disks are in use.",
+            what=going,
+        )
+        notice = Text(
+            "removing the disks {disks}: logging the nodes out of the iSCSI target first", disks=going
+        )
+    elif disks.chap_changes(lab, paths):
+        refusal = Text(
+            "Cannot change CHAP: the nodes must log out of the iSCSI target first,"
+            " but shared disks are in use."
+        )
+        notice = Text("changing CHAP: logging the nodes out of the iSCSI target first")
+    else:
+        return None
+    if busy := [f"{node.name}: {use}" for node in nodes for use in driver.in_use(engine, lab, node)]:
+        raise ActionFailed(
+            refusal,
+            details="\n".join(busy),
+            fix=Text("unmount the disks or stop the cluster resources that use them, then run labctl up"),
+            code="storage.disks_in_use",
+        )
+    return notice
 
 
 def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> StorageFacts:

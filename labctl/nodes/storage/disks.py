@@ -80,6 +80,21 @@ def leaving(lab: LabSpec, paths: LabPaths) -> list[str]:
     return [entry["name"] for entry in had if entry["name"] not in wanted]
 
 
+def chap_changes(lab: LabSpec, paths: LabPaths) -> bool:
+    """Whether the lab file has other CHAP credentials than the target's configuration."""
+    known = files.read_object(paths.target / CONFIG_NAME)
+    return bool(known) and _credentials(known) != _credentials(saveconfig.document(lab))
+
+
+def _credentials(configuration: dict[str, Any]) -> set[tuple[str, str]]:
+    found = set()
+    for target in configuration.get("targets", ()):
+        for group in target["tpgs"]:
+            for acl in group["node_acls"]:
+                found |= {(key, value) for key, value in acl.items() if key.startswith("chap_")}
+    return found
+
+
 def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
     """Host path of every disk's file → its size in bytes."""
     return {

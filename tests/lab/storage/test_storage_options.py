@@ -110,6 +110,18 @@ def test_a_disk_in_use_does_not_go(lab: Driver, override: Callable[[object], str
     assert lab.on("node1", "test", "-e", "/dev/sdc", check=False).rc == 1
 
 
+def test_sessions_reconnect_after_a_change_of_chap(lab: Driver, override: Callable[[object], str]) -> None:
+    lab.up("--nodes", "2", "--override", override(disks("sdb", "sdc")))
+    with_chap = override(disks("sdb", "sdc") | {"chap": {"userid": "username", "password": "password"}})
+    lab.on("node1", "sh", "-ec", "mkfs.ext4 -qF /dev/sdc; mount /dev/sdc /mnt")
+    refused(lab.up("--override", with_chap, check=False), 1, "CHAP", "node1", "/mnt")
+    lab.on("node1", "umount", "/mnt")
+    lab.up("--override", with_chap)
+    lab("podman", "restart", "-t", "2", "target")
+    for node in ("node1", "node2"):
+        lab.on(node, "dd", "if=/dev/zero", "of=/dev/sdb", "bs=4096", "count=1", "oflag=direct")
+
+
 def test_a_full_disk_under_the_target_is_an_error_and_not_the_end(
     lab: Driver, override: Callable[[object], str]
 ) -> None:

@@ -10,6 +10,7 @@ from pathlib import Path
 import labctl
 from labctl.base import files
 from labctl.base.callers import callers
+from labctl.base.deadline import scaled
 from labctl.base.paths import LabPaths
 from labctl.bubble import outside
 from labctl.bubble.bmc.spec import BmcSpec
@@ -42,6 +43,9 @@ graphroot = "{graphroot}"
 [storage.options]
 additionalimagestores = ["{images}"]
 """
+# containers.conf(5)'s default: so many seconds after each exec, conmon starts a whole podman to clean up.
+# On a slow host, those would come while `up` still runs, and starve Pacemaker's daemons.
+EXIT_COMMAND_DELAY = 300
 # Follows what labctl.host.containers_conf writes.
 CONTAINERS = """\
 [containers]
@@ -78,7 +82,7 @@ def prepare(
         folder.mkdir(mode=0o700, exist_ok=True)
     storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
     storage.write_text(STORAGE_CONF.format(graphroot=paths.storage, images=images))
-    containers.write_text(_containers_conf(paths, isolated=lab.isolated))
+    containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
     return BubbleSettings(
@@ -127,7 +131,7 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     }
 
 
-def _containers_conf(paths: LabPaths, *, isolated: bool) -> str:
+def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) -> str:
     """The configuration of the lab's podman, whose netavark is to leave the firewall alone."""
     chosen = programs()
     found = chosen.netavark_version()
@@ -147,6 +151,8 @@ def _containers_conf(paths: LabPaths, *, isolated: bool) -> str:
         events="file",
         env={"NETAVARK_FW": "none"} if alone else {},
     )
+    delay = round(scaled(EXIT_COMMAND_DELAY, timeout_factor))
+    text = text.replace("[engine]\n", f"[engine]\nexit_command_delay = {delay}\n")
     return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else outside.RESOLVER)
 
 

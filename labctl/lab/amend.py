@@ -105,7 +105,8 @@ def _time(context: UpContext, _: LabSpec) -> None:
 
 
 def _daemon(context: UpContext, _: LabSpec) -> None:
-    settings = prepare(context.lab, context.paths, context.images, context.known.machines)
+    hardware = context.known.machines
+    settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
     daemon.renew(context.paths, settings)
     if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
         _everywhere(context, lambda node, _: node.put(files))

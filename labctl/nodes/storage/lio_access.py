@@ -140,9 +140,13 @@ class DiskAccess:
 
     def resume(self, engine: Engine) -> None:
         """Undo suspend(); iscsid reconnects by itself. Raises OSError, ActionFailed."""
-        self._let_wait(RECOVERY_SECONDS)
         self._open_portal()
-        lio_kernel.set_serving(self.plan.target, self.host.sys, enabled=engine.is_on(TARGET))
+        is_on = engine.is_on(TARGET)
+        lio_kernel.set_serving(self.plan.target, self.host.sys, enabled=is_on)
+        if is_on:
+            for node in self.plan.initiators:
+                self._await_reconnection(iface_name(self.plan.lab, node))
+        self._let_wait(RECOVERY_SECONDS)  # last, because only a connected session accepts it
 
     def _let_wait(self, seconds: int) -> None:
         for node in self.plan.initiators:

@@ -7,6 +7,7 @@ drivers/scsi/scsi_transport_iscsi.c and drivers/target/iscsi/iscsi_target_config
 from __future__ import annotations
 
 import contextlib
+import errno
 import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
@@ -149,9 +150,15 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
 
 
 def set_recovery_timeout(session: IscsiSession, seconds: int, sys: Path = SYS) -> None:
-    """How long the session's I/O waits when it next loses its connection. Raises OSError."""
-    with contextlib.suppress(FileNotFoundError):  # the session has ended
+    """How long the session's I/O waits when it next loses its connection. Raises OSError.
+
+    A session that has already lost it keeps its value, because the kernel answers EBUSY.
+    """
+    try:
         (sys / f"class/iscsi_session/session{session.sid}/recovery_tmo").write_text(f"{seconds}\n")
+    except OSError as error:
+        if error.errno not in (errno.EBUSY, errno.ENOENT):  # ENOENT: the session has ended
+            raise
 
 
 # -- the target, in configfs ---------------------------------------------------------------

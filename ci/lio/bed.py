@@ -43,6 +43,8 @@ KERNEL_ARGUMENTS = (
     "root=LABEL=root rw console=ttyS0 net.ifnames=0 quiet panic=1 mitigations=off norandmaps tsc=reliable"
     f" clearcpuid=cx16 systemd.default_device_timeout_sec={BOOT_SECONDS}"
 )
+# In place of AppArmor. It starts permissive; a step makes it enforce.
+SELINUX_ARGUMENTS = "security=selinux enforcing=0 audit=1"
 # QEMU emulates AMD's virtualization extensions, not Intel's.
 CPU = "EPYC,+svm,+npt"
 DISKS = ("disk", "images", "vms")
@@ -90,7 +92,7 @@ class Bed:
 
     # -- power ------------------------------------------------------------------------
 
-    def boot(self, *, memory_mib: int = 6144, processors: int = 2) -> None:
+    def boot(self, *, selinux: bool = False, memory_mib: int = 6144, processors: int = 2) -> None:
         """Start the machine and wait for its ssh. Its disks stay as they are: all writes go to overlays."""
         if self._pid():
             return
@@ -117,7 +119,7 @@ class Bed:
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
              "-kernel", self.folder / "tree/vmlinuz", "-initrd", self.folder / "tree/initrd.img",
-             "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()}",
+             "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()} {SELINUX_ARGUMENTS if selinux else ''}",
              *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
              "-device", "virtio-net-pci,netdev=n,romfile=", "-device", "virtio-rng-pci"],

@@ -115,7 +115,7 @@ def cgroup_options() -> str:
 
 def host_network() -> str:
     """Addresses, routes, rules, and who listens elsewhere than on loopback."""
-    commands = (["ip", "-br", "address"], ["ip", "route"], ["nft", "list", "ruleset"])
+    commands = (["ip", "-br", "address"], ["ip", "route"], ["nft", "--stateless", "list", "ruleset"])
     words = [run(argv, timeout=30).stdout for argv in commands]
     listening = run(["ss", "-Hltn"], timeout=30).stdout.splitlines()
     return "".join(words) + "\n".join(sorted(at for at in (line.split()[3] for line in listening)

@@ -2,7 +2,8 @@
 """The proof of storage and KVM. Runs in the host VM (ci/lio/vm.py), as root, without other labs.
 
 Each step prints one line: its number, ok or NOT OK, what was shown, and the seconds. Exit code 0 when all
-steps are ok. Arguments are parts (PARTS) or steps (NAME, or NAME:ARGUMENT); none means all parts.
+steps are ok. Arguments are parts (PARTS) or steps (NAME, or NAME:ARGUMENT); none means all parts
+for the security module that the host has booted with.
 """
 
 from __future__ import annotations
@@ -18,7 +19,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
+import proof_faults
 import proof_fencing
+import proof_hosts
 import proof_kernel
 import proof_kvm
 import proof_user
@@ -44,6 +47,8 @@ from labctl.base.paths import lab_paths
 from labctl.base.run import run
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
+from labctl.bubble.apparmor import APPARMOR
+from labctl.bubble.outside import SELINUX_ENFORCE
 from labctl.nodes.storage import lio_kernel
 
 TARGET = "iqn.2023-02.com.example:blocks"
@@ -59,9 +64,11 @@ def step_host() -> str:
     remember()
     show(not kernel_state()["sessions"], "there are sessions already")
     show("nsdelegate" in cgroup_options(), f"the cgroup options are {cgroup_options()}")
-    profiles = Path("/sys/kernel/security/apparmor/profiles").read_text().splitlines()
-    show("unix-chkpwd (enforce)" in profiles, "AppArmor does not confine unix_chkpwd")
-    return f"modules, nsdelegate, AppArmor; kernel {Path('/proc/sys/kernel/osrelease').read_text().strip()}"
+    if not SELINUX_ENFORCE.exists():
+        profiles = (APPARMOR / "profiles").read_text().splitlines()
+        show("unix-chkpwd (enforce)" in profiles, "AppArmor does not confine unix_chkpwd")
+    security = Path("/sys/kernel/security/lsm").read_text()
+    return f"modules, nsdelegate; kernel {os.uname().release} with {security}"
 
 
 def step_up(driver: str, family: str = "debian") -> str:
@@ -224,24 +231,30 @@ def step_kill() -> str:
     return step_down()
 
 
+MODULES = (proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_user)
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
-    for names in (globals(), *map(vars, (proof_fencing, proof_kernel, proof_kvm, proof_user)))
+    for names in (globals(), *map(vars, MODULES))
     for name, step in list(names.items())
     if name.startswith("step_")
 }
 EITHER_DRIVER = "cgroups network shared left_alone validate targetcli fence snapshot target_gone"
 EXERCISES = " ".join(
-    f"exercise:{path.stem}" for path in sorted(ROOT.glob("labctl/course/exercises/day2/iscsi-*"))
+    f"iscsi_exercise:{path.stem}" for path in sorted(ROOT.glob("labctl/course/exercises/day2/iscsi-*"))
 )
-PARTS = {
+FIRST_SESSION = "network outside resolver validate fence snapshot down"
+# A set-up lasts until the host VM stops, so its part comes last.
+APPARMOR_PARTS = {
     "userspace": f"host up:userspace:el-like {EITHER_DRIVER} logins profiles down",
-    "lio": f"host up:lio devices {EITHER_DRIVER} partitions reboot restart_target fence_without_target"
-    " second_lab fence_scsi kill",
-    "course": f"host nodes:lio {EXERCISES} down",
+    "lio": f"host up:lio devices {EITHER_DRIVER} delay disk_gone chap disks partitions reboot restart_target"
+    " fence_without_target second_lab fence_scsi kill",
+    "course": f"host nodes:lio {EXERCISES} apache down",
     "kernel": "modules host one_node refusals sysrq down",
     "kvm": "host kvm_up kvm_used kvm_fence kvm_snapshot down kvm_released",
+    "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION}",
 }
+SELINUX_PARTS = {"fedora": f"like_fedora host up:userspace {FIRST_SESSION} denials"}
+PARTS = SELINUX_PARTS if SELINUX_ENFORCE.exists() else APPARMOR_PARTS
 
 
 def _keep_logs(step: str) -> str:
@@ -249,7 +262,7 @@ def _keep_logs(step: str) -> str:
     logs, kept = lab_paths(LAB).logs, Path("/var/log/labctl-proof", step)
     if not logs.is_dir():
         return "the lab has no logs"
-    shutil.copytree(logs, kept, dirs_exist_ok=True)
+    shutil.copytree(logs, kept, ignore=shutil.ignore_patterns("*.sock"), dirs_exist_ok=True)
     return f"the lab's logs are in {kept}"
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,10 +11,8 @@ from ground import LAB, before, cgroup_options, kernel_state, labctl, node, show
 
 from labctl.base.paths import lab_paths
 from labctl.base.run import run
-from labctl.base.wait import wait_until
 from labctl.bubble import apparmor
 from labctl.nodes.storage import lio_kernel
-from labctl.nodes.storage.lio_session import RECOVERY_SECONDS
 
 HOST_TARGET = "iqn.2003-01.org.example.host:own"
 LEARNER_TARGET = "iqn.2023-02.com.example:learner"
@@ -107,27 +104,6 @@ def _owner() -> str:
     return host.partition(".")[0]
 
 
-def step_target_gone() -> str:
-    """During the fault a write waits; afterwards it completes, and the mount is still usable."""
-    node("node1", "mkfs.xfs -qf /dev/sdd && mkdir -p /mnt/x && mount /dev/sdd /mnt/x && rm -f /run/wrote")
-    labctl("fault", "inject", "target-gone", "--lab", LAB)
-    try:
-        write = "dd if=/etc/hosts of=/mnt/x/during conv=fsync; echo $? > /run/wrote"
-        node("node1", f"nohup sh -c '{write}' >/dev/null 2>&1 &")
-        outage = RECOVERY_SECONDS + 10 if lio_kernel.sessions() else 10
-        time.sleep(outage)  # longer than the kernel's initiator waits by default
-        show(node("node1", "[ ! -e /run/wrote ]", check=False).ok, "the write ended without a target")
-    finally:
-        labctl("fault", "heal", "--lab", LAB)
-    code = wait_until("the write", lambda: node("node1", "cat /run/wrote", check=False).stdout, timeout=300)
-    show(code.strip() == "0", f"the write ended with {code}")
-    node(
-        "node1",
-        "cmp /etc/hosts /mnt/x/during && dd if=/etc/hosts of=/mnt/x/after conv=fsync && umount /mnt/x",
-    )
-    return f"a write waited for {outage} s and succeeded; the mount stayed usable"
-
-
 def step_logins() -> str:
     """Logins work with the image's mode of /etc/shadow, also after it was rewritten, and fail with EL's."""
     mode = node(
@@ -176,12 +152,27 @@ def step_nodes(driver: str) -> str:
     return "four nodes"
 
 
-def step_exercise(name: str) -> str:
-    """An exercise of day 2 fails before its solution and passes after it."""
+def step_iscsi_exercise(name: str) -> str:
+    """An exercise of day 2 works without changing the kernel's targets."""
     with _host_targets_unchanged():
-        labctl("exercise", f"day2/{name}", "--lab", LAB)
-        unsolved = labctl("check", "--lab", LAB, check=False)
-        show(unsolved.rc == 1, unsolved.describe())
-        labctl("solve", "--lab", LAB)
-        labctl("check", "--lab", LAB)
+        _work_through(f"day2/{name}")
     return "started, failed, solved, passed; the kernel's targets are unchanged"
+
+
+def step_apache() -> str:
+    """day3/apache works on the disks of the kernel's target."""
+    checks = _work_through("day3/apache")
+    sessions = lio_kernel.sessions()
+    show(len(sessions) == 4, f"the kernel's sessions are {sessions}")
+    return f"started, failed, solved, passed {', '.join(checks)}; four sessions of the kernel"
+
+
+def _work_through(exercise: str) -> list[str]:
+    """Start an exercise, which must fail before its solution and pass after it. Returns the passed checks."""
+    labctl("exercise", exercise, "--lab", LAB)
+    unsolved = labctl("check", "--lab", LAB, check=False)
+    show(unsolved.rc == 1, unsolved.describe())
+    labctl("solve", "--lab", LAB)
+    solved = labctl("check", "--lab", LAB, "--json", check=False)
+    show(solved.ok, solved.stdout + solved.stderr)
+    return [check["id"] for check in json.loads(solved.stdout)["checks"] if check["status"] == "passed"]

@@ -1,4 +1,4 @@
-"""The host VM's file system: Debian 13 with systemd, udev and AppArmor, and a user with sudo and a clone."""
+"""The host VM's file system: Debian 13 with AppArmor and SELinux, and a user with sudo and a clone."""
 
 from __future__ import annotations
 
@@ -21,6 +21,11 @@ CLONE = f"/home/{USER}/labctl"
 IMAGES = "/var/lib/labctl/images/storage"
 VM_DISKS = "/var/lib/labctl/vm/debian"
 BUILD_SECONDS = 1800.0
+# Installed but off, until the set-up of a part needs them (proof_hosts.py).
+LATER_PROFILES = ("usr.sbin.chronyd", "usr.bin.tcpdump")
+LATER_UNITS = "auditd chrony containerd docker docker.socket firewalld systemd-resolved ufw"
+# The label that these files have on a user's host. Without SELinux, mount(8) drops the option.
+LABEL = "defcontext=system_u:object_r:var_lib_t:s0"
 
 # Before the kernel is installed: a small initramfs is quicker to build and to boot.
 EARLY_FILES = {
@@ -28,9 +33,10 @@ EARLY_FILES = {
     "usr/share/initramfs-tools/modules.d/labctl": "virtio_pci\nvirtio_blk\next4\n",
 }
 FILES = {
-    "etc/fstab": "".join(
-        f"LABEL={label} {path} ext4 defaults 0 0\n"
-        for label, path in (("root", "/"), ("images", IMAGES), ("vms", VM_DISKS))
+    "etc/fstab": (
+        "LABEL=root / ext4 defaults 0 0\n"
+        f"LABEL=images {IMAGES} ext4 {LABEL} 0 0\n"
+        f"LABEL=vms {VM_DISKS} ext4 {LABEL} 0 0\n"
     ),
     "etc/hostname": "lio-vm\n",
     "etc/iscsi/initiatorname.iscsi": "InitiatorName=iqn.1993-08.org.debian:01:lio-vm\n",
@@ -55,10 +61,15 @@ chown {USER}: /home/{USER}
 systemctl enable systemd-networkd.service
 systemctl mask getty@tty1.service apt-daily.timer apt-daily-upgrade.timer fstrim.timer dpkg-db-backup.timer \\
     systemd-networkd-wait-online.service
-systemctl disable iscsid.service
+systemctl disable iscsid.service {LATER_UNITS}
+for name in {" ".join(LATER_PROFILES)}; do ln -sf ../$name /etc/apparmor.d/disable/; done
+semodule --noreload --install {CLONE}/ci/lio/nodes.cil
+mkdir -p {IMAGES} {VM_DISKS}
 {CLONE}/lab --version
 {CLONE}/.venv/bin/python -m compileall -q {CLONE}/labctl {CLONE}/.venv/lib
 """
+# A relabel at boot would be emulated. mke2fs keeps the labels, which are extended attributes.
+LABEL_FILES = ("setfiles", "-m", "-F", "/etc/selinux/default/contexts/files/file_contexts", "/")
 
 
 def make(folder: Path, say: ProgressCallback, *, rebuild: bool) -> Path:
@@ -76,6 +87,8 @@ def make(folder: Path, say: ProgressCallback, *, rebuild: bool) -> Path:
     if not key.exists():
         run.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], timeout=30)
     _write(tree, {**FILES, "root/.ssh/authorized_keys": key.with_suffix(".pub").read_text()})
+    say("labelling the files for SELinux")
+    run.run(["chroot", tree, *LABEL_FILES], timeout=BUILD_SECONDS, env=environment)
     return tree
 
 

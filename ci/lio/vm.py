@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 from bed import CLONE, FAMILIES, Bed, LabError
 
-PROOF_SECONDS = 3 * 3600.0
+PROOF_SECONDS = 6 * 3600.0
 
 
 def main() -> int:
@@ -31,6 +31,7 @@ def main() -> int:
     parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
     parser.add_argument("--rebuild", action="store_true", help="build the disks again")
     parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
+    parser.add_argument("--selinux", action="store_true", help="boot with SELinux in place of AppArmor")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
@@ -51,7 +52,7 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
         case "make":
             bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         case "boot":
-            bed.boot()
+            bed.boot(selinux=arguments.selinux)
         case "sync":
             bed.sync()
         case "pause" | "resume":
@@ -71,8 +72,15 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
 def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
     try:
         bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
-        bed.boot()
-        return _proof(bed, arguments.words)
+        if arguments.words:
+            bed.boot(selinux=arguments.selinux)
+            return _proof(bed, arguments.words)
+        codes = []
+        for selinux in (False, True):
+            bed.boot(selinux=selinux)
+            codes.append(_proof(bed, []))
+            bed.stop()
+        return max(codes)
     finally:
         bed.stop()
 

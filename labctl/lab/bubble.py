@@ -150,9 +150,8 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
         tmp=LAB_TMP_DIR,
         events="file",
         env={"NETAVARK_FW": "none"} if alone else {},
+        exit_command_delay=round(scaled(EXIT_COMMAND_DELAY, timeout_factor)),
     )
-    delay = round(scaled(EXIT_COMMAND_DELAY, timeout_factor))
-    text = text.replace("[engine]\n", f"[engine]\nexit_command_delay = {delay}\n")
     return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else outside.RESOLVER)
 
 

@@ -82,7 +82,8 @@ def services_started_by_hand() -> list[dict[str, str]]:
 def save(attributes: dict[str, str]) -> None:
     mounts, services = tmpfs_mounts(), services_started_by_hand()
     paths = [
-        *(mount["target"] for mount in mounts),
+        "/tmp",  # noqa: S108 (Debian empties it at boot, also if it is on the disk)
+        *(mount["target"] for mount in mounts if mount["target"] != "/tmp"),  # noqa: S108
         *(service["FragmentPath"] for service in services if service["UnitFileState"] == "transient"),
         *map(str, Path("/run").glob("*.state")),
     ]

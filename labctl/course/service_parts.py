@@ -1,4 +1,4 @@
-"""Asks the scheduler whether a service's address leaves a node on which one of its parts cannot run."""
+"""Finds the mistakes in a service that the scheduler can show without a failover."""
 
 from __future__ import annotations
 
@@ -7,12 +7,20 @@ from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.host_names import short
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
-from labctl.pacemaker.scheduler.simulation import simulate
+from labctl.pacemaker.scheduler.simulation import live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import ban
+
+
+def stranded(runner: CommandRunner, address: str, node: str) -> str:
+    """The problem if the address has no other node than the one that runs it, or "". Raises LabError."""
+    if simulate(runner, live_cib(runner), [f"--node-down={node}"]).where.get(address):
+        return ""
+    nowhere = Text("{resource} would run nowhere", resource=address)
+    return Joined(": ", [Text("without {nodes}", nodes=short(node)), nowhere])
 
 
 def untied(

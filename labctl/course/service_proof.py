@@ -20,7 +20,7 @@ from labctl.course.problem import reason
 from labctl.course.quiescence import RECOVERY_SECONDS
 from labctl.course.resource_names import resource_of
 from labctl.course.service_client import ProofClient
-from labctl.course.service_parts import untied
+from labctl.course.service_parts import stranded, untied
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 WRITES_BEFORE_FAULT: Final = 20
@@ -113,6 +113,8 @@ class ServiceProof:
     def _fail_over(self, tour: ResourceTour, check: Proof, recheck: Recheck, judged: set[str]) -> list[str]:
         before = tour.location() or tour.return_to(self._home)
         name = short(before)
+        if problem := stranded(tour.node, tour.resource, before):
+            return [problem]
         if check.failover == "fencing":
             if name == self.client_node:
                 return [Text("the service is running on {node}, which is its client", node=name)]
@@ -130,19 +132,32 @@ class ServiceProof:
                 return [problem]
             record = self._client.stop()
 
-        now = tour.location()
-        self._say(Text("test: checking the service on {node}", node=short(now or before)))
-        problems = tour.misplaced("" if self._fenced and now else before, now)
-        problems = problems or self._judge(tour, check, partial(recheck, [name] if self._fenced else []))
+        problems = self._judge_recovery(tour, check, recheck, before, judged)
         if not problems and record.outage > scaled(check.timeout, self._env.engine):
             problems = [Text("the service did not answer for {seconds:.0f} s", seconds=record.outage)]
         if problems:
             return _prefixed(after, tour.with_causes(problems))
         if self.service.write and len(record.replies) <= replies_before:
             raise _too_few_writes()
-        if tour.location() == now:  # it may have returned to the fenced node during the checks
+        return []
+
+    def _judge_recovery(
+        self, tour: ResourceTour, check: Proof, recheck: Recheck, before: str, judged: set[str]
+    ) -> list[str]:
+        """The problems of the service after it has lost the node `before`."""
+        now, down = tour.location(), [short(before)] if self._fenced else []
+        self._say(Text("test: checking the service on {node}", node=short(now or before)))
+        problems = tour.misplaced("" if down and now else before, now)
+        problems = problems or self._judge(tour, check, partial(recheck, down))
+        if absent := self._await_fenced_node(tour):
+            return problems + absent
+        has_moved = tour.location() != now
+        if problems and has_moved and down:
+            # Its return to the fenced node may have interrupted the checks. `now` still needs a visit.
+            return self._judge(tour, check, partial(recheck, []))
+        if not problems and not has_moved:
             judged.add(now)
-        return self._await_fenced_node(tour)
+        return problems
 
     def _await_replies(self, check: Proof) -> int:
         """Wait until the client is at work. Returns the number of its replies."""

@@ -75,3 +75,32 @@ def test_a_client_that_gets_too_few_confirmations_gives_no_verdict(lab):
     results = grade(place(lab), exercise.model_copy(update={"checks": (checks["address"], proof)}))
     assert results[-1].not_judged.code == "exercise.too_few_writes"
     assert state(lab) == before
+
+
+def survival(lab):
+    """The result of the failover alone, without the checks that would find a mistake beforehand."""
+    exercise = COURSE.find("day3/mariadb")
+    checks = {check.id: check for check in exercise.checks}
+    proof = checks["survives"].model_copy(update={"requires": (), "checks": ("address",)})
+    return grade(place(lab), exercise.model_copy(update={"checks": (checks["address"], proof)}))[-1]
+
+
+def test_a_service_without_another_node_fails_before_any_fencing(lab):
+    history = lab.on("node4", "stonith_admin", "--history=*").stdout
+    home = lab.on("node4", "crm_resource", "--resource=mariadb", "--locate", "--quiet").stdout.strip()
+    only_home = f"""<rsc_location id="only-home" rsc="mariadb"><rule id="elsewhere" score="-INFINITY">
+      <expression id="name" attribute="#uname" operation="ne" value="{home}"/></rule></rsc_location>"""
+    lab.on("node4", "cibadmin", "--create", "--scope=constraints", "--xml-text", only_home)
+    try:
+        assert survival(lab).failed
+    finally:
+        lab.on("node4", "cibadmin", "--delete", "--xpath=//rsc_location[@id='only-home']")
+    assert lab.on("node4", "stonith_admin", "--history=*").stdout == history
+
+
+def test_a_server_that_syncs_late_loses_confirmed_writes(lab):
+    home = lab.on("node4", "crm_resource", "--resource=mariadb", "--locate", "--quiet").stdout
+    lab.on(home.partition(".")[0], "mariadb", "-e", "SET GLOBAL innodb_flush_log_at_trx_commit = 0")
+    result = survival(lab)
+    assert result.failed
+    assert "confirmed writes are missing" in result.message

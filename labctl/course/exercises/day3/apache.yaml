@@ -219,6 +219,7 @@ checks:
     task: 2
     on: [node1, node2, node3]
     run: |
+      {include:scripts/served-from.sh}
       has=
       ip -o -4 address | grep -qwF {vip.web} && has="$has address"
       disk=$(mountpoint -x {disk.sdb})
@@ -226,6 +227,7 @@ checks:
       for at in $(findmnt -rno MAJ:MIN,TARGET | sed -n "s/^$disk //p"); do
         [ "$at" = {path.web_root} ] || has="$has sdb-at-$at"
       done
+      [ "$has" != " address page" ] || served_from {path.web_root} http://{vip.web}/
       curl -fs --max-time {pace.watchdog} {value.web_status_url} >/dev/null && has="$has status"
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|address page status)$'
@@ -396,14 +398,25 @@ near_miss:
     fails: watched
     says: has no monitor operation
   - why:
-      en: The web server cannot start on node3. Moving the group only once does not show this.
-      ko: node3에서 웹 서버가 시작되지 않는데, 그룹을 한 번만 옮겨서는 드러나지 않습니다.
+      en: On node3, the server shows a copy of the page from the node's own disk, which misses every later change.
+      ko: node3의 서버는 노드 자체 디스크에 있는 페이지 복사본을 보여 주므로 이후의 변경이 반영되지 않습니다.
     after: solution
     steps:
       - on: node2
         run: systemctl disable {unit.web} 2>&1
       - on: node1
         run: pcs resource op add website monitor interval=10s && crm_resource --wait --timeout={pace.operation}
+      - on: node3
+        run: |
+          mkdir /var/www/copy && echo 'Hello Pacemaker World' >/var/www/copy/index.html
+          echo 'Alias /index.html /var/www/copy/index.html' >{path.web_dropins}/elsewhere.conf
+    fails: everywhere
+    says: not on the shared disk
+  - why:
+      en: The web server cannot start on node3. Moving the group only once does not show this.
+      ko: node3에서 웹 서버가 시작되지 않는데, 그룹을 한 번만 옮겨서는 드러나지 않습니다.
+    after: solution
+    steps:
       - on: node3
         run: echo 'Listen 192.0.2.1:80' >{path.web_dropins}/elsewhere.conf
     fails: everywhere
@@ -433,6 +446,17 @@ near_miss:
         run: echo {disk.sdb} {path.web_root} xfs defaults 0 0 >>/etc/fstab
     fails: fstab
     says: /etc/fstab mounts
+  - why:
+      en: A mount unit for the disk is enabled, so a node mounts it at boot, without the cluster.
+      ko: 디스크의 mount 유닛이 활성화되어 있어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+    after: solution
+    steps:
+      - on: node3
+        run: |
+          printf '[Mount]\nWhat=%s\nWhere=/srv\n[Install]\nWantedBy=multi-user.target\n' {disk.sdb} >/etc/systemd/system/srv.mount
+          systemctl enable srv.mount 2>&1
+    fails: fstab
+    says: the unit srv.mount mounts
   - why:
       en: configfile has the path of another distribution, so the web server fails on every node.
       ko: configfile에 다른 배포판의 경로를 적어서 웹 서버가 모든 노드에서 실패합니다.

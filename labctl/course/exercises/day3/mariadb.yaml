@@ -180,6 +180,19 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: depends
+    type: cib
+    effective: true
+    task: 1
+    requires: [group]
+    xpath: //group/primitive[@type='Filesystem']/following-sibling::primitive[starts-with(@type, 'mariadb')]
+    found:
+      en: the server comes first in the group, so it opens a database on the node's own disk
+      ko: 그룹에서 서버가 앞에 있어서 노드 자체 디스크의 데이터베이스를 엽니다
+    point:
+      en: The server starts after the file system with its data
+      ko: 서버가 데이터가 있는 파일 시스템보다 나중에 시작됩니다
+    look: labctl exec node1 -- pcs resource config
   - id: starts
     type: scheduler
     task: 1
@@ -226,6 +239,11 @@ checks:
       done
       ip -o -4 address | grep -qwF {vip.mariadb} && has="$has address"
       ss -Hltn 'sport = :3306' | grep -q . && has="$has server"
+      if [ "$has" = " data address server" ]; then
+        used=$(mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N -e 'SELECT @@datadir')
+        [ -z "$used" ] || [ "$(findmnt -rno MAJ:MIN -T "$used")" = "$disk" ] ||
+          problem "the server has its data in $used, which is not on sdb" "서버의 데이터가 sdb가 아닌 $used 디렉터리에 있습니다"
+      fi
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|data address server)$'
     requires: [sql]
@@ -245,6 +263,21 @@ checks:
       en: The server listens only on {vip.mariadb}
       ko: 서버가 {vip.mariadb} 주소에서만 접속을 받습니다
     look: labctl exec {node} -- ss -ltn
+  # Only one node is fenced, but each has its own settings.
+  - id: durable
+    type: command
+    task: 4
+    on: node4
+    run: |
+      value=$(mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse -N -e 'SELECT @@innodb_flush_log_at_trx_commit') || exit
+      [[ $value = [13] ]] ||
+        problem "with innodb_flush_log_at_trx_commit=$value, a power failure loses the commits of the last second" \
+          "innodb_flush_log_at_trx_commit=$value 설정에서는 전원이 끊기면 마지막 1초의 커밋을 잃습니다"
+    requires: [sql]
+    point:
+      en: The server confirms a commit only when it is on the disk
+      ko: 서버는 커밋이 디스크에 기록된 뒤에만 완료되었다고 응답합니다
+    look: labctl exec node1 -- my_print_defaults --mysqld
   - id: watched
     type: scheduler
     task: 1
@@ -298,8 +331,8 @@ checks:
         mariadb --connect-timeout={pace.watchdog} -h {vip.mariadb} -ucourse -pcourse course \
           -e "DELETE FROM visits WHERE note RLIKE '^labctl [0-9]+$'; COMMIT; ALTER TABLE visits AUTO_INCREMENT = 1"
     failover: fencing
-    checks: [sql, together, listens]
-    requires: [xfs, starts, schema, watched, boot, fstab, intact]
+    checks: [sql, together, listens, durable]
+    requires: [xfs, depends, starts, schema, watched, boot, fstab, intact]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다
@@ -309,7 +342,7 @@ checks:
     task: 4
     on: node4
     service: *database
-    checks: [sql, together, listens]
+    checks: [sql, together, listens, durable]
     requires: [survives]
     point:
       en: The same rows are there whichever node runs the service
@@ -347,6 +380,15 @@ also_right:
         timeout: 300
 near_miss:
   - why:
+      en: The table is kept in memory, so its rows are lost with the server.
+      ko: 테이블이 메모리에 있어서 서버가 멈추면 행도 사라집니다.
+    after: solution
+    steps:
+      - on: node4
+        run: mariadb -h {vip.mariadb} -ucourse -pcourse -e 'ALTER TABLE visits ENGINE=MEMORY' course
+    fails: survives
+    says: confirmed writes are missing
+  - why:
       en: The server was tuned to write its log only once a second, so it confirms rows that are not on the disk.
       ko: 로그를 1초에 한 번만 기록하도록 서버를 튜닝해서, 디스크에 없는 행도 커밋되었다고 응답합니다.
     after: solution
@@ -354,8 +396,8 @@ near_miss:
       - on: [node1, node2, node3]
         run: mariadb -e 'SET GLOBAL innodb_flush_log_at_trx_commit = 0'
         unless: "! mountpoint --quiet {path.mariadb_data}"
-    fails: survives
-    says: confirmed writes are missing
+    fails: durable
+    says: loses the commits of the last second
   - why:
       en: The user can read and write rows, but cannot do everything.
       ko: 사용자가 행을 읽고 쓸 수는 있지만 모든 작업을 할 수는 없습니다.

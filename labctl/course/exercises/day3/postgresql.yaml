@@ -215,19 +215,30 @@ checks:
       ko: course 사용자가 {subnet.internal}에서 암호로만 로그인할 수 있습니다
     look: labctl exec {node} -- psql postgresql://course:course@{vip.mariadb}/course -c '\conninfo'
   - id: configuration
-    type: cib
-    effective: true
+    type: command
     task: 2
-    requires: [agent]
-    xpath: //primitive[@type='pgsql']//nvpair[@name='config'][not(starts-with(@value, '{path.postgresql_data}/'))]
-    count: 0
-    found:
-      en: the option config names a file outside {path.postgresql_data}
-      ko: config 옵션이 {path.postgresql_data} 밖의 파일을 가리킵니다
+    on: [node1, node2, node3]
+    requires: [sql]
+    script: scripts/postgresql-check-configuration.sh
     point:
       en: The configuration of the server is on the shared disk
       ko: 서버의 설정이 공유 디스크에 있습니다
     look: labctl exec node1 -- pcs resource config
+  # Only one node is fenced, but the settings may differ on the others.
+  - id: durable
+    type: command
+    task: 4
+    on: node4
+    run: |
+      off=$(psql postgresql://course:course@{vip.mariadb}/course -At -c "SELECT name FROM pg_settings
+        WHERE name IN ('fsync', 'synchronous_commit') AND setting = 'off' LIMIT 1") || exit
+      [ -z "$off" ] ||
+        problem "with $off=off, a power failure loses the latest commits" "$off=off 설정에서는 전원이 끊기면 최근 커밋을 잃습니다"
+    requires: [sql]
+    point:
+      en: The server confirms a commit only when it is on the disk
+      ko: 서버는 커밋이 디스크에 기록된 뒤에만 완료되었다고 응답합니다
+    look: labctl exec node4 -- psql postgresql://course:course@{vip.mariadb}/course -c 'SHOW fsync' -c 'SHOW synchronous_commit'
   - id: together
     type: command
     task: 2
@@ -299,7 +310,7 @@ checks:
         # The user need not be allowed to reset the counter.
         sql "SELECT setval(pg_get_serial_sequence('visits', 'id'), COALESCE(MAX(id), 0) + 1, false) FROM visits" || true
     failover: fencing
-    checks: [sql, together]
+    checks: [sql, together, durable]
     requires: [xfs, group, starts, schema, login, configuration, watched, boot, fstab, fencing]
     point:
       en: After the node of the server is fenced, the committed rows are still there
@@ -310,7 +321,7 @@ checks:
     task: 4
     on: node4
     service: *database
-    checks: [sql, together]
+    checks: [sql, together, durable]
     requires: [survives]
     point:
       en: The same rows are there whichever node runs the service
@@ -348,14 +359,33 @@ also_right:
           -c 'CREATE TABLE visits (id BIGINT GENERATED ALWAYS AS IDENTITY, note TEXT)'
 near_miss:
   - why:
+      en: The table is unlogged, so the server empties it after a crash.
+      ko: 테이블이 unlogged여서 서버가 비정상 종료된 뒤에 비워집니다.
+    after: solution
+    steps:
+      - on: node4
+        run: psql postgresql://course:course@{vip.mariadb}/course -c 'ALTER TABLE visits SET UNLOGGED'
+    fails: survives
+    says: confirmed writes are missing
+  - why:
+      en: postgresql.conf is a link to a file on the node's own disk, which the other nodes lack.
+      ko: postgresql.conf가 노드 자체 디스크의 파일을 가리키는 링크여서 다른 노드에는 그 파일이 없습니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: cd {path.postgresql_data} && mv postgresql.conf /srv && ln -s /srv/postgresql.conf .
+        unless: "! mountpoint --quiet {path.postgresql_data}"
+    fails: configuration
+    says: not on the shared disk
+  - why:
       en: With synchronous_commit off, the server confirms rows before they are on the disk.
       ko: synchronous_commit을 끄면 서버는 행이 디스크에 기록되기 전에 커밋되었다고 응답합니다.
     after: solution
     steps:
       - on: node4
         run: psql postgresql://course:course@{vip.mariadb}/course -c 'ALTER DATABASE course SET synchronous_commit = off'
-    fails: survives
-    says: confirmed writes are missing
+    fails: durable
+    says: loses the latest commits
   - why:
       en: A last line in pg_hba.conf, left from a test, trusts every other user.
       ko: 테스트용으로 넣고 지우지 않은 pg_hba.conf의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.

@@ -136,14 +136,16 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
         conf = b"".join(line for line in conf.splitlines(True) if b"seqno_unchanged_const" not in line)
     for node in ("node1", "node2"):
         engine.node(node).put([File(COROSYNC_CONF, conf)])
-    monkeypatch.setattr(amend, "prepare", lambda *_: None)
+    factors = []
+    monkeypatch.setattr(amend, "prepare", lambda *arguments: factors.append(arguments[-1]))
     monkeypatch.setattr(amend.daemon, "renew", lambda *_: None)
     context = SimpleNamespace(
         engine=engine, lab=now.lab, known=now, until=Until.ALL, paths=paths, images=paths.root,
-        secrets=made, family_paths={"corosync_log": "/log"}, say=lambda _: None,
+        secrets=made, family_paths={"corosync_log": "/log"}, say=lambda _: None, timeout_factor=3.0,
     )  # fmt: skip
     context.clusters = (context,)
     assert amend.amend(now.changes, context, before, pytest.fail) == set()
+    assert set(factors) == {3.0}, "the renewed daemon keeps the lab's timeout factor"
     ran = [(call.node, *call.arguments[0]) for call in engine.calls if call.method == "run"]
     assert sorted({words[:2] for words in ran if words[1] not in ("cibadmin", "sh", "python3")}) == [
         ("node1", "chpasswd"),

@@ -120,7 +120,7 @@ def reset_for(
 
 
 def resume(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
-    """Go on with the active exercise in a lab that has just been powered on. Raises LabError."""
+    """Continue the active exercise in a lab that has just been powered on. Raises LabError."""
     say(Text("waiting for the cluster to start its resources"))
     await_pcsd_everywhere(env)  # first, because polling would slow down the boot of emulated nodes
     await_stable(env, exercise)

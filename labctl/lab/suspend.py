@@ -1,4 +1,4 @@
-"""Powers a lab off so that its work can go on after the next boot. Containers cannot save their memory."""
+"""Powers a lab off so that its work can continue after a boot. Containers cannot save their memory."""
 
 from __future__ import annotations
 

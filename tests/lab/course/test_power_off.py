@@ -1,4 +1,4 @@
-"""An exercise goes on after labctl has powered its lab off to make room for another."""
+"""An exercise continues after labctl has powered its lab off to make room for another."""
 
 import pytest
 

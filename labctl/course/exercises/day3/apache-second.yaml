@@ -215,11 +215,13 @@ checks:
     task: 2
     on: [node1, node2, node3]
     run: |
+      {include:scripts/served-from.sh}
       has=
       ip -o -4 address | grep -qwF {vip.web_exercise} && has="$has address"
       for at in $(findmnt -rno MAJ:MIN,TARGET | sed -n "s/^$(mountpoint -x {disk.sdc}) //p" | head -n 1); do
         has="$has sdc"
         grep -rqF 'Hello ApACHE' "$at" || problem "the page is not on sdc ($at)" "페이지가 sdc($at)에 없습니다"
+        [ "$has" != " address sdc" ] || served_from "$at" http://{vip.web_exercise}/
       done
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|address sdc)$'

@@ -179,11 +179,15 @@ checks:
       ko: 부팅할 때 systemd가 Tomcat을 시작하지 않습니다
     look: labctl exec {node} -- systemctl is-enabled {unit.tomcat}
   - id: server
-    type: cib
-    effective: true
+    type: command
     task: 3
     requires: [address]
-    xpath: //primitive[@id='tomcat'][starts-with(@type, 'tomcat')]
+    on: [node1, node2, node3]
+    any: true
+    run: |
+      type=$(crm_resource --resource tomcat --query-xml | sed -n 's/.*<primitive.* type="\([^"]*\)".*/\1/p' | head -n 1)
+      # A unit of the learner's own may have any name.
+      [[ $type = tomcat* ]] || systemctl status --full --lines=0 -- "${type:?}" | grep -qF catalina.startup
     found:
       en: the cluster has no resource named tomcat that runs Tomcat
       ko: 클러스터에 Tomcat을 실행하는 tomcat 리소스가 없습니다

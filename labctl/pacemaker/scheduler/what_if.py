@@ -31,9 +31,10 @@ def can_run(runner: CommandRunner, cib: ET.Element, resource: str, there: str) -
 
 def forget(cib: ET.Element, names: re.Pattern[str]) -> None:
     """Remove all matching options and attributes, also from the status section."""
+    ids = {pair.get("id", "") for pair in cib.iter("nvpair") if names.match(pair.get("name", ""))}
     for parent in cib.iter():
         for pair in parent.findall("nvpair"):
-            if names.match(pair.get("name", "")):
+            if names.match(pair.get("name", "")) or pair.get("id-ref") in ids:
                 parent.remove(pair)
 
 

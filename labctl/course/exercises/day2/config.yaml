@@ -137,6 +137,7 @@ solution:
 checks:
   - id: db
     type: cib
+    effective: true
     task: 1
     on: node1
     xpath: >-
@@ -149,6 +150,7 @@ checks:
     look: labctl exec node1 -- pcs config
   - id: newest
     type: cib
+    effective: true
     task: 1
     on: node1
     xpath: /cib/configuration/rsc_defaults//nvpair[@name="resource-stickiness" and @value="100"]

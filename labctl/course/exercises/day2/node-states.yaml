@@ -206,6 +206,7 @@ checks:
     look: labctl status --events
   - id: capacity
     type: cib
+    effective: true
     task: 5
     on: node1
     xpath: >-

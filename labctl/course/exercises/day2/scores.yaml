@@ -171,14 +171,14 @@ checks:
     look: labctl exec node1 -- crm_simulate --live-check --show-scores
   - id: sticky
     type: cib
+    effective: true
     task: 6
     on: node1
-    xpath: >-
-      /cib/configuration[count(resources//primitive[@id="A" or @id="B"]
-      [meta_attributes/nvpair[@name="resource-stickiness" and @value="500"] or
-      not(meta_attributes/nvpair[@name="resource-stickiness"]) and
-      /cib/configuration/rsc_defaults//nvpair[@name="resource-stickiness" and @value="500"]]) = 2]
-    count: 1
+    xpath: //primitive[@id="A" or @id="B"]/meta_attributes/nvpair[@name="resource-stickiness" and @value="500"]
+    count: 2
+    found:
+      en: A or B has another stickiness, or none
+      ko: A 또는 B의 stickiness가 다르거나 없습니다
     point:
       en: A and B have a resource-stickiness of 500
       ko: A와 B의 resource-stickiness가 500입니다
@@ -191,8 +191,7 @@ checks:
     run: |
       {include:scripts/scores-prediction.sh}
       prediction 1
-      cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d; /<rsc_colocation .*[^/]>/,/<.rsc_colocation>/d; /<rsc_colocation /d' |
-        crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
+      placement 0
     matches: '^1 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
       en: "line 1 of /root/scores is not what the scheduler does, or it does not have the form: 1 A=node1 B=node2"
@@ -209,8 +208,7 @@ checks:
     run: |
       {include:scripts/scores-prediction.sh}
       prediction 2
-      cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d' |
-        crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
+      placement INFINITY
     matches: '^2 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
       en: "line 2 of /root/scores is not what the scheduler does, or it does not have the form: 2 A=node1 B=node2"
@@ -227,8 +225,7 @@ checks:
     run: |
       {include:scripts/scores-prediction.sh}
       prediction 3
-      cibadmin --query | sed '/"resource-stickiness"/d; /name="standby"/d; /<rsc_colocation /s/score="[^"]*"/score="5000"/' |
-        crm_simulate --xml-pipe --simulate | sed '1,/^Revised/d' | sort
+      placement 5000
     matches: '^3 +A=(node\d) +B=(node\d) *$.* A\s[^\n]*Started \1\..* B\s[^\n]*Started \2\.'
     found:
       en: "line 3 of /root/scores is not what the scheduler does, or it does not have the form: 3 A=node1 B=node2"

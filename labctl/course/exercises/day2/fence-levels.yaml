@@ -107,7 +107,8 @@ checks:
     type: command
     task: 1
     run: |
-      cibadmin --query --xpath "//primitive[@id='kdump'][@type='fence_kdump']" &>/dev/null ||
+      {include:scripts/resources-of.sh}
+      resources_of fence_kdump | grep -qx kdump ||
         problem "there is no device kdump with the agent fence_kdump" "fence_kdump 에이전트를 쓰는 kdump 장치가 없습니다"
       wait=$(crm_resource --resource kdump --get-parameter timeout 2>/dev/null)
       [[ $wait =~ ^5s?$ ]] || problem "kdump has timeout=${wait:-60}" "kdump의 timeout 값: ${wait:-60}"
@@ -127,7 +128,8 @@ checks:
     type: command
     task: 2
     on: node1
-    script: scripts/fence_levels_check.py {node1.hostname}={node1.bmc_port} {node2.hostname}={node2.bmc_port}
+    timeout: 30
+    script: scripts/fence_devices_check.py kdump_first {node1.hostname}={node1.bmc_port} {node2.hostname}={node2.bmc_port}
       {node3.hostname}={node3.bmc_port} {node4.hostname}={node4.bmc_port}
     point:
       en: For every node, kdump comes first and its own BMC second

@@ -3,7 +3,7 @@ parameter() { crm_resource --resource fence-node4 --get-parameter "$1" --quiet 2
 crm_verify -x $CIB_file ||
   problem "$CIB_file is missing or invalid (crm_verify -V -x $CIB_file)" \
     "$CIB_file 파일이 없거나 올바르지 않습니다(crm_verify -V -x $CIB_file)"
-cibadmin --query --xpath "//primitive[@id='fence-node4'][@type='fence_ipmilan']" ||
+crm_resource --resource fence-node4 --query-xml | grep -q '<primitive.* type="fence_ipmilan"' ||  # with its template
   problem "the file has no device fence-node4 with the agent fence_ipmilan" \
     "파일에 fence_ipmilan 에이전트를 쓰는 fence-node4 장치가 없습니다"
 # Either parameter names the nodes, in any letter case: Pacemaker Explained, "Special Options for Fencing Resources".

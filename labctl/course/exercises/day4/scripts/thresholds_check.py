@@ -75,12 +75,12 @@ def failures(web, db):
 
 def ping():
     """The resource's id, and a function for its parameters."""
-    primitive = CIB.find("configuration/resources//primitive[@type='ping']")
-    if primitive is None:
+    resource = STATUS.find("resources//resource[@resource_agent='ocf:pacemaker:ping']")
+    if resource is None:
         problem(
             "no resource uses the agent ocf:pacemaker:ping", "ocf:pacemaker:ping 에이전트의 리소스가 없습니다"
         )
-    name = primitive.get("id")
+    name = resource.get("id")
     return (
         name,
         lambda key: output("crm_resource", "--resource", name, "--get-parameter", key).decode().strip(),
@@ -103,10 +103,9 @@ def measured(router, *nodes):
             f"{name} 리소스의 대상이 라우터만이 아닙니다: {hosts}",
         )
     attribute = parameter("name") or "pingd"
-    status = Tree.fromstring(output("crm_mon", "--output-as=xml"))
     for node in nodes:
         state, on = CIB.find(f"status/node_state[@uname='{node}']"), short(node)
-        if status.find(f"resources//resource[@id='{name}'][@active='true']/node[@name='{node}']") is None:
+        if STATUS.find(f"resources//resource[@id='{name}'][@active='true']/node[@name='{node}']") is None:
             problem(f"{name} is not running on {on}", f"{name} 리소스가 {on}에서 실행되고 있지 않습니다")
         if state.find(f".//lrm_resource[@id='{name}']/lrm_rsc_op[@interval='5000']") is None:
             problem(f"{name} is not monitored every 5 s", f"{name} 리소스의 monitor 간격이 5초가 아닙니다")
@@ -136,4 +135,5 @@ def rule(*nodes):
 
 
 CIB = Tree.fromstring(output("cibadmin", "--query"))
+STATUS = Tree.fromstring(output("crm_mon", "--output-as=xml", "--inactive"))
 {"failures": failures, "measured": measured, "rule": rule}[sys.argv[1]](*sys.argv[2:])

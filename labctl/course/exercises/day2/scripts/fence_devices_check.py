@@ -1,0 +1,117 @@
+"""Judges which devices would fence each node. Arguments: `only` or `kdump_first`, and its arguments."""
+
+import re
+import subprocess
+import sys
+from xml.etree import ElementTree as Tree
+
+
+def problem(english, korean):
+    sys.exit(f"\x1e{english}\x1f{korean}\x1e")
+
+
+def output(*argv):
+    return subprocess.run(argv, capture_output=True, check=False).stdout.decode().strip()
+
+
+def parameter(device, name):
+    return output("crm_resource", "--resource", device, "--get-parameter", name)
+
+
+def hosts_of(device):
+    """The nodes in the device's pcmk_host_list and pcmk_host_map."""
+    names = f"{parameter(device, 'pcmk_host_list')} {parameter(device, 'pcmk_host_map')}"
+    return {re.split("[:=]", name)[0] for name in re.findall(r"[^\s,;]+", names.lower())}
+
+
+def enabled_devices():
+    """Their agents by id. Pacemaker's tools are asked, because they resolve templates and defaults."""
+    status = Tree.fromstring(output("crm_mon", "--output-as=xml", "--inactive"))
+    return {
+        resource.get("id").partition(":")[0]: resource.get("resource_agent").partition(":")[2]
+        for resource in status.iterfind("resources//resource")
+        if resource.get("resource_agent").startswith("stonith:")
+        and resource.get("target_role", "").lower() != "stopped"
+    }
+
+
+def applies(level, node):
+    """The level's target if it selects the node, else None."""
+    if pattern := level.get("target-pattern"):
+        return f"regexp%{pattern}" if re.search(pattern, node) else None
+    if name := level.get("target-attribute"):
+        pair = CIB.find(f"configuration/nodes/node[@uname='{node}']/instance_attributes/*[@name='{name}']")
+        return (
+            f"attrib%{name}" if pair is not None and pair.get("value") == level.get("target-value") else None
+        )
+    return node if level.get("target").lower() == node else None
+
+
+def only(wanted):
+    """Fails if a node can be fenced by another device.
+
+    A node that has fencing levels is fenced by their devices only; any other node by every enabled device
+    that lists it or has no list (Pacemaker Explained, "Fencing Topologies").
+    """
+    for element in CIB.iterfind("configuration/nodes/node"):
+        node = element.get("uname")
+        levels = [level for level in CIB.iter("fencing-level") if applies(level, node)]
+        devices = {name for level in levels for name in level.get("devices").split(",")}
+        if not levels:
+            devices = {name for name in DEVICES if node in (hosts_of(name) or {node})}
+        if devices - {wanted}:
+            sys.exit(1)
+
+
+def is_bmc(device, node, port):
+    return (
+        DEVICES.get(device) == "fence_ipmilan"
+        and parameter(device, "ipport") == port
+        and parameter(device, "pcmk_reboot_action") in ("", "reboot")
+        and node in (hosts_of(device) or {node})
+    )
+
+
+def kdump_first(*pairs):
+    """Fails unless each node is fenced by kdump, or else by its own BMC. pairs: NODE=PORT of the BMC."""
+    for pair in pairs:
+        check_levels(*pair.split("="))
+
+
+def check_levels(node, port):
+    """Pacemaker uses the levels of only one target: the node's name, or else any pattern or attribute that
+    matches (find_topology_for_host() in daemons/fenced/fenced_remote.c). It joins levels of the same number.
+    """
+    name, targets = node.partition(".")[0], {}
+    for level in sorted(CIB.iter("fencing-level"), key=lambda level: int(level.get("index"))):
+        if target := applies(level, node):
+            devices = targets.setdefault(target, {}).setdefault(level.get("index"), set())
+            devices.update(level.get("devices").split(","))
+    if not targets:
+        problem(f"{name} has no fencing levels", f"{name}에 펜싱 레벨이 없습니다")
+    for levels in [targets[node]] if node in targets else targets.values():
+        first, *later = levels.values()
+        if "kdump" not in first and node in targets and len(targets) > 1:
+            problem(
+                f"{name} has levels under its own name, so those of a pattern or an attribute do not apply",
+                f"{name}에는 자기 이름으로 된 레벨이 있어서 패턴이나 속성의 레벨은 적용되지 않습니다",
+            )
+        if "kdump" not in first:
+            problem(f"the first level of {name} does not have kdump", f"{name}의 첫 레벨에 kdump가 없습니다")
+        if len(first) > 1:
+            problem(
+                f"{name} has another device in the same level as kdump, so both would have to succeed",
+                f"{name}에서 kdump와 같은 레벨에 다른 장치가 있어서 둘 다 성공해야 합니다",
+            )
+        if not later:
+            problem(f"{name} has no level after kdump", f"{name}에 kdump 다음 레벨이 없습니다")
+        if not all(is_bmc(device, node, port) for device in later[0]):
+            problem(
+                f"the second level of {name} is not an enabled device that restarts it through its own BMC",
+                f"{name}의 두 번째 레벨이 자기 BMC로 노드를 재시작하는 활성 장치가 아닙니다",
+            )
+
+
+CIB = Tree.fromstring(output("cibadmin", "--query"))
+DEVICES = enabled_devices()
+{"only": only, "kdump_first": kdump_first}[sys.argv[1]](*sys.argv[2:])

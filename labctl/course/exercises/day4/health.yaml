@@ -173,7 +173,8 @@ checks:
     requires: [measured]
     # Other programs than SysInfo are timed by the proof.
     run: |
-      id=$(cibadmin --query --xpath "//primitive[@type='SysInfo']" | sed -n 's/.*<primitive[^>]* id="\([^"]*\)".*/\1/p' | head -n 1)
+      {include:../day2/scripts/resources-of.sh}
+      id=$(resources_of SysInfo | head -n 1)
       [ "$id" ] || exit 0
       every=$(cibadmin --query --xpath "//node_state[@uname='$(crm_node --name)']//lrm_resource[@id='$id']/*[@interval!='0']" |
         sed -n 's/.* interval="\([0-9]*\)".*/\1/p' | sort -n | head -n 1)

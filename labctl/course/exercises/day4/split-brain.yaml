@@ -163,6 +163,7 @@ checks:
     look: labctl exec node3 -- tail -n 40 /var/log/db.log
   - id: head-start
     type: cib
+    effective: true
     task: 1
     xpath: //primitive[@id!="db"]//nvpair[@name="pcmk_delay_base" or @name="delay" or @name="priority"]
     found:

@@ -6,7 +6,7 @@ reds() {
 }
 leave() { fallocate --length "$(($(df --output=avail --block-size=1M /srv/spool | tail -n 1) - $1))M" $filler; }
 # A check of its own covers the interval of SysInfo.
-if cibadmin --query --xpath "//primitive[@type='SysInfo']" &>/dev/null; then limit={pace.operation}; else limit=$((10 + {pace.grace})); fi
+if crm_mon --output-as=xml | grep -q ':SysInfo"'; then limit={pace.operation}; else limit=$((10 + {pace.grace})); fi
 within() { local end=$((SECONDS + limit)); until test "$(reds)" "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
 before=$(reds)
 leave 14 || exit

@@ -156,7 +156,7 @@ checks:
     run: |
       {include:scripts/booth-conf.sh}
       key=$(setting authfile)
-      test -s /etc/booth/booth.conf && test -s "${key:-/etc/booth/booth.conf}"
+      test -s "$conf" && test -s "${key:-$conf}"
     found:
       en: /etc/booth/booth.conf or its key is missing here
       ko: 여기에 /etc/booth/booth.conf 또는 키가 없습니다
@@ -170,7 +170,8 @@ checks:
     on: arbitrator
     requires: [everywhere]
     run: |
-      for site in {vip.nfs} {vip.mariadb} {arbitrator.internal}; do booth list -s $site >/dev/null || exit; done
+      {include:scripts/booth-conf.sh}
+      for site in {vip.nfs} {vip.mariadb} {arbitrator.internal}; do booth list -c "$conf" -s $site >/dev/null || exit; done
     timeout: 40
     found:
       en: Booth does not answer at all three addresses
@@ -208,7 +209,9 @@ checks:
     task: 1
     on: [node1, node2, node3, node4]
     requires: [booth]
-    run: booth list -s {arbitrator.internal}
+    run: |
+      {include:scripts/booth-conf.sh}
+      booth list -c "$conf" -s {arbitrator.internal}
     timeout: 40
     found:
       en: the arbitrator does not answer this node; its booth.conf or key differs
@@ -223,8 +226,9 @@ checks:
     on: arbitrator
     requires: [everywhere]
     run: |
-      for unit in booth@booth booth-arbitrator; do
-        systemctl --quiet is-enabled $unit 2>/dev/null && exit 0
+      {include:scripts/booth-conf.sh}
+      for unit in "booth@$(basename "$conf" .conf)" booth-arbitrator; do
+        systemctl --quiet is-enabled "$unit" 2>/dev/null && exit 0
       done
       exit 1
     found:
@@ -265,7 +269,9 @@ checks:
     task: 3
     on: arbitrator
     requires: [booth]
-    run: booth list
+    run: |
+      {include:scripts/booth-conf.sh}
+      booth list -c "$conf"
     matches: 'ticket: web, leader: ({vip.nfs}|{vip.mariadb}), expires'
     found:
       en: no site has the ticket web
@@ -280,7 +286,8 @@ checks:
     on: arbitrator
     requires: [one-ticket]
     run: |
-      expires=$(booth list | sed -n 's/^ticket: web, .*expires: \([-0-9]* [:0-9]*\).*/\1/p')
+      {include:scripts/booth-conf.sh}
+      expires=$(booth list -c "$conf" | sed -n 's/^ticket: web, .*expires: \([-0-9]* [:0-9]*\).*/\1/p')
       test $(($(date -d "$expires" +%s) - $(date +%s))) -le 31  # Booth rounds up
     found:
       en: the ticket is valid for more than 30 seconds; restart Booth after a change of booth.conf
@@ -295,7 +302,7 @@ checks:
     on: [node1, node3]
     requires: [everywhere]
     run: |
-      cibadmin --query --xpath "//primitive//nvpair[@name='ip'][@value='{vip.web}']" ||
+      cibadmin --query --xpath "//configuration//nvpair[@name='ip'][@value='{vip.web}']" ||
         problem "this site has no resource for {vip.web}" "이 사이트에 {vip.web} 주소의 리소스가 없습니다"
       cibadmin --query --xpath "//rsc_ticket[@ticket='web']" ||
         problem "no resource of this site depends on the ticket web" "이 사이트에 web 티켓에 묶인 리소스가 없습니다"

@@ -139,9 +139,10 @@ checks:
     look: labctl exec node1 -- pcs dr config
   - id: prepared
     type: cib
+    effective: true
     task: 2
     on: [node3, node4]
-    xpath: //primitive[@type="IPaddr2"]//nvpair[@name="ip" and @value="{vip.web}"]
+    xpath: //primitive[starts-with(@type, "IPaddr")]//nvpair[@name="ip" and @value="{vip.web}"]
     found:
       en: no resource has the address {vip.web}
       ko: 주소 {vip.web}를 가진 리소스가 없습니다
@@ -186,9 +187,10 @@ checks:
         pcs cluster start --all --wait={pace.start}
         exit
       fi
-      prepared=$(cibadmin --query --xpath '//resources/*[descendant-or-self::primitive[.//nvpair[@value="{vip.web}"]]]' |
-        sed -nE 's/^ *<(clone|group|primitive) [^>]*\bid="([^"]*)".*/\2/p')
-      pcs resource disable $prepared && crm_resource --wait --timeout={pace.operation}
+      [ -e /run/labctl-proof ] || exit 0
+      for id in $(</run/labctl-proof); do cibadmin --modify --xml-text "<nvpair id='$id' value='Stopped'/>"; done
+      rm /run/labctl-proof
+      crm_resource --wait --timeout={pace.operation}
     timeout: 300
     checks: [served]
     found:

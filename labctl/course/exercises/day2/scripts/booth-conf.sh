@@ -1,3 +1,6 @@
+# The configuration may have any name (pcs booth --name). If there are several, the one with the ticket counts.
+conf=$(grep -lsE '^\s*ticket\s*=\s*.?web\b' /etc/booth/booth.conf /etc/booth/*.conf | head -n 1)
+conf=${conf:-$(ls /etc/booth/booth.conf /etc/booth/*.conf 2>/dev/null | head -n 1)}
 # Prints a global setting, or one of the ticket web, as Booth reads it (src/config.c, read_config()): white space
 # is free, a value may be quoted, and web inherits expire, but not acquire-after, from the ticket __defaults__.
 setting() {
@@ -14,5 +17,5 @@ setting() {
     key == wanted && ticket == "__defaults__" { inherited = value }
     key == wanted && (ticket == "web" || key == "authfile") { found = value }
     END { print found ~ /^[0-9]+ms$/ ? found / 1000 : found }
-  ' /etc/booth/booth.conf
+  ' "${conf:-/dev/null}"
 }

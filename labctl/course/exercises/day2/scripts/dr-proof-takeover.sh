@@ -10,7 +10,8 @@ while ping -c 1 -W 1 {vip.web} >/dev/null; do
     problem "{vip.web} still answers from the primary site" "{vip.web} 주소가 주 사이트에서 아직 응답합니다"
   sleep 1
 done
-# The resource, with the group or clone that it may be in.
-prepared=$(cibadmin --query --xpath '//resources/*[descendant-or-self::primitive[.//nvpair[@value="{vip.web}"]]]' |
-  sed -nE 's/^ *<(clone|group|primitive) [^>]*\bid="([^"]*)".*/\2/p')
-pcs resource enable $prepared && crm_resource --wait --timeout={pace.operation}
+# The resource may be disabled through its group, its template or the defaults. The file is for `undo`.
+cibadmin --query --xpath "//nvpair[@name='target-role'][translate(@value, 'STOPED', 'stoped')='stopped']" |
+  sed -n 's/.* id="\([^"]*\)".*/\1/p' >>/run/labctl-proof
+for id in $(</run/labctl-proof); do cibadmin --modify --xml-text "<nvpair id='$id' value='Started'/>" || exit; done
+crm_resource --wait --timeout={pace.operation}

@@ -199,7 +199,7 @@ checks:
       for i in {interface.internal} {interface.storage}; do
         uuid=$(nmcli -g GENERAL.CON-UUID device show $i)
         nmcli -g UUID,FILENAME connection show | grep "^$uuid:" | cut -d: -f2
-      done | grep -c ^/etc/NetworkManager/
+      done | grep -c ^/etc/
     rc: null
     equals: "2"
     found:

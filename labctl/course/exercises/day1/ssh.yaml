@@ -71,7 +71,7 @@ checks:
     task: 1
     on: node4
     run: |
-      for key in /root/.ssh/*; do
+      for key in /root/.ssh/* $(ssh -G node1 | sed -n 's|~|/root|; s/^identityfile //p'); do
         ssh-keygen -y -P '' -f "$key" >/dev/null 2>&1 && exit 0
       done
       exit 1

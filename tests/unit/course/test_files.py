@@ -107,6 +107,18 @@ def test_every_task_is_judged(exercise: Exercise) -> None:
     assert judged
 
 
+@pytest.mark.parametrize("name", [exercise.id for exercise in OWN.exercises if exercise.day == "day3"])
+def test_no_proof_of_day_3_starts_while_another_check_fails(name: str) -> None:
+    checks = OWN.find(name).checks
+    plain = {check.id for check in checks if check.type != "again"}
+    needed = {}
+    for check in checks:
+        direct = {*check.requires, *getattr(check, "checks", ())}
+        needed[check.id] = direct.union(*(needed[other] for other in direct))
+        if check.type == "again":
+            assert plain - needed[check.id] == set(), check.id
+
+
 @pytest.mark.parametrize("exercise", OWN.exercises, ids=lambda exercise: exercise.id)
 def test_every_exercise_has_another_way_that_is_right(exercise: Exercise) -> None:
     assert exercise.also_right or exercise.experiment

@@ -347,6 +347,8 @@ checks:
       en: Only the cluster starts DRBD
       ko: DRBD는 클러스터만 시작합니다
     look: labctl exec {node} -- systemctl list-unit-files 'drbd*'
+  - type: intact
+    id: fencing  # a stable id
   - id: failover
     type: again
     task: 3
@@ -366,12 +368,11 @@ checks:
     undo: |
       {include:scripts/end-standby.sh}
     checks: [alike, one, data]
+    requires: [layout, peer, two-nodes, xfs, after-promotion, fstab, boot, fencing]
     point:
       en: When its node is put into standby, the other copy is promoted, and the data is there
       ko: 노드를 standby로 바꾸면 다른 사본이 승격되고 데이터가 그대로 있습니다
     look: "labctl exec node4 -- pcs status"
-  - type: intact
-    id: fencing  # a stable id
 at_start: [alike, promotable, with-promoted, after-promotion]
 also_right:
   - why:

@@ -303,6 +303,8 @@ checks:
       en: Fencing is enabled, and the cluster does not ignore a loss of quorum
       ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
+  - type: intact
+    requires: [fencing]
   - id: fenced
     type: again
     task: 4
@@ -320,13 +322,11 @@ checks:
       until [ $(wc -l <$log.{node4.hostname}) -ge $((lines + 3)) ]; do sleep 1; done
       until victim mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
     checks: [mounted, files]
-    requires: [bound, lock-table, fstab, boot, fencing]
+    requires: [policy, volume, lock-table, group, ordered, fstab, boot, intact]
     point:
       en: When a writing node is fenced, the others continue to write, and the node comes back
       ko: 쓰고 있던 노드가 펜싱되어도 나머지 노드는 계속 쓰고, 그 노드도 다시 돌아옵니다
     look: "labctl exec node4 -- pcs stonith history show"
-  - type: intact
-    requires: [fencing]
 at_start: [policy, daemons, active, mounted, bound]
 also_right:
   - why:

@@ -340,19 +340,19 @@ checks:
       en: Only the cluster mounts the file system
       ko: 파일 시스템은 클러스터만 마운트합니다
     look: labctl exec {node} -- findmnt --fstab
+  - type: intact
+    id: fencing  # a stable id
   - id: failover
     type: again
     task: 3
     on: node4
     moves: ha_lvm_group
     checks: [one, volume, data]
-    requires: [system-id, autoactivation, fstab]
+    requires: [system-id, access, second-volume, second-group, at-home, autoactivation, fstab, fencing]
     point:
       en: The group can run on every other node, with its data
       ko: 그룹이 데이터와 함께 다른 모든 노드에서 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status"
-  - type: intact
-    id: fencing  # a stable id
 at_start: [system-id, group, practice]
 also_right:
   - why:

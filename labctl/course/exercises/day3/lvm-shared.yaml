@@ -259,19 +259,19 @@ checks:
       en: Fencing is enabled, and the cluster does not ignore a loss of quorum
       ko: 펜싱이 켜져 있고, 클러스터가 쿼럼 상실을 무시하지 않습니다
     look: labctl exec node1 -- pcs property
+  - type: intact
+    requires: [fencing]
   - id: reboot
     type: again
     task: 4
     on: node2
     reboot: true
     checks: [active, locked]
-    requires: [bound, daemons, boot, fencing]
+    requires: [lvmlockd, policy, volume, ordered, boot, intact]
     point:
       en: After a reboot the volume is active on node2 again
       ko: 재부팅 후 node2에서 볼륨이 다시 활성화됩니다
     look: "labctl exec node2 -- pcs status"
-  - type: intact
-    requires: [fencing]
 at_start: [lvmlockd, policy, daemons, lock-type, bound]
 also_right:
   - why:

@@ -235,8 +235,8 @@ checks:
     task: 4
     effective: true
     xpath: >-
-      //group[@id='nfs_iscsi_group'][primitive[@type='LVM-activate']/following-sibling::primitive[@type='Filesystem']/following-sibling::primitive[@type='nfsserver']/following-sibling::primitive[@type='exportfs']/following-sibling::primitive[@type='IPaddr2']/following-sibling::primitive[@type='nfsnotify']]
-      [primitive[last() - 1]/@type='IPaddr2']
+      //group[@id='nfs_iscsi_group'][primitive[@type='LVM-activate']/following-sibling::primitive[@type='Filesystem']/following-sibling::primitive[@type='nfsserver']/following-sibling::primitive[@type='exportfs']/following-sibling::primitive[starts-with(@type, 'IPaddr')]/following-sibling::primitive[@type='nfsnotify']]
+      [starts-with(primitive[last() - 1]/@type, 'IPaddr')]
     count: 1
     found:
       en: nfs_iscsi_group lacks one of its resources, or does not have the exports before the address

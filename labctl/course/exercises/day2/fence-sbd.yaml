@@ -275,7 +275,7 @@ checks:
     run: |
       ms() { corosync-cmapctl -g runtime.config.totem.$1 | sed 's/.*= *//'; }
       {include:scripts/sbd-setting.sh}
-      given=$(setting SBD_DELAY_START)
+      given=$(seconds "$(setting SBD_DELAY_START)")
       test "$given" -gt $((($(ms token) + $(ms consensus)) / 1000 + {pace.msgwait})) 2>/dev/null
     timeout: 30
     requires: [daemon]
@@ -325,8 +325,18 @@ checks:
     type: cib
     task: 4
     effective: true
-    xpath: //primitive[@id='fence-sbd'][@type='fence_sbd'][instance_attributes/nvpair[@name='devices'][@value='{disk.sdb}']]
+    xpath: //primitive[@id='fence-sbd'][@type='fence_sbd']
     count: 1
+    point:
+      en: The fence device fence-sbd uses fence_sbd
+      ko: 펜스 장치 fence-sbd가 fence_sbd를 사용합니다
+    look: "labctl exec node4 -- pcs stonith config"
+  - id: disk
+    type: command
+    task: 4
+    requires: [device]
+    script: scripts/fence-device-disk.sh fence-sbd {disk.sdb}
+    timeout: 30
     point:
       en: The fence device fence-sbd uses this disk
       ko: 펜스 장치 fence-sbd가 이 디스크를 사용합니다
@@ -361,7 +371,7 @@ checks:
     type: command
     task: 4
     on: node4
-    script: scripts/only_fence_device.py fence-sbd
+    script: scripts/fence_devices_check.py only fence-sbd
     timeout: 30
     requires: [levels]
     found:
@@ -394,14 +404,9 @@ checks:
     task: 5
     on: node4
     run: |
+      {include:scripts/sbd-setting.sh}
       given=$(crm_attribute --name stonith-timeout --query --quiet --default 60s)
-      number=${given%%[!0-9]*}
-      case $given in
-        *ms) number=$((number / 1000)) ;;
-        *m | *min) number=$((number * 60)) ;;
-        *h | *hr) number=$((number * 3600)) ;;
-      esac
-      test "$number" -gt {pace.msgwait}
+      test "$(seconds "$given")" -gt {pace.msgwait}
     timeout: 30
     found:
       en: stonith-timeout is not longer than msgwait, so fencing would always fail
@@ -412,8 +417,9 @@ checks:
     look: "labctl exec node4 -- pcs property"
   - id: by-disk
     type: cib
+    effective: true
     task: 5
-    xpath: //nvpair[@name='stonith-watchdog-timeout'][not(starts-with(@value, '0'))]
+    xpath: //crm_config//nvpair[@name='stonith-watchdog-timeout'][not(starts-with(@value, '0'))]
     count: 0
     point:
       en: stonith-watchdog-timeout is unset or 0, so nodes are fenced through the disk
@@ -433,7 +439,7 @@ checks:
     timeout: 600
     script: scripts/fence-sbd-proof-pill.sh
     checks: [daemon, slots, watchdog, started, members]
-    requires: [levels, alone, patience, by-disk]
+    requires: [disk, levels, alone, patience, by-disk]
     found:
       en: fencing through the disk did not work as expected
       ko: 디스크를 통한 펜싱이 제대로 이루어지지 않았습니다
@@ -450,7 +456,7 @@ checks:
     undo: |
       sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.msgwait} root@{node1.internal} "pkill -CONT -x sbd; pkill -CONT -x corosync"
     checks: [daemon, slots, watchdog, started, members]
-    requires: [levels, alone, patience, by-disk, pill]
+    requires: [disk, levels, alone, patience, by-disk, pill]
     found:
       en: a node that hangs was not handled as expected
       ko: 멈춘 노드의 처리가 제대로 이루어지지 않았습니다

@@ -121,14 +121,24 @@ checks:
     type: cib
     task: 1
     effective: true
-    xpath: //primitive[@id='scsi-shooter'][@type='fence_scsi'][meta_attributes/nvpair[@name='provides'][@value='unfencing']][instance_attributes/nvpair[@name='devices'][@value='{disk.sdb}']]
+    xpath: //primitive[@id='scsi-shooter'][@type='fence_scsi'][meta_attributes/nvpair[@name='provides'][@value='unfencing']]
     count: 1
     found:
-      en: there is no scsi-shooter with devices={disk.sdb} and provides=unfencing
-      ko: devices={disk.sdb}와 provides=unfencing이 있는 scsi-shooter가 없습니다
+      en: there is no scsi-shooter with the agent fence_scsi and provides=unfencing
+      ko: fence_scsi 에이전트와 provides=unfencing이 있는 scsi-shooter가 없습니다
     point:
-      en: The fence device scsi-shooter uses this disk, with unfencing
-      ko: 펜스 장치 scsi-shooter가 이 디스크를 사용하고 unfencing도 합니다
+      en: The fence device scsi-shooter uses fence_scsi, with unfencing
+      ko: 펜스 장치 scsi-shooter가 fence_scsi를 사용하고 unfencing도 합니다
+    look: "labctl exec node4 -- pcs stonith config"
+  - id: disk
+    type: command
+    task: 1
+    requires: [device]
+    script: scripts/fence-device-disk.sh scsi-shooter {disk.sdb}
+    timeout: 30
+    point:
+      en: The fence device scsi-shooter uses this disk
+      ko: 펜스 장치 scsi-shooter가 이 디스크를 사용합니다
     look: "labctl exec node4 -- pcs stonith config"
   - id: levels
     type: cib
@@ -146,7 +156,7 @@ checks:
     type: command
     task: 2
     on: node4
-    script: scripts/only_fence_device.py scsi-shooter
+    script: scripts/fence_devices_check.py only scsi-shooter
     timeout: 30
     requires: [levels]
     found:
@@ -208,7 +218,7 @@ checks:
       while dd if={disk.sdb} of={disk.sdb} bs=512 count=1 iflag=direct oflag=direct conv=notrunc status=none
       do sleep 1; done
     checks: [device, reservation]
-    requires: [levels, alone, keys, write]
+    requires: [disk, levels, alone, keys, write]
     found:
       en: node3 was fenced, but could still write, or it was reset instead. Can a BMC device still fence it?
       ko: node3 노드를 펜싱했지만 계속 쓸 수 있었거나, 대신 리셋되었습니다. BMC 장치가 아직 펜싱할 수 있는지 확인하세요

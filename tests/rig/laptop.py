@@ -18,7 +18,9 @@ from labctl.base.wait import wait_until
 ROOT = Path(__file__).parents[2]
 NAME = "wiki.corp.test"
 LOGIN, PASSWORD = "kim:s3cret%40word", "s3cret"
+SECRETS = (PASSWORD, base64.b64encode(LOGIN.encode()).decode()[:12])
 PROXY_PORT = 3128
+PROXY = f"http://{LOGIN}@127.0.0.1:{PROXY_PORT}"
 SETUP = """set -e
 mkdir "$0/layer"; mount -t tmpfs laptop "$0/layer"; mkdir "$0/layer/etc" "$0/layer/work"
 mount -t overlay -o "lowerdir=/etc,upperdir=$0/layer/etc,workdir=$0/layer/work" laptop /etc
@@ -27,6 +29,13 @@ rm -f /etc/resolv.conf; echo '# offline' >/etc/resolv.conf
 ip link set lo up; ip link add wifi type veth peer name air; ip link set wifi up; ip link set air up
 touch "$0/ready"; exec sleep 1800
 """
+
+
+def files_with_password(*paths):
+    patterns = [f"--regexp={secret}" for secret in SECRETS]
+    found = run(["grep", "-rlF", "--devices=skip", *patterns, *paths], timeout=300, check=False)
+    assert found.rc in (0, 1), found.stderr
+    return found.stdout.split()
 
 
 class Laptop:

@@ -1,21 +1,17 @@
 """Builds on a laptop whose only way out is a proxy that requires a password and inspects TLS."""
 
-import base64
 import sys
 
 import pytest
 
-from labctl.base.run import run
 from labctl.host.mirror import VARIABLE as MIRROR
 from labctl.labfile.family import load_family
 from tests.rig.driver import ROOT
-from tests.rig.laptop import LOGIN, NAME, PASSWORD, PROXY_PORT, Laptop
+from tests.rig.laptop import NAME, PASSWORD, PROXY, Laptop, files_with_password
 from tests.rig.tiny_images import empty_state, state_with_image
 
 pytestmark = pytest.mark.minutes(2)
 
-PROXY = f"http://{LOGIN}@127.0.0.1:{PROXY_PORT}"
-SECRETS = (PASSWORD, base64.b64encode(LOGIN.encode()).decode()[:12])
 SUDOERS = """\
 Defaults env_reset, !syslog, !pam_session, !pam_acct_mgmt, logfile={directory}/sudo.log, loglinelen=0
 nobody ALL=NOPASSWD: ALL
@@ -50,13 +46,6 @@ def laptop(tmp_path):
 def trust_company(laptop):
     laptop.sh(f"cp {laptop.directory}/company.crt /usr/local/share/ca-certificates/")
     laptop.sh(f"cat {laptop.directory}/company.crt >>/etc/ssl/certs/ca-certificates.crt")
-
-
-def files_with_password(*paths):
-    patterns = [f"--regexp={secret}" for secret in SECRETS]
-    found = run(["grep", "-rlF", "--devices=skip", *patterns, *paths], timeout=300, check=False)
-    assert found.rc in (0, 1), found.stderr
-    return found.stdout.split()
 
 
 @pytest.mark.needs("sudo")

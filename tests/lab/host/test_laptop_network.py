@@ -1,21 +1,18 @@
 """A running lab follows a laptop from network to network, and uses its proxy and certificate authority."""
 
-import base64
 import shutil
 
 import pytest
 
 from labctl.base.paths import lab_paths
-from labctl.base.run import run
 from labctl.base.wait import wait_until
 from tests.rig.driver import FAMILY, Driver
-from tests.rig.laptop import LOGIN, NAME, PASSWORD, PROXY_PORT, Laptop
+from tests.rig.laptop import NAME, PROXY, SECRETS, Laptop, files_with_password
 
 pytestmark = [pytest.mark.minutes(3), pytest.mark.usefixtures("image")]
 
 LAB = "t-laptop"
 SMALL = ("--family", FAMILY, "--nodes", "2", "--storage", "none", "--until", "nodes")
-PROXY = f"http://{LOGIN}@127.0.0.1:{PROXY_PORT}"
 BEHIND_PROXY = {"http_proxy": PROXY, "https_proxy": PROXY, "no_proxy": "intranet.corp.test"}
 
 
@@ -75,8 +72,8 @@ def test_nodes_use_the_proxy_and_the_authority_without_knowing_the_password(lapt
     assert fetch(laptop, "http://packages.test/") == "proxied"
     assert fetch(laptop, f"https://{NAME}/") == "tunnelled"
     assert on(laptop, "node1", "sudo curl -s http://packages.test/") == "proxied"
-    secret = base64.b64encode(LOGIN.encode()).decode()[:12]
-    assert secret not in fetch(laptop, "-i http://packages.test/missing")
+    error_page = fetch(laptop, "-i http://packages.test/missing")
+    assert not any(secret in error_page for secret in SECRETS)
 
     before = laptop.proxied()
     assert fetch(laptop, "http://intranet.corp.test/") == "direct"
@@ -90,8 +87,7 @@ def test_nodes_use_the_proxy_and_the_authority_without_knowing_the_password(lapt
     # The snapshot is older than the proxy.
     laptop.labctl("snapshot", "restore", "fresh-nodes", "--lab", LAB, **BEHIND_PROXY)
     assert fetch(laptop, f"https://{NAME}/") == "tunnelled"
-    search = ["grep", "-rlF", "--devices=skip", "-e", PASSWORD, "-e", secret, lab_paths(LAB).root]
-    assert run(search, timeout=120, check=False).stdout == ""
+    assert files_with_password(lab_paths(LAB).root) == []
 
     laptop.labctl("up", "--lab", LAB)
     assert fetch(laptop, f"https://{NAME}/") == "direct"

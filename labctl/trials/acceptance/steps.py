@@ -45,6 +45,9 @@ COMMAND_SECONDS = 60.0
 SNAPSHOT = "acceptance"
 MARKER = "/root/after-snapshot"
 FIRST, SECOND = "node1", "node2"
+# The fencer reports its result only after corosync has noticed the loss, by default after 6.6 s. With two
+# nodes, consensus may be shorter than token (corosync.conf(5)). The restore brings back the defaults.
+TOTEM_FOR_FENCING = {"token": 1000, "consensus": 500}
 BLOCK = ("bs=4096", "count=1", "status=none")
 
 
@@ -185,6 +188,9 @@ class AcceptanceTest:
     def _fence(self) -> None:
         victim = resolved.known(self._paths).lab.node(SECOND)
         with closing(engine_of(self._paths)) as engine:
+            for name, milliseconds in TOTEM_FOR_FENCING.items():
+                value = f"{scaled(milliseconds, engine):.0f}"
+                self._run(FIRST, "corosync-cmapctl", "-s", f"totem.{name}", "u32", value)
             timeout = f"--timeout={scaled(COMMAND_SECONDS / 2, engine):.0f}"
             self._run(FIRST, "stonith_admin", timeout, "--fence", victim.hostname)
             if engine.is_on(SECOND):

@@ -136,8 +136,11 @@ class NodeChanges:
         return additions, daemons
 
 
-def systemd_version(pace: float) -> object:
-    """systemd has dealt with all earlier events when it answers, so the files are read afterwards."""
+def systemd_version(pace: float) -> tuple[str, object] | None:
+    """The manager's properties, and the version of its files.
+
+    systemd has dealt with all earlier events when it answers, so the files are read afterwards.
+    """
     manager = probe.run_all({"manager": MANAGER}, pace)["manager"]
     files = _file_version(RUNNING_UNITS), _file_version("/etc/systemd/system"), probe.at_boot()
     return (manager["out"], files) if manager["rc"] == 0 else None

@@ -34,6 +34,13 @@ PARTS = {
     "links": "corosync", "cmap": "corosync", "quorum": "votes",
     "names": "lab", "pcsd": "lab", "qnetd": "lab", "bmc": "lab",
 }  # fmt: skip
+# With these properties, systemctl need not be asked for the jobs, the failed units and the state of the boot.
+SYSTEMD_AT_REST = {"NJobs=0", "NFailedUnits=0", "SystemState=running"}
+RESULTS_AT_REST = {
+    "jobs": {"rc": 0, "out": "", "err": ""},
+    "failed": {"rc": 0, "out": "", "err": ""},
+    "boot": {"rc": 0, "out": "running\n", "err": ""},
+}
 
 
 def is_lasting(name: str, result: Any) -> bool:
@@ -57,14 +64,22 @@ class KeptResults:
         self._keeps = keeps
         self._kept: dict[tuple[str, str, bool], tuple[object, Any]] = {}
 
-    def collect(self, request: Mapping[str, Any], versions: Mapping[str, object]) -> dict[str, Any]:
-        """versions: by part. They are older than the results, so a change during the run is not lost."""
+    def collect(
+        self,
+        request: Mapping[str, Any],
+        versions: Mapping[str, object],
+        implied: Mapping[str, Any] | None = None,
+    ) -> dict[str, Any]:
+        """versions: by part. They are older than the results, so a change during the run is not lost.
+
+        implied: the results that finding the versions has already given.
+        """
         wanted = {**probe.commands(request), **{name: request[name] for name in probe.NETWORK_TESTS}}
         parts = {name: versions.get(PARTS.get(name.partition(":")[0], "")) for name in wanted}
         keys = {name: (name, repr(wanted[name]), "cib" in wanted) for name in wanted}
         kept = {name: self._kept[key] for name, key in keys.items() if key in self._kept}
         known = {name: result for name, (version, result) in kept.items() if version == parts[name]}
-        document = probe.collect(request, known)
+        document = probe.collect(request, {**known, **(implied or {})})
         for name, key in keys.items():
             result = document[name] if name in probe.NETWORK_TESTS else document["commands"].get(name)
             if result and parts[name] is not None and self._keeps(name, result):
@@ -82,16 +97,23 @@ class VoteWatch:
     def __init__(self) -> None:
         self._corosync: object = None
         self._looks = True
+        self._result: dict[str, Any] | None = None
 
     def version(self, corosync: object, pace: float) -> str:
         """corosync: the version of that part, which changes with the membership."""
+        self._result = None
         if not self._looks and corosync is not None and corosync == self._corosync:
             return ""
         result = probe.run_all({"quorum": probe.TOOLS["quorum"]}, pace)["quorum"]
         output = probe.CLOCKS.sub("", result["out"])
+        self._result = {**result, "out": output}
         members = output.partition(" Name\n")[2].splitlines()
         self._corosync, self._looks = corosync, not members or "(local)" in members[0] or "Qdevice" in output
         return output if self._looks else ""
+
+    def implied(self, corosync: object) -> dict[str, Any]:
+        """The probe's result that the last version() has seen, if corosync has not changed since."""
+        return {"quorum": self._result} if self._result and corosync == self._corosync else {}
 
 
 class NodeMonitor:
@@ -105,10 +127,13 @@ class NodeMonitor:
                 access,
                 self._votes.version(versions["corosync"], pace),
             ]
-        if "units" in probe.commands(request):
-            versions["systemd"] = systemd_version(pace)
         votes = lab and versions["corosync"] and (lab, versions["corosync"])
-        return self._results.collect(request, {**versions, "lab": lab, "votes": votes})
+        implied = self._votes.implied(versions["corosync"]) if votes else {}
+        if "units" in probe.commands(request):
+            versions["systemd"] = systemd = systemd_version(pace)
+            if systemd and set(systemd[0].split()) >= SYSTEMD_AT_REST:
+                implied |= RESULTS_AT_REST
+        return self._results.collect(request, {**versions, "lab": lab, "votes": votes}, implied)
 
     def serve(self, listener: socket.socket, path: str) -> None:
         """Answer one client at a time. Raises OSError if none comes for long or the socket is removed."""

@@ -2,6 +2,7 @@
 
 import os
 import time
+from types import SimpleNamespace
 
 import pytest
 
@@ -27,6 +28,26 @@ def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, monkeypa
     answers = [results.collect(request, {"pacemaker": version})["commands"] for version in versions]
     assert answers == [answers[0]] * 3
     assert (tmp_path / "runs").read_text() == "\n" * runs
+
+
+def test_a_status_runs_no_tool_whose_result_the_versions_have_given(tmp_path, monkeypatch):
+    for name in ("quorum", "jobs", "failed", "boot"):
+        monkeypatch.setitem(probe.TOOLS, name, ["sh", "-c", f"echo {name} | tee -a {tmp_path}/runs"])
+    monkeypatch.setattr(changes, "MANAGER", ["cat", str(tmp_path / "manager")])
+    unchanged = SimpleNamespace(versions=lambda: {"access": 1, "corosync": 1})
+    monkeypatch.setattr(monitor, "NodeChanges", lambda: unchanged)
+    only = ["units", "quorum", "jobs", "failed", "boot"]
+    request = {**host_value("request"), "member": True, "only": only, "pace": 10.0, "lab": "a"}
+    node = monitor.NodeMonitor()
+
+    (tmp_path / "manager").write_text("NJobs=0\nNFailedUnits=0\nSystemState=running\n")
+    node.answer({"access": True, "pace": 10.0})
+    results = node.answer(request)["commands"]
+    assert (results["quorum"]["out"], results["boot"]["out"]) == ("quorum\n", "running\n")
+    assert (tmp_path / "runs").read_text() == "quorum\n"
+
+    (tmp_path / "manager").write_text("NJobs=0\nNFailedUnits=1\nSystemState=degraded\n")
+    assert node.answer(request)["commands"]["failed"]["out"] == "failed\n"
 
 
 def test_the_log_changes_with_every_line_that_the_probe_has_not_caused(tmp_path):

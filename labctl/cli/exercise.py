@@ -101,10 +101,10 @@ def list_(
     console.prose(
         Text(
             "`{path}` starts the next beginners' exercise, `{day}` the next exercise of a course day, and"
-            " `{one}` a specific one. Starting an exercise resets the lab.",
+            " `{specific}` a specific one. Starting an exercise resets the lab.",
             path=f"labctl exercise path{flag}",
             day=f"labctl exercise day1{flag}",
-            one=f"labctl exercise day1/ssh{flag}",
+            specific=f"labctl exercise day1/ssh{flag}",
         )
     )
 

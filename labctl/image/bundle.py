@@ -32,7 +32,7 @@ def source_family() -> Family:
 
 
 def bundle_tag() -> str:
-    """The name in the store of the bundle's image, another one when its inputs change."""
+    """The tag of the bundle's image, which changes with its inputs."""
     return f"{BUNDLES}:{hashed('', _files())[:12]}"
 
 

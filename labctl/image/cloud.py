@@ -1,7 +1,7 @@
 """Creates and caches VM base disks from distributions' cloud images.
 
-What comes from the guest, its kernel above all, is taken by name and size out of the tar that it wrote
-(docs/adr/0017-vm-image-option.md).
+The guest writes its kernel and initramfs to a tar archive, from which only files of known names and limited
+sizes are extracted (docs/adr/0017-vm-image-option.md).
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from labctl.image.cloud_seed import user_data
 from labctl.image.vm import CMDLINE, DISK_MIB, VmImage, clear_partial, complete, publish, require_free_space
 from labctl.labfile.family import families
 
-# Counted up when the preparation changes in what labctl itself does.
+# Increment this when labctl's part of the preparation changes.
 _FORMAT = 1
 _ABOUT = "about.json"
 _LIMITS = {"about": 4096, "vmlinuz": 64 * 1024**2, "initramfs": 128 * 1024**2}
@@ -62,7 +62,7 @@ def folder() -> Path:
 
 
 def identity(file: CloudFile, archive: bytes) -> str:
-    """16 hex digits over the image's content and all that the guest is given."""
+    """A hash of the image's content and of all files for the guest, 16 hex digits."""
     beginning = f"{_FORMAT} {DISK_MIB} {file.digest} {user_data('', '')}"
     return hashlib.sha256(beginning.encode() + b"\0" + archive).hexdigest()[:16]
 
@@ -78,9 +78,9 @@ def find(name: str, source: Path) -> VmImage | None:
 
 
 def begin(name: str, file: CloudFile) -> Work:
-    """A fresh copy of the image, as large as a node's disk. Only under the store's lock.
+    """A fresh copy of the image, as large as a node's disk. The caller must hold the store's lock.
 
-    Raises HostLacks (no free space, an image that only EFI starts), CommandFailed, TimedOut.
+    Raises HostLacks (no free space, an image that boots only with EFI), CommandFailed, TimedOut.
     """
     home = folder()
     home.mkdir(parents=True, exist_ok=True, mode=0o755)
@@ -128,7 +128,7 @@ def finish(work: Work, name: str, source: Path) -> VmImage:
 def taken(out: Path, target: Path) -> dict[str, str]:
     """Extract the guest's kernel and initramfs to `target`, and return its system information.
 
-    The rest of the tar is ignored: a guest is not to be trusted.  Raises CommandFailed.
+    The rest of the tar is ignored: the guest is untrusted.  Raises CommandFailed.
     """
     try:
         with tarfile.open(out, "r:") as tar:

@@ -1,4 +1,4 @@
-"""What a distribution's cloud image gets at its first boot: cloud-init's NoCloud seed, the lab's files in it.
+"""Builds cloud-init's NoCloud seed, which gives a cloud image labctl's files at its first boot.
 
 The seed is a CD image with the label cidata (https://docs.cloud-init.io, "NoCloud"). Its user-data, a script,
 unpacks the archive next to it and runs images/vm/prepare/prepare. cloud-init keeps copies of the user-data in
@@ -24,7 +24,7 @@ from labctl.labfile.family import Family, families, load_family
 LABEL = "cidata"
 OUT_SERIAL = "labctl-out"  # the disk that the guest writes its kernel to
 PROXIES = ("http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
-# Replaced by the words of one preparation.
+# user_data() fills in the placeholders.
 _USER_DATA = """\
 #!/bin/sh
 # Runs once; see labctl's images/vm/prepare/prepare.
@@ -73,7 +73,7 @@ def seed(
 ) -> bytes:
     """The CD image. archive: from payload().  bundle: from labctl.image.bundle.
 
-    environment: whose proxies the guest uses, so only root may read the result.
+    environment: has the proxy variables for the guest, so only root may read the result.
     """
     return _cd_image(
         {
@@ -102,7 +102,7 @@ def _cd_image(files: Mapping[str, bytes]) -> bytes:
 
 
 def payload(source: Path) -> bytes:
-    """All families' packages, steps and files as a tar; the same bytes from the same files."""
+    """All families' package lists, scripts and files as a reproducible tar archive."""
     images = source / "images"
     with tempfile.TemporaryDirectory(prefix="labctl-seed-") as name:
         folder = Path(name)

@@ -1,7 +1,7 @@
 """Boots a cloud image once, so that it installs the node software (images/vm/prepare).
 
-QEMU runs by itself, with its own user-mode network: nothing listens on the host, no bridge is needed.
-What the guest tells on its serial port, which is a file here, says how far it is and how it ended.
+QEMU runs without libvirt and with user-mode networking, so it needs no bridge and opens no port on the host.
+The guest reports its progress and its result on its serial port, which QEMU writes to a file.
 """
 
 from __future__ import annotations
@@ -45,10 +45,10 @@ class Limits:
 
 LIMITS: Mapping[Kind, Limits] = {
     "kvm": Limits(first=60.0, begin=300.0, end=2700.0),
-    # Twenty times as slow, but no mirror is.
+    # Emulation is twenty times as slow, but downloads are not.
     "tcg": Limits(first=300.0, begin=1800.0, end=4 * 3600.0),
 }
-PROCESSORS: Mapping[Kind, str] = {"kvm": "host", "tcg": "Nehalem"}  # as labctl.nodes.engine.domain has them
+PROCESSORS: Mapping[Kind, str] = {"kvm": "host", "tcg": "Nehalem"}  # as in labctl.nodes.engine.domain
 
 
 class Console:
@@ -68,7 +68,7 @@ class Console:
         *whole, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
         fresh = [line for raw in whole if (line := plain(raw).strip())]
         self.lines = [*self.lines, *fresh][-400:]
-        # Behind a kernel's message without a newline, the word is not the line's beginning.
+        # The prefix can be in the middle of a line, after a kernel message without a newline.
         found = [line.partition(f"{self._word} ")[2] for line in fresh if f"{self._word} " in line]
         self.steps += found
         return fresh
@@ -81,7 +81,7 @@ class Console:
         )
 
     def said(self, step: str) -> str | None:
-        """The last line for labctl that begins with this word, without it; None when there was none."""
+        """The rest of the last line for labctl that begins with this step; None if there is none."""
         found = [line for line in self.steps if line.split(" ")[0] == step]
         return found[-1].partition(" ")[2] if found else None
 
@@ -91,7 +91,7 @@ class Console:
 
 
 def plain(text: str) -> str:
-    """A line without control characters, and without the sequences that colour it."""
+    """A line without control characters and color sequences."""
     return "".join(char for char in without_colours(text) if char.isprintable() or char == "\t")
 
 
@@ -125,10 +125,10 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
 
 
 def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
-    """Boot the disk once and wait for the guest's word that it is prepared, and for its end.
+    """Boot the disk once, and wait until the guest has reported success and powered off.
 
-    say gets the guest's lines from its preparation on.  Raises HostLacks when nothing runs by this kind,
-    BadFile when the image is refused, ActionFailed, TimedOut.
+    say gets the guest's output once the preparation has begun.  Raises HostLacks if this accelerator does not
+    work, BadFile if the image is unsupported, ActionFailed, TimedOut.
     """
     limit, console = LIMITS[kind], Console(word)
     qemu_log = work.serial.with_suffix(".qemu")
@@ -156,7 +156,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
             wait_until(
                 Text("the cloud image to be prepared"), look, timeout=Deadline.fixed(limit.end), every=0.5
             )
-        await_exit(process, limit.begin)  # all is on the disk: the guest has synced
+        await_exit(process, limit.begin)  # the guest has synced its disk
     except BuildStalled:
         raise
     except TimedOut:
@@ -193,7 +193,7 @@ def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
 
 
 def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
-    """Whether the guest is prepared; raises when it never will be."""
+    """Whether the preparation is complete. Raises if it has failed or timed out."""
     refused = console.said("refused")
     if refused is not None:
         fix = Text("use another image, or another --family")

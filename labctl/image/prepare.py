@@ -1,4 +1,4 @@
-"""Makes a disk for machines of a cloud image: `up --vm-image FILE` (docs/adr/0017-vm-image-option.md)."""
+"""Makes a VM base disk from a cloud image: `up --vm-image FILE` (docs/adr/0017-vm-image-option.md)."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
 from labctl.labfile.family import sources
 
-# Below the directory of prepared disks; the dot keeps it out of what is removed as unused.
+# In the directory of prepared disks. The removal of unused disks skips hidden files.
 FAILED_CONSOLE = ".failed-console.log"
 
 
 def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallback) -> VmImage:
-    """The disk made of this file: the one that is kept, else made now by booting it once.
+    """The base disk for this cloud image. If it is not cached, it is made by booting the image once.
 
-    family: the wanted one, or auto.  Raises LabError; what a failed boot told stays in FAILED_CONSOLE.
+    family: the wanted one, or auto.  Raises LabError; FAILED_CONSOLE keeps a failed boot's log.
     """
     file = inspect(path)
     archive = payload(sources())
@@ -36,7 +36,7 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
     found = cloud.find(name, file.path)
     if found is None:
         with store.locked(say):
-            found = cloud.find(name, file.path)  # the one that was waited for may have made it
+            found = cloud.find(name, file.path)  # the lock's previous holder may have made it
             if found is None:
                 say(
                     Text(
@@ -73,7 +73,7 @@ def require_family(found: str, wanted: str, path: Path) -> None:
 def _booted(
     name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
 ) -> Work:
-    """The image after its first boot, by KVM or emulated."""
+    """The image after its first boot, with KVM or emulation."""
     bundle = bundle_archive(store, get_bundle(store, family, say))
     failure: LabError | None = None
     for kind in first_boot.kinds():

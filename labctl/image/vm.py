@@ -1,7 +1,7 @@
 """The disk that every virtual machine of a lab starts from: the node image, a kernel, and vm-init.
 
 It is one ext4 file system without partitions or boot loader; QEMU starts the kernel next to it
-(docs/adr/0013-vm-image.md). What comes on top of the node image is data in images/vm and the family's vm/.
+(docs/adr/0013-vm-image.md). The additions to the node image are in images/vm and the family's vm/.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ DISK_MIB = 16384
 # The free space for the layer and the disk, both mostly unpacked packages.
 NEEDS = 5 * 1024**3
 # The kernel's command line. A console on the serial port, interfaces named eth0, eth1, … in the order of
-# their devices, and nothing that only costs an emulated processor time.
+# their devices, and no feature that would only slow down an emulated CPU.
 CMDLINE = (
     "root=LABEL=root rw rootflags=noinit_itable fsck.mode=skip console=ttyS0 net.ifnames=0 "
     "init=/usr/lib/labctl/vm-init quiet mitigations=off security=none audit=0 nowatchdog "
@@ -48,8 +48,8 @@ _UNPACKED = "vmlinux"
 class VmImage:
     """A base disk for the VMs' overlays, with its kernel and initramfs.
 
-    id: 16 hex digits over everything it was made from.  disk: raw, sparse, DISK_MIB large, never written
-    to.  All paths are absolute.  cmdline: the kernel's.  source: the cloud image's file that it was made of.
+    id: a hash of all its inputs, 16 hex digits.  disk: a raw, sparse, read-only file of DISK_MIB.
+    cmdline: the kernel's.  source: the cloud image that it was made from.  All paths are absolute.
     kernel: the distribution's file, which every QEMU loads.
     """
 
@@ -84,9 +84,9 @@ def build_vm_image(
 ) -> VmImage:
     """The disk for this node image. It is built if it is missing or outdated, or if force is set.
 
-    on_line gets the build's lines as they come. Disks that no lab refers to are removed.
-    Raises HostLacks (no free space, no mke2fs), ActionFailed (packages; forced, though labs use the disk),
-    CommandFailed (packing), TimedOut.
+    on_line gets each line of the build's output. Disks that no lab refers to are removed.
+    Raises HostLacks (no free space, no mke2fs), ActionFailed (a package failed to install, or force
+    was set for a disk that a lab uses), CommandFailed (packing), TimedOut.
     """
     found = None if force else find_vm_image(image, store=store)
     if found is not None:
@@ -139,7 +139,7 @@ def require_free_space(folder: Path) -> None:
 
 
 def image_id(node_image: str, source: Path, family: str) -> str:
-    """16 hex digits over the node image's id and all that is put on top of it."""
+    """A hash of the node image's id and of all additions to it, 16 hex digits."""
     loaded = load_family(family)
     files = read_files(source / "images/vm", "add-kernel", "masks.txt", "root") | family_files(
         source, loaded, "vm"
@@ -193,9 +193,9 @@ def masked(source: Path) -> list[str]:
 
 
 def stage_additions(source: Path, family: str, target: Path) -> None:
-    """Write what is put on top of the image's file system to the directory target; directories become 0755.
+    """Write the additions to the image's file system into target. Directories get the mode 0755.
 
-    What masks.txt names becomes a link to /dev/null.
+    Each unit or generator in masks.txt becomes a link to /dev/null.
     """
     of_family = below(family_files(source, load_family(family), "vm/root"), "vm/root")
     stage(read_files(source / "images/vm/root", ".") | of_family, target)
@@ -235,7 +235,7 @@ def complete(folder: Path) -> None:
 
 
 def publish(made: Path, folder: Path) -> None:
-    """Give a complete disk the name under which it is found."""
+    """Rename a complete disk's directory to its final name."""
     if folder.exists():
         shutil.rmtree(folder)
     made.rename(folder)

@@ -34,7 +34,10 @@ class VolumeForm(ComposeSection):
         if not self.target.startswith("/") or self.target.rstrip("/") in ("", *OWN):
             reserved = ", ".join(OWN)
             raise ValueError(
-                Text("the mount target must be an absolute path in the node, other than {own}", own=reserved)
+                Text(
+                    "the mount target must be an absolute path in the node, other than {paths}",
+                    paths=reserved,
+                )
             )
         if self.type == "bind" and not self.source:
             raise ValueError(Text("a bind mount needs a source path on the host"))
@@ -85,9 +88,9 @@ def _env_files(value: object) -> object:
 def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:
     for name in value:
         if not re.fullmatch(r"net\.[\w./-]+|fs\.mqueue\.\w+|kernel\.(msg\w+|sem|shm\w+)", name):
-            values = {"name": name, "own": "net.*, fs.mqueue.*, kernel.shm*"}
+            values = {"name": name, "names": "net.*, fs.mqueue.*, kernel.shm*"}
             raise ValueError(
-                Text("the sysctl {name} would affect the host; only {own} can be set per node", **values)
+                Text("the sysctl {name} would affect the host; only {names} can be set per node", **values)
             )
     return value
 

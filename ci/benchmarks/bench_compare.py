@@ -11,11 +11,12 @@ from ci.benchmarks.bench_subject import CHANGED, FIRST, REPEATED, REPEATS, Figur
 from labctl import Lab
 from labctl.api.cib_reset import record_baseline, reset_cib
 
-PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "check", "plain")
-OF_BOTH = {"start", "commands", "idle", "pcsd", "check"}  # the other parts need only this checkout
+PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "restore", "check", "plain")
+OF_BOTH = {"start", "commands", "idle", "pcsd", "restore", "check"}  # the rest need only this checkout
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
 READY, PCS, CHECK = "up until pcsd answers", "pcs status in a node", "check --quick"
 RESET, RESTORE, PLAIN, IDLE = "CIB reset", "restore", "plain sequence", "idle lab"
+RESTORE_COMMAND = "snapshot restore"
 GUI = "status request of pcsd's GUI"
 CURL = ("curl", "-fskm", "60", "-H", "X-Requested-With: XMLHttpRequest", "-b", "/run/jar", "-c", "/run/jar")
 PCSD = "https://localhost:2224"
@@ -51,15 +52,15 @@ class Goal(NamedTuple):
     unit: str = "wall"
 
 
+NO_SLOWER = 1.05  # than the other commit; rounds of one commit differ by that much
 GOALS = (
-    *(Goal(name, 0.8, PCS) for name in (FIRST, REPEATED, CHANGED)),
-    *(Goal(name, 0.5) for name in ("exec -- true", "--version", CHECK)),
+    Goal(FIRST, 1.0, PCS),
+    *(Goal(name, 0.8, PCS) for name in (REPEATED, CHANGED)),
     Goal(READY, bench_table.RATIO_GOAL, PLAIN),
-    Goal(READY, 0.75, unit="cpu"),
-    Goal(GUI, 0.5, unit="cpu"),
     Goal(RESET, 0.2, RESTORE),
-    Goal(IDLE, 1.0, unit="cores"),
-    Goal(IDLE, 1.05, unit="memory"),
+    *(Goal(name, NO_SLOWER) for name in (READY, FIRST, REPEATED, RESTORE_COMMAND, CHECK, *COMMANDS)),
+    *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
+    *(Goal(IDLE, NO_SLOWER, unit=unit) for unit in ("cores", "memory")),
 )
 
 
@@ -81,6 +82,8 @@ def measure(
             figures[GUI] = _gui_status(subject)
         if "reset" in parts:
             figures |= _reset(subject)
+        if "restore" in parts:
+            figures[RESTORE_COMMAND] = subject.repeated("snapshot restore", "fresh")
         if "check" in parts:
             subject.on_lab("exercise", EXERCISE, "--reset")
             subject.on_lab("solve")

@@ -67,7 +67,7 @@ class Subject(Checkout):
     def on_lab(self, command: str, *arguments: str) -> str:
         """Run a command on the lab, and return its output. Raises CommandFailed."""
         lab = () if command.startswith("-") else ("--lab", self.lab)
-        return self.labctl(command, *lab, *arguments).stdout
+        return self.labctl(*command.split(), *lab, *arguments).stdout
 
     def in_node(self, *argv: str) -> str:
         return self.on_lab("exec", "node1", "--", *argv)

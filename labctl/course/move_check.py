@@ -132,12 +132,9 @@ class ResourceTour:
 
     def end_standby(self) -> None:
         """Take the nodes out of standby. Never raises."""
-        with contextlib.suppress(LabError):
-            for name in self.in_standby:
-                argv = ["crm_standby", "--node", name, "--lifetime", "reboot", "--delete"]
-                self.node.run(argv, timeout=SECONDS, check=False)
-            if self.in_standby:
-                self.settle()
+        if self.in_standby:
+            with contextlib.suppress(LabError):
+                self.settle("".join(UNSTANDBY.format(node=shlex.quote(name)) for name in self.in_standby))
         self.in_standby = []
 
     def _available_nodes(self) -> set[str]:

@@ -16,7 +16,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course import journal
-from labctl.course.check_types import Check, ExerciseService, Proof
+from labctl.course.check_types import Check, CommandCheck, ExerciseService, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
@@ -24,6 +24,7 @@ from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts, observe
 from labctl.course.problem import PROBLEM, reason
+from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered
 from labctl.course.service_proof import ServiceProof, TooFewWrites
 from labctl.diagnose.checks.cluster import views
@@ -110,7 +111,15 @@ class Prover:
             nodes = tuple(name for name in self._before.targets(check) if name not in down)
             if check.id in proof.checks and nodes:
                 wanted.append(check.model_copy(update={"on": nodes}))
-        return _distinct_failures(self._again(wanted))
+        return [] if self._commands_pass(wanted) else _distinct_failures(self._again(wanted))
+
+    def _commands_pass(self, checks: Sequence[Check]) -> bool:
+        """Whether all checks are commands, and pass. They need new facts only to explain a failure."""
+        commands = [check for check in checks if isinstance(check, CommandCheck)]
+        if len(commands) < len(checks):
+            return False
+        answers = in_parallel(lambda check: ask(self._env, self._before, check), commands)
+        return not any(outcome.failed for results in answers for outcome in results)
 
 
 def _prove(

@@ -8,6 +8,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.host_names import short
 from labctl.base.text import Joined, Text
+from labctl.base.threads import in_parallel
 from labctl.course.resource_names import PRIMITIVES, resource_of
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
 from labctl.pacemaker.cib.schema import CommandRunner
@@ -37,16 +38,8 @@ def untied(
             parts.append(part)
         else:
             yield Text("the cluster has no resource {name}", name=name)
-    for part in parts:
-        changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
-        ban(changed, banned, node)
-        where = simulate(runner, changed).where
-        alone = where.get(address, frozenset()) - where.get(banned, frozenset())
-        if alone and not where.get(banned):
-            # If the part has no other node to go to, the address has no reason to move.
-            ban(changed, _clone_or_itself(cib, address), node)
-            if not simulate(runner, changed).where.get(banned):
-                continue
+    found = in_parallel(lambda part: _nodes_without(runner, cib, address, part, node), parts)
+    for part, alone in zip(parts, found, strict=True):
         if alone:
             yield Text(
                 "if {part} cannot run on {node}, the address {resource} runs on {found} without it, and"
@@ -56,6 +49,22 @@ def untied(
                 resource=address,
                 found=", ".join(sorted(map(short, alone))),
             )
+
+
+def _nodes_without(
+    runner: CommandRunner, cib: ET.Element, address: str, part: str, node: str
+) -> frozenset[str]:
+    """The nodes that would have the address without the part, if the part could not run on `node`."""
+    changed, banned = copy.deepcopy(cib), _clone_or_itself(cib, part)
+    ban(changed, banned, node)
+    where = simulate(runner, changed).where
+    alone = where.get(address, frozenset()) - where.get(banned, frozenset())
+    if alone and not where.get(banned):
+        # If the part has no other node to go to, the address has no reason to move.
+        ban(changed, _clone_or_itself(cib, address), node)
+        if not simulate(runner, changed).where.get(banned):
+            return frozenset()
+    return alone
 
 
 def _group_of(cib: ET.Element, resource: str) -> list[str]:

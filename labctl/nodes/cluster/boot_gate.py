@@ -17,7 +17,7 @@ log = logging.getLogger(__name__)
 # Multiplied by the lab's timeout factor. Afterwards the node starts, whatever the cluster says.
 FENCING_SECONDS = 60.0
 RECOVERY_SECONDS = 15.0
-MEMBERSHIP_POLL_SECONDS = 0.3
+SHORT_POLL_SECONDS = 0.3
 POLL_SECONDS = 1.0
 
 
@@ -63,11 +63,11 @@ class BootGate:
         if peer is None:
             return 0
         if is_member and not is_overdue:
-            return MEMBERSHIP_POLL_SECONDS
+            return SHORT_POLL_SECONDS
         if self._recovery_deadline is None:
             self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
         if not self._recovery_deadline.expired and dc_is_busy(peer):
-            return POLL_SECONDS
+            return SHORT_POLL_SECONDS
         return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
 
     def _running_peers(self) -> list[NodeAccess]:

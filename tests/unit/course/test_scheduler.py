@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -240,8 +241,9 @@ def test_a_service_is_judged_on_every_node(engine: FakeEngine) -> None:
         "on node3: the start operation of web failed on node3 (port taken)",
         "on node3: the page does not answer",
     ]
-    back = [call.arguments[0] for call in engine.calls if "--delete" in str(call.arguments)]
-    assert [words[2] for words in back if isinstance(words, tuple)] == NODES[:3], "all of them may work again"
+    commands = str([call.arguments for call in engine.calls])
+    back = re.findall(r"crm_standby --node (\S+) --lifetime reboot --delete", commands)
+    assert back == NODES[:3], "all of them may work again"
 
 
 def test_a_service_that_could_run_and_does_not(engine: FakeEngine) -> None:

@@ -203,6 +203,7 @@ checks:
     task: 3
     requires: [sql]
     run: |
+      PATH={path.postgresql_bin}:$PATH  # Debian's psql is a slow wrapper
       psql postgresql://course:course@{vip.mariadb}/course -c '' ||
         problem "course cannot log in from this node" "이 노드에서 course 사용자가 로그인할 수 없습니다"
       ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||

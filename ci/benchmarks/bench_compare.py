@@ -54,13 +54,13 @@ class Goal(NamedTuple):
 
 NO_SLOWER = 1.05  # than the other commit; rounds of one commit differ by that much
 GOALS = (
-    Goal(FIRST, 1.0, PCS),
-    *(Goal(name, 0.8, PCS) for name in (REPEATED, CHANGED)),
+    *(Goal(name, 0.8, PCS) for name in (FIRST, REPEATED, CHANGED)),
     Goal(READY, bench_table.RATIO_GOAL, PLAIN),
     Goal(RESET, 0.2, RESTORE),
     *(Goal(name, NO_SLOWER) for name in (READY, FIRST, REPEATED, RESTORE_COMMAND, CHECK, *COMMANDS)),
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
-    *(Goal(IDLE, NO_SLOWER, unit=unit) for unit in ("cores", "memory")),
+    Goal(IDLE, 1.0, unit="cores"),
+    Goal(IDLE, 1.05, unit="memory"),
 )
 
 

@@ -1,28 +1,19 @@
-"""An upgrade from each release, while a lab of that release is running.
-
-The release comes from the git history, and builds its node image once (ci/testing/checkouts.py). Each test
-has a new state directory that holds only this image.
-"""
+"""An upgrade from each release, while a container lab of that release is running."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
-import shutil
 import signal
 import socket
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
-from ci.testing.checkouts import ROOT, Checkout, check_out
-from labctl.base import files
+from ci.testing.checkouts import ROOT, Checkout
 from labctl.base.errors import FAILED
 from labctl.base.paths import image_store
-from labctl.base.run import run
-from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble import daemon
 from labctl.classroom import process as gateway
@@ -33,12 +24,12 @@ from tests.rig import host_snapshot
 from tests.rig.classroom import PageClient, free_port
 from tests.rig.driver import FQDN, TIMEOUT, Driver, labctl
 from tests.rig.releases import RELEASES
+from tests.rig.upgrade import CLASS, FAMILY, answer, installed, upgrade_in_place
 
 # The minutes include the first build of each release's image.
 pytestmark = [pytest.mark.minutes(28), pytest.mark.needs("upgrade")]
 
-FAMILY = "debian"  # the only one that every release was tested with
-CLASS, NODES, EXERCISE = "t-upgrade", ("node1", "node2"), "own/file"
+NODES, EXERCISE = ("node1", "node2"), "own/file"
 TEXT = {"en": "Create /root/done.", "ko": "/root/done을 만드세요."}
 # In the format of the first release.
 EXERCISE_FILE = {
@@ -102,7 +93,6 @@ def test_everything_of_a_release_keeps_working(release, tmp_path, monkeypatch):
 @pytest.mark.parametrize("release", WITH_EXAMS, ids=lambda release: release.commit)
 def test_an_open_exam_of_a_release_is_graded_by_its_paper(release, tmp_path, monkeypatch):
     with installed(release, tmp_path, monkeypatch) as old:
-        (tmp_path / "own").mkdir()
         lab = ("--lab", Driver("t-upgrade").name)
         old.labctl("up", *lab, "--family", FAMILY, "--storage", "userspace", "--until", "nodes")
         opened = json.loads(old.labctl("exam", "start", "--seed", "23", *lab, "--json").stdout)
@@ -120,42 +110,8 @@ def test_an_open_exam_of_a_release_is_graded_by_its_paper(release, tmp_path, mon
         assert answer("progress", "show", *lab)["exams"] == [result["sitting"]]
 
 
-@contextlib.contextmanager
-def installed(release, directory, monkeypatch):
-    """The release with a new state directory, which also becomes that of the current code."""
-    cached = check_out(release.commit, directory / "labctl")
-    cached.prepare(FAMILY)
-    state = cached.state.with_suffix(".test")
-    for name in ("LABCTL_STUDENT", "LABCTL_STORAGE", "LABCTL_LAB"):
-        monkeypatch.delenv(name, raising=False)
-    monkeypatch.setenv("LABCTL_STATE", str(state))
-    monkeypatch.setenv("LABCTL_COURSE", str(directory / "own"))
-    monkeypatch.setenv("LABCTL_ACCEPTANCE", "skip")
-    with files.locked(cached.state, Text("another upgrade test to end"), timeout=1800):
-        remove_state(state)  # of a run that was killed
-        store = ImageStore(image_store())
-        store.graph_root.mkdir(parents=True)
-        # Hard links suffice: layers never change, and podman replaces its indexes instead of editing them.
-        run(["cp", "-al", *cached.state.glob("images/storage/overlay*"), store.graph_root], timeout=600)
-        assert answer("ls")["labs"] == []  # also starts the rig's own process, which must not get the mark
-        try:
-            with monkeypatch.context() as marked:
-                marked.setenv(host_snapshot.MARK, str(state))
-                yield replace(cached, state=state)
-        finally:
-            remove_state(state)
-
-
-def remove_state(state):
-    if state.exists():
-        labctl("class", "serve", "--stop", "--class", CLASS, check=False)
-        labctl("down", "--all", "--wait", "60")
-        shutil.rmtree(state)
-
-
 def use(old: Checkout, release, directory):
     """Work with the release as a student would, and leave the lab running."""
-    (directory / "own").mkdir()
     (directory / "own/file.yaml").write_text(json.dumps(EXERCISE_FILE))
     name, links = "t-upgrade", None
     if release.has_classes:
@@ -192,16 +148,6 @@ def use(old: Checkout, release, directory):
     record = json.loads(export.read_text())["exercises"][EXERCISE]
     assert (record["state"], record["hints"]) == ("done", 1)
     return Left(directory, Driver(name), links, record, faults, release.version)
-
-
-def upgrade_in_place(old):
-    """As `git pull` does: the daemons that are running find the new modules at the old path."""
-    shutil.rmtree(old.source)
-    old.source.symlink_to(ROOT)
-
-
-def answer(*words):
-    return json.loads(labctl(*words, "--json").stdout)
 
 
 def marks(lab):

@@ -16,6 +16,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from labctl.base.commands import COMMAND_MODULES
+
 
 @dataclass(frozen=True)
 class Language:
@@ -211,5 +213,10 @@ def invoked_program() -> str:
 
 
 def as_invoked(text: str) -> str:
-    """The text with `labctl` as the user called it. A path that ends in /labctl is left unchanged."""
-    return re.sub(r"(?<![\w/])labctl (?=[a-z-])", lambda _: f"{invoked_program()} ", text)
+    """The text with `labctl` as the user called it, before a command or an option. Prose and paths stay."""
+
+    def replacement(match: re.Match[str]) -> str:
+        word = match[1]
+        return invoked_program() if word in COMMAND_MODULES or word.startswith("-") else match[0]
+
+    return re.sub(r"(?<![\w/])labctl(?= ([a-z-]+))", replacement, text)

@@ -10,6 +10,7 @@ from typing import Annotated, Any
 import typer
 import typer.exceptions
 
+from labctl.base.commands import COMMAND_MODULES
 from labctl.base.errors import OK, USAGE, UsageError
 from labctl.base.revision import version_line
 from labctl.cli import console
@@ -17,29 +18,17 @@ from labctl.cli.help import Group
 from labctl.cli.language import select_language
 from labctl.cli.usage import explained
 
-# The module in labctl.cli whose register() adds the command. Completion lists them in this order.
-MODULES = {
-    "up": "up", "down": "down", "ls": "ls", "import": "twin", "status": "status", "validate": "validate",
-    "why": "why", "exec": "execute", "ssh": "execute", "cp": "cp", "podman": "engines", "virsh": "engines",
-    "console": "engines", "forward": "forward", "power": "power", "ssh-config": "ssh_config",
-    "inventory": "ssh_config", "logs": "logs", "build": "build", "completion": "completion",
-    "doctor": "doctor", "guide": "course", "hint": "course", "solve": "course", "debrief": "course",
-    "finish": "course", "work": "work", "check": "check", "web": "web", "schema": "schema", "wait": "wait",
-    "fault": "fault", "drill": "drill", "agent": "agent", "image": "image", "snapshot": "snapshot",
-    "exercise": "exercise", "progress": "progress", "exam": "exam", "class": "classes", "audit": "audit",
-}  # fmt: skip
-
 
 class LazyCommands(MutableMapping[str, Any]):
     """The commands by name. Looking one up imports its module; listing the names imports nothing."""
 
     def __init__(self, registered: Mapping[str, Any]) -> None:
-        self._commands = {**dict.fromkeys(MODULES), **registered}
+        self._commands = {**dict.fromkeys(COMMAND_MODULES), **registered}
 
     def __getitem__(self, name: str) -> Any:
         if self._commands[name] is None:
             part = typer.Typer()
-            importlib.import_module(f"labctl.cli.{MODULES[name]}").register(part)
+            importlib.import_module(f"labctl.cli.{COMMAND_MODULES[name]}").register(part)
             self._commands.update(typer.main.get_group(part).commands)
         return self._commands[name]
 

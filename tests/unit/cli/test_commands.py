@@ -8,8 +8,9 @@ import shlex
 import pytest
 import typer.main
 
+from labctl.base.commands import COMMAND_MODULES
 from labctl.base.errors import OK, USAGE
-from labctl.cli.app import MODULES, app
+from labctl.cli.app import app
 from labctl.cli.help import result_models, sections
 from labctl.cli.main import run
 from tests.rig.errors import refuses
@@ -77,11 +78,11 @@ def test_examples_use_only_options_that_exist(name):
         assert {word for word in words if word.startswith("--")} <= known | {"--all"}, example
 
 
-@pytest.mark.parametrize("module", sorted(set(MODULES.values())))
+@pytest.mark.parametrize("module", sorted(set(COMMAND_MODULES.values())))
 def test_the_table_lists_the_commands_that_a_module_registers(module):
     part = typer.Typer()
     importlib.import_module(f"labctl.cli.{module}").register(part)
-    listed = {name for name in MODULES if MODULES[name] == module}
+    listed = {name for name in COMMAND_MODULES if COMMAND_MODULES[name] == module}
     assert set(typer.main.get_group(part).commands) == listed
 
 

@@ -69,7 +69,8 @@ def labctl_with(*arguments):
 ENTRY = {"cli", "cli.main"}
 VERSION = ENTRY | {
     "base", "base.context", "base.errors", "base.events", "base.language", "base.revision", "base.run",
-    "base.text", "cli.console", "cli.encoding", "cli.outcome", "cli.resident", "cli.wrapping", "rich",
+    "base.commands", "base.text", "cli.console", "cli.encoding", "cli.outcome", "cli.resident",
+    "cli.wrapping", "rich",
 }  # fmt: skip
 PARSER = VERSION | {
     "annotated_doc", "api", "api.handle", "api.lab", "base.paths", "cli.app", "cli.help", "cli.language",
@@ -99,7 +100,7 @@ def test_the_imports_of_version():
     ("line", "offer", "expected"),
     [
         ("labctl val", "validate", {"cli.validate", "cli.fault"}),
-        ("labctl up --nodes 3 --mode v", "vm", {"cli.up"}),
+        ("labctl up --nodes 3 --mode v", "vm", {"cli.up", "base.vm_memory"}),
         ("labctl snapshot res", "restore", {"cli.snapshot"}),
     ],
 )

@@ -205,7 +205,7 @@ class CibConfiguration:
         """
         matching = (
             op
-            for op in self._operations(primitive)
+            for op in self.operation_elements(primitive)
             if (op.get("name"), milliseconds(op.get("interval", "0"))) == (name, interval)
             and is_true(op.get("enabled", "true"))
         )
@@ -213,7 +213,7 @@ class CibConfiguration:
 
     def operations(self, primitive: ET.Element) -> Iterator[CibOptions]:
         """The options of each enabled operation of a primitive and its template."""
-        for op in self._operations(primitive):
+        for op in self.operation_elements(primitive):
             interval = milliseconds(op.get("interval", "0")) or 0
             options = self._operation_options(primitive, op, op.get("name", ""), interval)
             if is_true(options.get("enabled", "true")):
@@ -227,8 +227,11 @@ class CibConfiguration:
         defaults = self.pairs(self.element.find("op_defaults"), META, context)
         return CibOptions([*attributes, *self.pairs(op, META, context), *defaults])
 
-    def _operations(self, primitive: ET.Element) -> Iterator[ET.Element]:
-        """An operation hides its template's of the same name and role (template_op_key() in complex.c)."""
+    def operation_elements(self, primitive: ET.Element) -> Iterator[ET.Element]:
+        """The <op> elements of a primitive and its template, also the disabled ones.
+
+        An operation hides its template's of the same name and role (template_op_key() in complex.c).
+        """
         hidden: set[tuple[str | None, bool]] = set()
         for definition in self.definitions(primitive):
             ops = [op for block in definition.iterfind("operations") for op in self.resolved(block)]

@@ -182,6 +182,33 @@ def test_a_constraint_on_an_unknown_node(audit):
     assert [finding.subjects for finding in found] == [["misspelled"], ["with-domain"]]
 
 
+@pytest.mark.parametrize(("has_rule", "severity"), [(False, "error"), (True, "warning")])
+def test_a_rule_in_a_template_may_give_a_device_other_addresses(audit, has_rule, severity):
+    template = element("template", options("instance_attributes", {"ip": "192.0.2.9"}), id="bmcs")
+    template.attrib.update({"class": "stonith", "type": "fence_ipmilan"})
+    if has_rule:
+        on_first_node = options("instance_attributes", {"ipport": "624"})
+        on_first_node.insert(0, element("rule", expression("#uname", "eq", NODES[0]), score=0))
+        template.append(on_first_node)
+    hosts = element("nvpair", name="pcmk_host_list", value=" ".join(NODES))
+    device = element("primitive", element("instance_attributes", hosts), id="bmc", template="bmcs")
+    result = audit(FlawedCluster(devices=[template, device]), "fence-device")
+    assert [finding.severity for finding in findings(result, "fencing.wrong_target")] == [severity]
+
+
+def test_no_monitor_is_added_to_operations_that_are_a_reference(audit):
+    shared = element("operations", element("op", name="start", interval="0s", timeout="40s"), id="shared")
+    owner, borrower = (
+        primitive("owner", shared),
+        primitive("borrower", ET.Element("operations", {"id-ref": "shared"})),
+    )
+    result = audit(FlawedCluster(more=[owner, borrower]), "fence-device", proofs=True)
+    has_command = {
+        finding.subjects[0]: bool(finding.commands) for finding in findings(result, "resource.no_monitor")
+    }
+    assert has_command == {"owner": True, "borrower": False}
+
+
 # -- proofs ------------------------------------------------------------------------------------------------
 
 

@@ -153,8 +153,9 @@ def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, 
     for name in devices:
         # For other agents than those of fence-agents, `port` may be a TCP port.
         has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
-        # A rule can give a device another address on each node.
-        has_rule = baseline.cluster.elements[name].find("instance_attributes/rule") is not None
+        # A rule can give a device other parameters on each node.
+        parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[name])
+        has_rule = parameters.possible.keys() != parameters.keys()
         # Without an address, a parameter that the audit does not compare may tell two devices apart.
         may_differ = len(devices) > 1 and not _has_address(fencer.devices[name].options)
         if not has_known_parameters or has_rule or may_differ:

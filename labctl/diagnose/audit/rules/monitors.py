@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import count
 from typing import Literal
-from xml.etree import ElementTree as ET
 
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
@@ -56,9 +55,11 @@ def _unwatched_roles(baseline: Baseline) -> dict[str, set[MonitoredRole]]:
 
 def _new_monitors(baseline: Baseline, name: str, roles: set[MonitoredRole]) -> tuple[CibChange, ...]:
     """Propose a monitor for each of these roles; none if somebody has turned a monitor off."""
-    present: list[ET.Element] = []
-    for element in baseline.cluster.configuration.definitions(baseline.cluster.elements[name]):
-        present += element.iterfind("operations/op[@name='monitor']")
+    primitive = baseline.cluster.elements[name]
+    if primitive.find("operations[@id-ref]") is not None:
+        return ()  # the schema allows no operation beside the reference
+    operations = baseline.cluster.configuration.operation_elements(primitive)
+    present = [op for op in operations if op.get("name") == "monitor"]
     used_intervals = {seconds(op.get("interval")) for op in present}
     is_turned_off = 0 in used_intervals or any(not is_true(op.get("enabled", "true")) for op in present)
     if is_turned_off:

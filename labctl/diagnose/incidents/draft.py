@@ -100,6 +100,7 @@ class IncidentDraft:
     plans: list[LoggedPlan] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
     fault_at: float | None = None  # when labctl caused it in a lab
+    is_restore: bool = False  # of a lab's snapshot
 
     def of(self, kind: type[E]) -> list[EventRecord[E]]:
         """List the records of the steps whose event is of this type."""

@@ -74,7 +74,7 @@ class IncidentFormatter:
         proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
         # A symptom or an earlier failure shows that nobody has asked for the change.
-        is_intended = draft.is_intended and not reasons and cause.code != "failed"
+        is_intended = draft.is_restore or (draft.is_intended and not reasons and cause.code != "failed")
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=stamp(draft.fault_at or draft.origin.since, zone),

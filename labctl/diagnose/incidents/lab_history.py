@@ -9,8 +9,9 @@ import math
 from collections.abc import Sequence
 
 from labctl.diagnose.checks.failovers import CAUSES, UNDETECTED_SECONDS
-from labctl.diagnose.incidents.draft import IncidentDraft, Outage
+from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft, Outage
 from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
+from labctl.pacemaker.logs.events import NodeStarted
 
 
 def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> None:
@@ -27,6 +28,15 @@ def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> Non
                 outage.is_exact = outage.is_timed = True
             elif draft.fault_at is not None and _is_first(outage, draft):
                 outage.start, outage.is_timed = draft.fault_at, True
+
+
+def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None:
+    """In a lab, a restart of all nodes that no fault has caused is a restore, as at an exercise's start."""
+    for draft in drafts:
+        restarted = {record.host for record in draft.of(NodeStarted)}
+        has_failure = draft.is_unrecovered or any(isinstance(step.event, FAULTS) for step in draft.steps)
+        is_restart = isinstance(draft.origin.event, NodeStarted) and restarted == set(nodes)
+        draft.is_restore = is_restart and draft.fault_at is None and not has_failure
 
 
 def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None:

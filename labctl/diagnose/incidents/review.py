@@ -16,7 +16,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.formatter import IncidentFormatter
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
-from labctl.diagnose.incidents.lab_history import apply_history
+from labctl.diagnose.incidents.lab_history import apply_history, mark_restores
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
@@ -97,6 +97,8 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
 
     # The answer in words.
     apply_history(all_drafts, files.history)
+    if files.is_live:
+        mark_restores(all_drafts, index.nodes)
     mask = PasswordMask(configuration)
     formatter = IncidentFormatter(
         index, devices, files.corosync, mask, inputs.name, offers_twin=not files.is_live

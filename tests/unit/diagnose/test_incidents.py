@@ -7,6 +7,8 @@ import os
 import re
 import sys
 from contextlib import nullcontext
+from dataclasses import replace
+from datetime import datetime
 from types import SimpleNamespace
 
 import pytest
@@ -20,6 +22,8 @@ from labctl.cli.why_output import print_overview
 from labctl.diagnose.incidents.live import live_files, read_journal
 from labctl.diagnose.incidents.review import review
 from labctl.labfile.load import load_lab
+from labctl.nodes.fault_history import FaultHistory
+from labctl.pacemaker.log_events import LogEvent
 from tests.fakes import recorded
 from tests.rig.cluster_logs import (
     BOOT,
@@ -275,6 +279,19 @@ def test_a_lab_reads_the_same_incidents_from_its_journals(tmp_path):
     live = review(live_files([read_journal(node, "node1", 60)], {}, None, None)).incidents
     saved = overview_of(tmp_path, recording("stop-timeout")).incidents
     assert [incident.summary for incident in live] == [incident.summary for incident in saved] != []
+
+
+@pytest.mark.parametrize("is_powered_off", [False, True])
+def test_in_a_lab_a_restart_of_all_nodes_is_intended_unless_a_fault_has_caused_it(is_powered_off):
+    journal = SimpleNamespace(run=lambda argv, timeout: SimpleNamespace(stdout=recording("stop-timeout")))
+    files = live_files([read_journal(journal, "node1", 60)], {}, None, None)
+    if is_powered_off:
+        restarted_at = datetime.fromisoformat(review(files).incidents[0].time).timestamp()
+        history = FaultHistory((LogEvent(restarted_at - 2, "power-off", "node1", "node1"),))
+        files = replace(files, history=history)
+    restart, *later = review(files).incidents
+    assert (restart.cause.code, restart.intended) == ("node-restarted", not is_powered_off)
+    assert not all(incident.intended for incident in later)
 
 
 def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, tmp_path):

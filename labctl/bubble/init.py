@@ -27,12 +27,13 @@ from pathlib import Path
 from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
+from labctl.base.resolver import RESOLVER
 from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor, code, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
-from labctl.bubble.outside import NETNS, RESOLVER
+from labctl.bubble.outside import NETNS
 from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED

@@ -10,10 +10,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from labctl.base import files
+from labctl.base.resolver import RESOLVER
 from labctl.base.run import python_module
 from labctl.host.packages import find_program
 
-RESOLVER = "10.0.2.3"
 # The bubble's network namespace by name, in mounts that only outbound networking sees. AppArmor's profile for
 # pasta lets it open files there.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)

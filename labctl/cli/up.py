@@ -14,6 +14,7 @@ from labctl.base.context import Context
 from labctl.base.events import Event, StageStarted
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
+from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.cli import console, resident
 from labctl.cli.help import add
 from labctl.cli.options import (
@@ -58,7 +59,7 @@ def up(
     mode: ModeOption = None,
     vm_memory: Annotated[
         int | None,
-        typer.Option("--vm-memory", metavar="MIB", min=768, help="Memory of each node's VM, in MiB."),
+        typer.Option("--vm-memory", metavar="MIB", min=MIN_VM_MIB, help="Memory of each node's VM, in MiB."),
     ] = None,
     vm_image: Annotated[
         Path | None,

@@ -7,10 +7,11 @@ from typing import Annotated, Final, Literal
 
 from pydantic import Field
 
+from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.course.bilingual import Bilingual, NonEmpty
 from labctl.course.check_types import ID, Check, CheckId, IntactCheck, Nodes, On, Seconds
 from labctl.course.experiment import OBSERVED, Experiment
-from labctl.labfile.sections import MIN_VM_MIB, Frozen
+from labctl.labfile.sections import Frozen
 from labctl.labfile.values import Size
 
 HOST: Final = "host"

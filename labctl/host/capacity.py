@@ -14,10 +14,9 @@ from pathlib import Path
 
 from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.text import Joined, Text
+from labctl.base.vm_memory import APPLIANCE_MEMORY_MIB, MIN_VM_MIB
 from labctl.host import cgroups
 
-NODE_FLOOR_MIB = 768
-TARGET_MIB = 512
 # QEMU's memory besides the guest's: its devices, and under emulation the cache of translated code. QEMU
 # empties that cache when it is full, which takes a cluster node only minutes at 256 MiB.
 DEVICES_MIB = 128
@@ -42,7 +41,7 @@ class Guest:
     memory_mib: int
     cpus: int
     node: bool = True
-    floor_mib: int = NODE_FLOOR_MIB
+    floor_mib: int = MIN_VM_MIB
 
 
 @dataclass(frozen=True)
@@ -79,7 +78,7 @@ class Fit:
 
 def target_guest() -> Guest:
     """The virtual machine that serves the shared disks."""
-    return Guest("target", TARGET_MIB, 1, node=False, floor_mib=TARGET_MIB)
+    return Guest("target", APPLIANCE_MEMORY_MIB, 1, node=False, floor_mib=APPLIANCE_MEMORY_MIB)
 
 
 def fit(guests: Sequence[Guest], host: HostCapacity, kind: str, *, disk: Path, disks_mib: int = 0) -> Fit:

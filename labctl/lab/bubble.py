@@ -12,6 +12,7 @@ from labctl.base import files
 from labctl.base.callers import callers
 from labctl.base.deadline import scaled
 from labctl.base.paths import LabPaths
+from labctl.base.resolver import RESOLVER
 from labctl.bubble import outside
 from labctl.bubble.bmc.spec import BmcSpec
 from labctl.bubble.settings import Bridge, BubbleForward, BubbleSettings
@@ -152,7 +153,7 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
         env={"NETAVARK_FW": "none"} if alone else {},
         exit_command_delay=round(scaled(EXIT_COMMAND_DELAY, timeout_factor)),
     )
-    return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else outside.RESOLVER)
+    return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else RESOLVER)
 
 
 def _stub_directory(paths: LabPaths) -> Path:

@@ -15,9 +15,10 @@ from pydantic import BeforeValidator, Field, StrictInt, ValidationError
 
 from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
+from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.labfile.family import valid_family
 from labctl.labfile.model import LabSpec
-from labctl.labfile.sections import MIN_VM_MIB, Frozen
+from labctl.labfile.sections import Frozen
 
 Mode = Literal["container", "vm"]
 Storage = Literal["auto", "lio", "userspace", "none"]

@@ -38,7 +38,6 @@ from labctl.labfile.values import (
 
 MIN_NODES = 2
 MAX_NODES = 16
-MIN_VM_MIB = 768  # a node still runs its cluster with this much memory
 
 
 Mode = Annotated[Literal["container", "vm"], AnyCase]

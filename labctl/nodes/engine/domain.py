@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
+from labctl.base.vm_memory import APPLIANCE_MEMORY_MIB
 from labctl.host.trial_guest import MACHINE_TYPE
 from labctl.nodes.engine.container import bridge_name, mac
 
@@ -22,7 +23,6 @@ ABOUT = f"metadata/{{{NAMESPACE}}}machine"
 NODE, APPLIANCE = "node", "appliance"
 AGENT = "org.qemu.guest_agent.0"
 FILES_SERIAL = "labctl-files"  # vm-init in images/vm finds the disk by this serial number
-APPLIANCE_MEMORY_MIB = 512
 SWITCHED_ON = "-- switched on --"  # precedes each boot in the console's log
 APPLIANCE_TARGET = "labctl-appliance.target"
 

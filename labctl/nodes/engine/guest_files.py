@@ -7,6 +7,7 @@ import uuid
 from typing import TYPE_CHECKING
 
 from labctl.base.deadline import scaled
+from labctl.base.resolver import RESOLVER
 from labctl.nodes.engine.base import UNITS, WANTS, Appliance, File, at_boot
 from labctl.nodes.engine.container import mac
 from labctl.nodes.engine.domain import APPLIANCE_TARGET
@@ -92,8 +93,6 @@ AWAIT_ADDRESS = (
     'n=0; until ip -4 -o address | grep -qF " {address}/"; do '
     "n=$$((n+1)); [ $$n -lt 600 ] || exit 1; sleep 0.1; done"
 )
-# The built-in name server of slirp4netns(1).
-RESOLVER = "10.0.2.3"
 SYSTEMD_SECONDS = 90  # systemd's own default
 IMAGE_SECONDS = 300  # the VM image's, in system.conf.d/vm.conf
 # An appliance runs only its program, without cluster or time services.

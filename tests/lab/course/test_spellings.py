@@ -3,7 +3,7 @@
 import pytest
 
 from labctl.course.exercise import AlsoRight
-from tests.rig.course import COURSE, assert_contract, open_tester
+from tests.rig.course import COURSE, assert_contract
 from tests.rig.driver import ROOT
 
 pytestmark = pytest.mark.minutes(20)
@@ -20,12 +20,6 @@ SAVE = {
     "day2/config": {"on": "all", "run": "rm /root/cluster.tar.bz2 && pcs config backup /root/cluster"},
     "day2/stonith-file": {"on": "node1", "run": "cibadmin --query >/root/stonith_cfg"},
 }
-
-
-@pytest.fixture(scope="module")
-def tester(image, tmp_path_factory):
-    with open_tester(tmp_path_factory.mktemp("journals")) as opened:
-        yield opened
 
 
 @pytest.mark.parametrize("name", EXERCISES)

@@ -2,13 +2,7 @@
 
 import pytest
 
-from tests.rig.course import SAMPLE, assert_contract, open_tester
-
-
-@pytest.fixture(scope="module")
-def tester(image, tmp_path_factory):
-    with open_tester(tmp_path_factory.mktemp("journals")) as opened:
-        yield opened
+from tests.rig.course import SAMPLE, assert_contract
 
 
 @pytest.fixture

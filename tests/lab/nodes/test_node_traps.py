@@ -5,6 +5,8 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.labfile.kernel_features import FEATURES
+from labctl.pacemaker.cib.building import primitive
+from labctl.pacemaker.cib.elements import ResourceAgent
 
 pytestmark = [
     pytest.mark.minutes(2),
@@ -73,13 +75,9 @@ def test_no_other_agent_that_touches_the_kernel_hangs_or_gets_a_node_fenced(lab)
     """A failed stop blocks here instead of fencing, so that one run names every agent that fails."""
     resources = ET.Element("resources")
     for agent, parameters in OTHER_AGENTS.items():
-        names = {"id": agent, "class": "ocf", "provider": "heartbeat", "type": agent}
-        primitive = ET.SubElement(resources, "primitive", names)
-        attributes = ET.SubElement(primitive, "instance_attributes", id=f"{agent}-parameters")
-        for name, _, value in (word.partition("=") for word in parameters.split()):
-            ET.SubElement(attributes, "nvpair", id=f"{agent}-{name}", name=name, value=value)
+        values = dict(word.split("=") for word in parameters.split())
         stop = {"id": f"{agent}-stop", "name": "stop", "interval": "0", "on-fail": "block"}
-        ET.SubElement(ET.SubElement(primitive, "operations"), "op", stop)
+        resources.append(primitive(agent, ResourceAgent("ocf", "heartbeat", agent), values, [stop]))
     node = lab.node("node1")
     text = ET.tostring(resources, encoding="unicode")
     node.run("cibadmin", "--modify", "--scope=resources", "--xml-text", text)

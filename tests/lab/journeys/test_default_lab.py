@@ -229,7 +229,7 @@ def test_snapshots(user):
 
 
 def test_agent(user):
-    shutil.copy(ROOT / "tests" / "lab" / "agents" / "sleeper", user.home / "my-agent")
+    shutil.copy(ROOT / "tests/lab/agents/ocf/sleeper", user.home / "my-agent")
     (user.home / "my-agent").chmod(0o755)
     text = page("how-to/agents.md")
     report = user.json(text.command("--junit agent.xml") + " -o seconds=3600")

@@ -160,6 +160,7 @@ class HostNetwork:
 
     def _remember(self, node: NodeSpec, contents: dict[str, str]) -> None:
         digests = {path: _digest(text) for path, text in contents.items()}
+        self._paths.conf.mkdir(mode=0o700, exist_ok=True)  # `up` repairs a running lab that has lost it
         self._record(node).write_text(json.dumps({"format": RECORD_FORMAT, "digests": digests}))
 
 

@@ -105,6 +105,11 @@ def ask(client, url, **more):
     return client.request("POST", "service", json={"url": url, **more}).json()
 
 
+def echoed(content):
+    """The request that the site has sent back. The frame is empty until an answer arrives."""
+    return json.loads(content.locator("pre", has_text='"path"').text_content())
+
+
 def test_a_failover_shows_the_outage_and_the_next_node(any_page, network, tab):
     content = show(tab, any_page)
     tab.see(answer=200, by="node1")
@@ -140,11 +145,11 @@ def test_forms_and_the_services_cookies_work_without_the_browsers(any_page, tab)
     tab.page.context.add_cookies([{"name": "other", "value": "private", "url": any_page.address("/")}])
     content = show(tab, any_page)
     content.locator("#search").click()
-    assert json.loads(content.locator("pre").inner_text())["path"] == "/echo?q=%ED%95%9C+%EA%B8%80"
+    assert echoed(content)["path"] == "/echo?q=%ED%95%9C+%EA%B8%80"
     tab.press("back")
     content.locator("[name=user]").fill("kim")
     content.locator("#login").click()
-    received = json.loads(content.locator("pre").inner_text())
+    received = echoed(content)
     assert (received["Cookie"], received["Host"]) == ("user=kim", VIP)
     assert not {"Authorization", "Referer", "Origin"} & received.keys()
     assert [cookie["name"] for cookie in tab.page.context.cookies()] == ["other"]
@@ -157,7 +162,9 @@ def test_the_content_runs_no_script_and_has_neither_the_pages_origin_nor_a_netwo
     tab.see(service="scripts")
     expect(content.locator("h1")).to_have_text("unchanged")
     tab.assert_no_markup()
-    assert tab.errors == []
+    expect(content.locator("script, iframe, meta, [onerror]")).to_have_count(0)
+    # Chromium reports a handler as soon as DOMParser reads it, before the frame can remove it.
+    assert [error for error in tab.errors if "inline event handler" not in error] == []
     attempts = """async (root, url) => {
       const script = Object.assign(document.createElement("script"), {textContent: "window.ran = true"});
       const steps = [() => parent.location.href, () => localStorage.length, () => document.cookie,

@@ -6,12 +6,12 @@ import pytest
 
 from labctl.base.errors import FAILED
 from tests.rig import host_snapshot
-from tests.rig.driver import ALL, FQDN, Driver
+from tests.rig.driver import ALL, FQDN, Driver, labctl
 from tests.rig.machines import MACHINES, disk, writing
 from tests.rig.releases import PREVIOUS
 from tests.rig.upgrade import FAMILY, answer, installed, upgrade_in_place
 
-pytestmark = [pytest.mark.needs("vm"), pytest.mark.minutes(30), pytest.mark.timeout(5400)]
+pytestmark = [pytest.mark.needs("vm"), pytest.mark.minutes(40), pytest.mark.timeout(5400)]
 
 EXERCISE = "day3/ha-lvm"
 COMMAND_SECONDS = 1800  # emulated, beside another lab
@@ -70,6 +70,6 @@ def the_old_snapshot_is_restored(lab):
 def the_cluster_fences(lab):
     boot = lab.started("node4")
     lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node4{FQDN}")
-    lab("wait", "node", "node4")
+    labctl("wait", "node", "node4", "--lab", lab.name, timeout=COMMAND_SECONDS)
     assert lab.started("node4") != boot
     assert writing(lab, disk(lab, "node4")) == list(ALL)

@@ -151,7 +151,13 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
         return rollback
 
     def after(configuration: str, *commands: Sequence[str]) -> Rollback:
-        lines = [f"{shlex.join(argv)} >/dev/null" for argv in commands]
+        lines = []
+        for argv in commands:
+            # A controller exits if a cleanup deletes a resource from the executor while it is starting it
+            # (I_FAIL in do_lrm_rsc_op(), daemons/controld/controld_execd.c).
+            if argv[0] == "crm_resource":
+                lines.append(_until_idle(engine))
+            lines.append(f"{shlex.join(argv)} >/dev/null")
         return observed("\n".join([*lines, _until_idle(engine)]), configuration)
 
     rollback = observed()

@@ -17,8 +17,7 @@ from labctl.pacemaker.status import ClusterView
 
 STOPPED = {"target-role": "Stopped", "is-managed": "true", "maintenance": "false"}
 FAILURE_ATTRIBUTES = ("fail-count-", "last-failure-")
-# A node sets #feature-set whenever it joins (do_cl_join_finalize_respond() in controld_join_client.c).
-CONTROLLER_ATTRIBUTES = ("shutdown", "terminate", "#feature-set")
+CONTROLLER_ATTRIBUTES = ("shutdown", "terminate")
 PROMOTION_SCORE = "master-"
 CLEANUP_TIME = "last-lrm-refresh"  # a property that each cleanup sets (daemons/controld/controld_execd.c)
 

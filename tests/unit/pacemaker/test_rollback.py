@@ -51,11 +51,6 @@ def test_the_state_of_agents_and_of_booth_is_not_overwritten(now, goal, name):
     assert name in rollback.difference()
 
 
-def test_the_feature_set_of_a_node_is_left_to_pacemaker():
-    rollback = Rollback(state(status=attributes("a", **{"#feature-set": "3.16.2"})), state())
-    assert (programs(rollback), rollback.difference()) == ([], "")
-
-
 def test_a_promotion_score_may_move():
     now, goal = (state(status=attributes(node, **{"master-db": "10"})) for node in "ab")
     assert Rollback(now, goal).difference() == ""

@@ -40,6 +40,8 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
             # An unfinished failover also ends by the passing of time.
             if changed or (timeline and not all(failover.done for failover in timeline.failovers)):
                 before, timeline = timeline, _timeline(seen)
+                if flags["connecting"]:  # split brain would look like a failover
+                    timeline = timeline.model_copy(update={"failovers": []})
                 if changed or timeline != before:
                     state = live_state(lab.name, seen).model_copy(update=flags)
                     on_update(results.Update(state=state, timeline=timeline))

@@ -6,9 +6,9 @@ import shutil
 import pytest
 
 from labctl.base.paths import image_store, state_root
-from labctl.base.run import run
 from labctl.image.store import ImageStore
-from tests.rig.driver import TIMEOUT, Driver, labctl
+from tests.rig.driver import Driver, labctl
+from tests.rig.linked_store import link_store
 
 SECONDS = 1200
 NO_AGENT = "rm /usr/lib/ocf/resource.d/heartbeat/IPaddr2"
@@ -17,15 +17,12 @@ NO_AGENT = "rm /usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 @pytest.fixture
 def family(image, tmp_path, monkeypatch):
     """Adds a family, ahead of the built-in ones. The store has their layers, but no node image."""
-    source, state = ImageStore(image_store()).graph_root, state_root() / "t-accept"
+    source, state = ImageStore(image_store()), state_root() / "t-accept"
     shutil.rmtree(state, ignore_errors=True)
     monkeypatch.setenv("LABCTL_STATE", str(state))
     monkeypatch.setenv("LABCTL_FAMILY_PATH", str(tmp_path), prepend=":")
     monkeypatch.delenv("LABCTL_ACCEPTANCE", raising=False)
-    store = ImageStore(image_store())
-    store.graph_root.mkdir(parents=True)
-    run(["cp", "-al", source / "overlay", store.graph_root], timeout=TIMEOUT)
-    run(["cp", "-a", source / "overlay-images", source / "overlay-layers", store.graph_root], timeout=TIMEOUT)
+    store = link_store(source)
     for tag in store.names("localhost/labctl/node"):
         store.podman("untag", tag, tag, timeout=60)
     ranks = iter(range(-99, 0))

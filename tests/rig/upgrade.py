@@ -13,12 +13,12 @@ from dataclasses import replace
 
 from ci.testing.checkouts import ROOT, check_out
 from labctl.base import files
-from labctl.base.paths import image_store
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.image.store import ImageStore
 from tests.rig import host_snapshot
 from tests.rig.driver import labctl
+from tests.rig.linked_store import link_store
 
 FAMILY = "debian"  # the only one that every release was tested with
 CLASS = "t-upgrade"
@@ -40,10 +40,7 @@ def installed(release, directory, monkeypatch, *, with_machines=False):
     (directory / "own").mkdir()
     with files.locked(cached.state, Text("another upgrade test to end"), timeout=3600):
         remove_state(state)  # of a run that was killed
-        store = ImageStore(image_store())
-        store.graph_root.mkdir(parents=True)
-        # Hard links suffice: layers never change, and podman replaces its indexes instead of editing them.
-        run(["cp", "-al", *cached.state.glob("images/storage/overlay*"), store.graph_root], timeout=600)
+        link_store(ImageStore(cached.state / "images"))
         if with_machines:
             run(["cp", "-al", cached.state / "vm", state], timeout=600)
         assert answer("ls")["labs"] == []  # also starts the rig's own process, which must not get the mark

@@ -8,7 +8,6 @@ import re
 import sys
 from contextlib import nullcontext
 from dataclasses import replace
-from datetime import datetime
 from types import SimpleNamespace
 
 import pytest
@@ -18,6 +17,7 @@ from labctl.base.context import Context
 from labctl.base.errors import USAGE
 from labctl.base.paths import LabPaths
 from labctl.base.run import run
+from labctl.base.times import epoch
 from labctl.cli.why_output import print_overview
 from labctl.diagnose.incidents.live import live_files, read_journal
 from labctl.diagnose.incidents.review import review
@@ -286,7 +286,7 @@ def test_in_a_lab_a_restart_of_all_nodes_is_intended_unless_a_fault_has_caused_i
     journal = SimpleNamespace(run=lambda argv, timeout: SimpleNamespace(stdout=recording("stop-timeout")))
     files = live_files([read_journal(journal, "node1", 60)], {}, None, None)
     if is_powered_off:
-        restarted_at = datetime.fromisoformat(review(files).incidents[0].time).timestamp()
+        restarted_at = epoch(review(files).incidents[0].time)
         history = FaultHistory((LogEvent(restarted_at - 2, "power-off", "node1", "node1"),))
         files = replace(files, history=history)
     restart, *later = review(files).incidents

@@ -31,6 +31,7 @@ from labctl.diagnose.checks.cluster import views
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
+FLUSH_SECONDS = 60.0
 MAX_SHOWN_COMMAND = 80
 
 
@@ -60,6 +61,7 @@ class Prover:
 
     def prove(self, check: Proof) -> PointResult:
         if not self._number:
+            _flush_system_disks(self._env)
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):
@@ -120,6 +122,20 @@ class Prover:
             return False
         answers = in_parallel(lambda check: ask(self._env, self._before, check), commands)
         return not any(outcome.failed for results in answers for outcome in results)
+
+
+def _flush_system_disks(env: ExerciseEnv) -> None:
+    """Save the student's latest edits, which a virtual machine would lose if a proof cut its power.
+
+    Other file systems are left alone, because a proof must find the writes that a service loses there.
+    A container's cache is the host's, and survives.
+    """
+
+    def flush(name: str) -> None:
+        with contextlib.suppress(LabError):  # the exercise may leave a node off
+            env.node(name).run(["sync", "--file-system", "/etc"], timeout=FLUSH_SECONDS)
+
+    in_parallel(flush, [node.name for node in env.lab.nodes if node.mode == "vm"])
 
 
 def _prove(

@@ -142,6 +142,19 @@ def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) 
     assert all_passed(results), statuses(results)
 
 
+@pytest.mark.parametrize("machines", [(), ("node2", "node3")])
+def test_machines_flush_their_system_disk_before_a_proof(here, engine, machines):
+    nodes = [node.model_copy(update={"mode": "vm"}) if node.name in machines else node for node in LAB.nodes]
+    here.lab = LAB.model_copy(update={"nodes": tuple(nodes)})
+    proof = check("again", "again", run="cut the power", on=["node1"], checks=["name"])
+
+    assert all_passed(grading.grade(here, made(checks=[check("name", "hostname"), proof])))
+
+    runs = [(call.node, call.arguments[0]) for call in engine.calls if call.method == "run"]
+    before_proof = runs[: runs.index(("node1", ("bash", "-c", PROBLEM + "cut the power")))]
+    assert {node for node, argv in before_proof if argv[:2] == ("sync", "--file-system")} == set(machines)
+
+
 def test_a_proof_that_breaks_something_fails_in_words(here: ExerciseEnv, engine: FakeEngine) -> None:
     def reboot(words: tuple[str, ...], _: str | None) -> RunResult:
         probed(engine, "node2", uptime=0.0, hostname="lost")

@@ -147,7 +147,10 @@ checks:
     type: command
     task: 3
     on: [node1, node2, node3]
-    run: "[ $(($(stat -f -c '%b * %S' /gfs2-share))) -ge $(($(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) * 9 / 10)) ]"
+    run: |
+      # By itself, a node updates the size only every 30 s (statfs_quantum in gfs2(5)).
+      echo 1 | tee /sys/fs/gfs2/*/statfs_sync >/dev/null
+      [ $(($(stat -f -c '%b * %S' /gfs2-share))) -ge $(($(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) * 9 / 10)) ]
     timeout: 30
     requires: [volume]
     found:

@@ -109,8 +109,8 @@ solution:
     why:
       en: >-
         Enlarges the file system. Run this on one node, for the directory where it is mounted; the other nodes see
-        the result.
-      ko: 파일 시스템을 늘립니다. 한 노드에서 마운트한 디렉터리에 실행하면 다른 노드에도 반영됩니다.
+        the result within 30 seconds.
+      ko: 파일 시스템을 늘립니다. 한 노드에서 마운트한 디렉터리에 실행하면 30초 안에 다른 노드에도 반영됩니다.
   - on: node1
     run: gfs2_jadd -j 1 -J 32 /gfs2-share
     unless: "! cibadmin --query --xpath \"//rsc_location[@id='not-yet']\""

@@ -39,14 +39,14 @@ def down_all(context: Context, *, keep: bool = False, lock_timeout: float = 0) -
 
 def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: float) -> DownResult:
     began = time.monotonic()
-    end = teardown.switch_off if keep else teardown.take_down
+    end = _power_off if keep else _remove
     done: list[str] = []
     errors: list[LabError] = []
     for name in names:
         context.stage(name)
         try:
             with nullcontext() if keep else _keeping_progress(name, alone=len(names) == 1):
-                if end(name, say=context.say, lock_timeout=lock_timeout):
+                if end(name, context, lock_timeout):
                     done.append(name)
         except LabError as error:
             errors.append(error)
@@ -58,6 +58,20 @@ def _down(context: Context, names: Sequence[str], *, keep: bool, lock_timeout: f
     return (
         DownResult(switched_off=done, seconds=seconds) if keep else DownResult(removed=done, seconds=seconds)
     )
+
+
+def _remove(name: str, context: Context, lock_timeout: float) -> bool:
+    return teardown.take_down(name, say=context.say, lock_timeout=lock_timeout)
+
+
+def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
+    from labctl.lab.power_off import power_off  # slow to import
+
+    if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:
+        from labctl.api.course import resuming
+
+        resuming.before_power_off(lab)
+    return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)
 
 
 def _keeping_progress(name: str, *, alone: bool) -> AbstractContextManager[None]:

@@ -141,8 +141,8 @@ class LabHandle:
         if bubble is None:
             crash = crashes.lasting(self.paths)
             raise ActionFailed(
-                Text("Lab {lab} is not running.", lab=self.name),
-                details=crash.message if crash else "",
+                Text("Lab {lab} is powered off.", lab=self.name),
+                details=crash.message if crash else Text("Its disks, snapshots and open exercise are kept."),
                 fix=f"labctl up{self.flag}",
                 code="lab.not_running",
             )

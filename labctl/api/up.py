@@ -12,7 +12,7 @@ from labctl.api.exam_rules import in_exam, refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
 from labctl.base.context import Interrupted
-from labctl.base.errors import BadFile, LabError
+from labctl.base.errors import ActionFailed, BadFile, LabError, UsageError
 from labctl.base.paths import image_store, state_root
 from labctl.base.text import Text
 from labctl.host import packages, wsl_needs
@@ -52,6 +52,7 @@ class Summary(Result):
     pcsd_web_ui: bool
     forwards: list[ForwardedPort]
     exercise: str
+    exam: bool
     no_disks: tuple[Message, Message] | None
 
 
@@ -73,8 +74,8 @@ class UpResult(Result):
 def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords]) -> UpResult:
     """Create or repair the lab. The arguments are the options of `labctl up`.
 
-    During an exercise or exam it builds no more than its starting state and repairs nothing, because the
-    missing or broken part may be the student's task.
+    During an exercise or exam it only powers the machines on, and continues that. It repairs nothing,
+    because the missing or broken part may be the student's task.
     """
     options = UpOptions.checked(**keywords)
     exercise = active_exercise(lab)
@@ -84,8 +85,17 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
             refuse_during_exam(lab)
     else:
         until = Until(options.until) if options.until else _default_until(lab, exercise)
-    repair = not (exercise or exam)
-    request = UpRequest(lab.name, options, until=until, dry_run=dry_run, check=not exam, repair=repair)
+    in_course = bool(exercise or exam)
+    boot_only = in_course and (exam or not options.until)
+    request = UpRequest(
+        lab.name,
+        options,
+        until=until,
+        dry_run=dry_run,
+        check=not exam and (lab.running or not boot_only),  # a cluster that is still forming would fail
+        repair=not in_course,
+        boot_only=boot_only,
+    )
     _provide_programs(lab, request)
     progress = UpProgress(lab.context.say, lab.context.stage)
     try:
@@ -96,7 +106,21 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
         if progress.fresh and not options.keep_on_error and not dry_run:
             down.take_down(lab.name, say=lab.context.say)
         raise
-    return _result(outcome, progress, until, exercise)
+    if in_course and not dry_run:
+        continue_course(lab)
+    return _result(outcome, progress, until, exercise, in_exam=exam)
+
+
+def continue_course(lab: LabHandle) -> None:
+    """Continue the open exercise or exam in a lab that has booted. If that fails, `check` tries again."""
+    if not lab.paths.boot.exists():
+        return
+    from labctl.api.course import resuming
+
+    try:
+        resuming.after_boot(lab)
+    except (ActionFailed, BadFile, UsageError) as error:  # e.g. the exercise's file was moved
+        lab.context.warn(error.text)
 
 
 @operation
@@ -196,7 +220,9 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
             raise error
 
 
-def _result(outcome: UpOutcome, progress: UpProgress, until: Until, exercise: str) -> UpResult:
+def _result(
+    outcome: UpOutcome, progress: UpProgress, until: Until, exercise: str, *, in_exam: bool
+) -> UpResult:
     lab = outcome.lab
     return UpResult(
         lab=lab.name,
@@ -221,6 +247,7 @@ def _result(outcome: UpOutcome, progress: UpProgress, until: Until, exercise: st
             pcsd_web_ui=lab.family != "auto" and load_family(lab.family).values.get("pcs_web_ui") == "yes",
             forwards=[ForwardedPort.of(*forward) for forward in outcome.forwards],
             exercise=exercise,
+            exam=in_exam,
             no_disks=storage.why_none(lab) if outcome.disks_refused else None,
         ),
     )

@@ -84,6 +84,10 @@ class LabPaths:
     concealed = _Child("log/concealed")  # exists while an exercise hides the state from the web page
     course = _Child("log/course.json")  # the active exercise; no snapshot brings logs back
     exam = _Child("log/exam.json")  # exists while an exam is open
+    boot = _Child("log/boot.json")  # labctl.lab.power_cycle
+    prepared = _Child("log/prepared")  # labctl.course.preparation
+    power_off = _Child("power-off.json")
+    preparation = _Child("preparation.json")  # labctl.course.preparation
     drill = _Child(
         "drill.json"
     )  # what a drill has put into the lab, while it is there (labctl.trials.drills)

@@ -27,7 +27,7 @@ def down(
     every: Annotated[bool, typer.Option("--all", help="Apply to every lab on this host.")] = False,
     keep: Annotated[
         bool,
-        typer.Option("--keep", help="Only power off. Disks and snapshots are kept for the next `labctl up`."),
+        typer.Option("--keep", help="Only power off. `labctl up` continues with the same work and exercise."),
     ] = False,
     yes: YesOption = False,
     wait: WaitOption = 0,

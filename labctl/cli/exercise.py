@@ -16,7 +16,14 @@ from labctl.cli import console, course_output, exercise_show, exercise_test, les
 from labctl.cli.course_options import CourseOption, DefaultingGroup, LangOption, open_course
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
-from labctl.cli.options import JsonOption, LabOption, WaitOption, showing_progress
+from labctl.cli.options import (
+    JsonOption,
+    LabOption,
+    WaitOption,
+    mention_power_off,
+    open_lab,
+    showing_progress,
+)
 
 if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
@@ -107,6 +114,7 @@ def list_(
             specific=f"labctl exercise day1/ssh{flag}",
         )
     )
+    mention_power_off(open_lab(session.active_lab()))
 
 
 def _count_done(exercises: list[ExerciseInfo]) -> str:

@@ -103,6 +103,19 @@ def mention_active_lab(lab: Lab, command: str) -> None:
         )
 
 
+def mention_power_off(lab: Lab) -> None:
+    """For a command that also works on a lab that is off: say so, and how to continue."""
+    if lab.exists and not lab.running:
+        command = f"labctl up{lab.flag}"
+        console.note(
+            Text(
+                "Lab {lab} is powered off, and your work is kept. To continue: {command}",
+                lab=lab.name,
+                command=command,
+            )
+        )
+
+
 def open_lab(name: str, context: Context | None = None) -> Lab:
     """The handle of a lab. Its operations check that the lab exists."""
     return Lab(name, context or cli_context())

@@ -13,7 +13,7 @@ from labctl.cli import console
 from labctl.cli import status_text as text
 from labctl.cli.fault import fault_lines
 from labctl.cli.help import add
-from labctl.cli.options import JsonOption, LabOption, mention_active_lab, open_lab
+from labctl.cli.options import JsonOption, LabOption, mention_active_lab, mention_power_off, open_lab
 
 if TYPE_CHECKING:
     from labctl.api.status import Status
@@ -59,6 +59,8 @@ def status(
                 result = open_lab(lab).status()
     else:
         _print(result)
+        if result.state == "stopped":
+            mention_power_off(open_lab(lab))
         mention_active_lab(open_lab(lab), "labctl status")
 
 

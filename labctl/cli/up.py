@@ -216,6 +216,9 @@ def _print_summary(result: UpResult) -> None:
             seconds=f"{result.seconds:.1f}",
         )
     )
+    if lab.exercise or lab.exam:
+        _print_open_work(result)
+        return
     if lab.until == "nodes":
         command = f"labctl up --until all{flag}"
         console.line(
@@ -244,6 +247,18 @@ def _print_summary(result: UpResult) -> None:
         console.line(Text("  try         {command}", command=f"labctl exec {first}{flag} -- pcs status"))
         console.line(Text("  learn       {command}", command=f"labctl exercise path{flag}"))
     console.line(Text("  remove      {command}", command=f"labctl down{flag}"))
+
+
+def _print_open_work(result: UpResult) -> None:
+    exercise, flag = result.summary.exercise, lab_flag(result.lab)
+    if result.summary.exam:
+        console.line(Text("The exam is still open."))
+        console.line(Text("  tasks       {command}", command=f"labctl exam status{flag}"))
+    else:
+        console.line(Text("Exercise {id} is still open.", id=exercise))
+        console.line(Text("  tasks       {command}", command=f"labctl exercise {exercise}{flag}"))
+        console.line(Text("  grade       {command}", command=f"labctl check{flag}"))
+    console.line(Text("  browser     {command}", command=f"labctl web{flag}"))
 
 
 def _print_unrepaired(result: UpResult) -> None:

@@ -81,6 +81,8 @@ def web(
         if has_options:
             _bring_up(lab, options)
         elif not handle.running:
+            if handle.exists:
+                console.note(Text("Lab {lab} is powered off; starting it.", lab=lab))
             with suppress(Busy):  # another command is starting or restoring it, which the page shows
                 _bring_up(lab, options)
 

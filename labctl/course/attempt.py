@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from labctl.base.errors import BadFile, Busy, LabError, UsageError, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
-from labctl.course import attempt_notes, intact, journal, progress, record, shell_history, shop
+from labctl.course import attempt_notes, intact, journal, preparation, progress, record, shell_history, shop
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fingerprint import digest
@@ -66,6 +66,7 @@ def start(
         return active.with_case(exercise.id, exercise.case)
 
     progress.change(paths, activate, student)
+    preparation.record_start(paths)
     return saved
 
 
@@ -116,14 +117,17 @@ def reset_for(
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
+    paths.boot.unlink(missing_ok=True)  # the preparation came after that boot
     return saved
 
 
-def resume(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> None:
-    """Continue the active exercise in a lab that has just been powered on. Raises LabError."""
+@contextlib.contextmanager
+def resuming(env: ExerciseEnv, exercise: Exercise, say: ProgressCallback) -> Iterator[None]:
+    """Wait for a lab that has just booted. No event until the block's end counts. Raises LabError."""
     say(Text("waiting for the cluster to start its resources"))
     await_pcsd_everywhere(env)  # first, because polling would slow down the boot of emulated nodes
     await_stable(env, exercise)
+    yield
     journal.exclude_boot(env, exercise)
 
 

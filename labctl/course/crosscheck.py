@@ -63,6 +63,7 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
             ),
         )
     yield from _ids(exercise)
+    yield from _broken_checks(exercise)
     yield from _nodes(exercise)
     yield from _steps(exercise)
     if variables is not None:
@@ -93,6 +94,17 @@ def _unknown(where: KeyPath, code: str, name: str, known: Collection[str], text:
     """Report a name that is not among the known ones. text: a template with {name} and {near}."""
     if name not in known:
         yield where, code, text.with_values(name=name, near=did_you_mean(name, known))
+
+
+def _broken_checks(exercise: Exercise) -> Iterator[Problem]:
+    for number, step in enumerate(exercise.prepare):
+        if step.breaks:
+            text = Text("at_start has no check named {name!r}{near}")
+            yield from _unknown(
+                ("prepare", number, "breaks"), "reference", step.breaks, exercise.at_start, text
+            )
+        if step.volatile and step.on == (HOST,):
+            yield ("prepare", number, "volatile"), "value", Text("a step on the host cannot be repeated")
 
 
 def _ids(exercise: Exercise) -> Iterator[Problem]:

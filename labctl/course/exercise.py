@@ -49,6 +49,17 @@ class ExerciseStep(Frozen):
         return {"unless": self.unless} if self.unless else {}
 
 
+class PrepareStep(ExerciseStep):
+    """A step of the preparation.
+
+    volatile: true if its effect ends with a reboot, and it can be repeated; false if the effect lasts.
+    breaks: the check that it makes fail. Once that has passed, the step is not repeated.
+    """
+
+    volatile: bool | None = Field(default=None, exclude_if=lambda volatile: volatile is None)
+    breaks: CheckId | None = Field(default=None, exclude_if=lambda check: check is None)
+
+
 class ExplainedStep(ExerciseStep):
     """A step of the reference solution, with its explanation.
 
@@ -123,7 +134,7 @@ class Case(Frozen):
     aim: Bilingual | None = None
     notes: tuple[ExerciseNote, ...] = ()
     hints: tuple[Hint, ...] = ()
-    prepare: tuple[ExerciseStep, ...] = ()
+    prepare: tuple[PrepareStep, ...] = ()
     solution: tuple[ExplainedStep, ...] = ()
     at_start: tuple[CheckId, ...] = ()
     also_right: tuple[AlsoRight, ...] = ()
@@ -153,7 +164,7 @@ class Exercise(Frozen):
     memory: Annotated[Size, Field(ge=MIN_VM_MIB)] | None = None
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start
-    prepare: tuple[ExerciseStep, ...] = ()
+    prepare: tuple[PrepareStep, ...] = ()
     keep: bool = False
     conceal: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]

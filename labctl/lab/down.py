@@ -47,16 +47,6 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
     return ran or existed
 
 
-def switch_off(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) -> bool:
-    """End the lab's processes and keep its disks and snapshots; `up` carries on. True when it ran.
-
-    As when the power fails: for an orderly end stop the cluster first. Raises Busy.
-    """
-    paths = lab_paths(name)
-    with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
-        return end_processes(paths)
-
-
 def end_processes(paths: LabPaths) -> bool:
     """End all that runs of a lab, and what the kernel holds for it. True when something ran.
 

@@ -59,6 +59,10 @@ class Do(StrEnum):
     RESTORE_FENCING = "restore-fencing"
 
 
+BOOTING = frozenset({Do.START_BUBBLE, Do.SERVE_DISKS, Do.START_NODE, Do.THAW_NODE})
+CHANGING_MACHINES = frozenset({Do.BUILD_IMAGE, Do.CREATE_NODE, Do.REMOVE_NODE, Do.UPDATE_TARGET})
+
+
 class ClusterSetup(StrEnum):
     """How a node gets its cluster configuration."""
 
@@ -117,6 +121,13 @@ def plan(
             actions += _for_cluster(node, observed.members[node.name], roster, setup)
             actions += _for_services(lab, node, observed)
     return actions
+
+
+def limited_to_boot(actions: list[PlanAction]) -> list[PlanAction]:
+    """The actions that power machines on; all actions if a machine must be created or changed."""
+    if any(action.do in CHANGING_MACHINES for action in actions):
+        return actions
+    return [action for action in actions if action.do in BOOTING]
 
 
 def _for_target(storage: ObservedStorage) -> list[PlanAction]:

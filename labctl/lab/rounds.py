@@ -11,10 +11,10 @@ from labctl.base.errors import ActionFailed, CommandFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.diagnose.checks.roster import Roster
-from labctl.lab import apply, own_cib, waits
+from labctl.lab import apply, own_cib, power_cycle, waits
 from labctl.lab.examine import Examined
 from labctl.lab.observe import ObservedLab, current_rosters, observe
-from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
+from labctl.lab.plan import BOOTING, ClusterSetup, Do, PlanAction, Until, limited_to_boot, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import memory
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
@@ -39,6 +39,8 @@ def converge(
     if bubble.find(paths) is None:
         with progress.during(Text("bubble")):
             start = PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running"))
+            if memory_in is None:
+                power_cycle.record_boot(paths, context.lab)
             apply.apply([start], context, {})
             done.append(start)
             if memory_in is not None:
@@ -46,23 +48,27 @@ def converge(
     else:
         bubble.await_podman(paths)
     with internal_failures.raising(paths, tolerate_restarts=True):
-        actions, observed = (
-            _boot(context, progress) if boot_only else _run_rounds(context, progress, examined)
-        )
+        power_cycle.confirm_saved_state(paths, context.engine)
+        actions, observed = (_boot if boot_only else _run_rounds)(context, progress, examined)
     return [*done, *actions], observed
 
 
-def _boot(context: apply.UpContext, progress: UpProgress) -> tuple[list[PlanAction], ObservedLab]:
+def _boot(
+    context: apply.UpContext, progress: UpProgress, examined: Examined | None
+) -> tuple[list[PlanAction], ObservedLab]:
+    """Only power the machines on, unless one must be created or changed."""
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
-        observed = _observe(context)
-        planned = plan(context.lab, observed, context.until)
-        actions = [action for action in planned if action.do in (Do.SERVE_DISKS, Do.START_NODE)]
-        _apply(actions, context, observed)
-        progress.say(Text("waiting for the nodes to boot"))
-        waits.await_boot(context)
-        if context.until is not Until.NODES:
-            _start_late_pcsd(context)
-        return actions, observed
+        observed = _observe(context, examined.facts if examined else None)
+        actions = limited_to_boot(plan(context.lab, observed, context.until, context.changed))
+        if all(action.do in BOOTING for action in actions):
+            _apply(actions, context, observed)
+            if actions or not all(member.booted for member in observed.members.values()):
+                progress.say(Text("waiting for the nodes to boot"))
+                waits.await_boot(context)
+                if context.until is not Until.NODES:
+                    _start_late_pcsd(context)
+            return actions, observed
+    return _run_rounds(context, progress, examined)
 
 
 def _start_late_pcsd(context: apply.UpContext) -> None:
@@ -129,6 +135,8 @@ def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
 
 
 def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:
+    created = [action.node for action in actions if action.do is Do.CREATE_NODE]
+    power_cycle.record_new_nodes(context.paths, context.lab, created)
     logging_in = any(action.do is Do.LOG_IN for action in actions)
     with waits.with_target_diagnosis(context) if logging_in else contextlib.nullcontext():
         apply.apply(actions, context, seen.members)

@@ -27,7 +27,7 @@ from labctl.lab.examine import Examined, examine
 from labctl.lab.heal import heal, repairs, unrepaired
 from labctl.lab.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.options import settled
-from labctl.lab.plan import Do, PlanAction, Until, plan
+from labctl.lab.plan import Do, PlanAction, Until, limited_to_boot, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, with_own_images
@@ -123,6 +123,8 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     store = ImageStore(image_store())
     if request.dry_run:
         lab, actions, wrong = _dry_run(asked, request, paths, store, progress)
+        if request.boot_only:
+            actions = limited_to_boot(actions)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
         seconds = time.monotonic() - prepared.began
         return UpOutcome(lab, seconds, stages={}, actions=tuple(actions), forwards=(), wrong=wrong, held=held)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from labctl.api.course import convert, marks
+from labctl.api.course import convert, marks, resuming
 from labctl.api.course.environment import connected
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
@@ -12,22 +12,25 @@ from labctl.api.handle import LabHandle
 from labctl.base import internal_failures
 from labctl.base.errors import is_full
 from labctl.base.text import Text
-from labctl.course import progress, record
+from labctl.course import preparation, progress, record
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import PointResult
 from labctl.course.grade import grade
 from labctl.course.progress import CourseProgress
 from labctl.course.record import ExerciseRecord
 from labctl.course.scheduler_checks import ineffective_constraints_on
-from labctl.diagnose.checks.result import CheckStatus, after_internal_failure
+from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, not_judged
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     """Grade once, without proofs or waiting. Only the set of failing checks is recorded."""
+    if refusal := _without_preparation(lab, exercise):
+        return refusal
     with connected(lab) as env:
         checks = grade(env, exercise, proofs=False, wait=False)
     known = load_record(lab)
     require_active(lab, known, exercise)
+    _record_solved(lab, exercise, checks)
     history = known.of(exercise.id)
     if _failing(history, checks) != history.failing:
         _record(lab, exercise, lambda now: {"failing": _failing(now, checks)})
@@ -36,6 +39,9 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
 
 def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     """A grade that could not be judged has no marks, and is not recorded."""
+    resuming.after_boot(lab, exercise)  # the command that started the lab may have been interrupted
+    if refusal := _without_preparation(lab, exercise):
+        return refusal
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
         checks = grade(env, exercise, proofs=proofs, say=lab.context.say)
         failed = [point.message for point in checks if point.failed]
@@ -60,7 +66,21 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
                 reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
         )
+    _record_solved(lab, exercise, checks)
     return result
+
+
+def _without_preparation(lab: LabHandle, exercise: Exercise) -> Grade | None:
+    loss = preparation.loss(lab.paths, exercise)
+    return convert.grade(lab.name, exercise.id, [not_judged("preparation", None, loss)]) if loss else None
+
+
+def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointResult]) -> None:
+    try:
+        preparation.record_grade(lab.paths, exercise, checks)
+    except OSError as error:
+        if not is_full(error):
+            raise
 
 
 def _failing(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, record.Failure]:

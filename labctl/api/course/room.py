@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from labctl.api.course import other_labs
+from labctl.api.course import other_labs, resuming
+from labctl.api.down import down
 from labctl.api.handle import LabHandle
 from labctl.base.errors import Cancelled, HostLacks, LabError
 from labctl.base.text import Joined, Text
@@ -119,7 +120,8 @@ def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
     try:
         for name in room.power_off:
             lab = LabHandle(name, home.context)
-            _power_off(lab, lock_timeout)
+            home.context.say(Text("powering off lab {lab}", lab=name))
+            down(lab, keep=True, lock_timeout=lock_timeout)
             stopped.append(lab)
         yield
     except Cancelled:
@@ -133,16 +135,8 @@ def made(home: LabHandle, room: Room, lock_timeout: float) -> Iterator[None]:
         raise
 
 
-def _power_off(lab: LabHandle, lock_timeout: float) -> None:
-    from labctl.lab.suspend import suspend
-
-    context = lab.context
-    context.say(Text("powering off lab {lab}", lab=lab.name))
-    suspend(lab.paths, lab.description(), say=context.say, warn=context.warn, lock_timeout=lock_timeout)
-
-
 def power_on(lab: LabHandle, lock_timeout: float) -> None:
-    """Start a lab as it was. Unlike `up`, this neither rereads its file nor repairs the student's work."""
+    """Start a lab as it was. Unlike `up`, this does not reread its file."""
     from labctl.api.up import bring_up
     from labctl.lab.options import UpOptions
     from labctl.lab.progress import UpProgress
@@ -152,3 +146,4 @@ def power_on(lab: LabHandle, lock_timeout: float) -> None:
     options = UpOptions(lock_timeout=lock_timeout)
     request = UpRequest(lab.name, options, reread=False, until=lab.resolved().until, boot_only=True)
     bring_up(request, UpProgress(lab.context.say, lab.context.stage))
+    resuming.after_boot(lab)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
 
-from labctl.api.course import convert, other_labs, results, selection
+from labctl.api.course import convert, other_labs, results, resuming, selection
 from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
 from labctl.base.errors import HostLacks
@@ -154,7 +154,6 @@ def _provide(
                 return other_labs.create(home, exercise, plan, wait)
             if _resumes(lab, exercise, reset=reset):  # otherwise the reset starts the lab
                 rooms.power_on(lab, wait)
-                _resume(lab, exercise)
     except HostLacks as error:
         if error.code != rooms.NO_MEMORY:
             raise
@@ -164,14 +163,6 @@ def _provide(
             raise
         raise rooms.refusal(home, exercise, plan, larger) from None
     return False
-
-
-def _resume(lab: LabHandle, exercise: Exercise) -> None:
-    with connected(lab) as env:
-        attempt.resume(env, sizes.fitted(exercise, env.lab), lab.context.say)
-    lab.context.note(
-        Text("The nodes were rebooted. If you had mounted a disk or added an address by hand, do that again.")
-    )
 
 
 def _refuse(choice: Choice, exercise: Exercise) -> None:
@@ -212,6 +203,7 @@ def start(
     link = _link(choice, exercise, lab, record)
     if not reset and cases.is_active(exercise, record):
         lab.require_running()
+        resuming.after_boot(lab, cases.last_started(exercise, record))
         if any(getattr(record, field) != value for field, value in link.items()):
             progress.update(lab.paths, **link)
         other_labs.release(home, keep=lab.name)

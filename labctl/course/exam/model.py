@@ -13,7 +13,7 @@ from labctl.base.text import Text
 from labctl.course.bilingual import Bilingual, NonEmpty
 from labctl.course.check_types import ON_ONE_LINE, Check, CheckId, Nodes
 from labctl.course.exam_record import MAX_MINUTES, MAX_TASKS
-from labctl.course.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, Start
+from labctl.course.exercise import ALL, EXERCISE_ID, Exercise, ExerciseStep, Need, PrepareStep, Start
 from labctl.course.variables import fill
 from labctl.labfile.sections import Frozen
 
@@ -133,7 +133,7 @@ class Exam(Frozen):
     values: Annotated[Mapping[ValueName, ExamValue], Field(max_length=100)] = Field(default_factory=dict)
     actual: Mapping[ActualName, ActualValue] = Field(default_factory=dict, max_length=100, exclude_if=not_)
     objectives: Annotated[Mapping[CheckId, Bilingual], Field(min_length=1)]
-    prepare: tuple[ExerciseStep, ...] = ()
+    prepare: tuple[PrepareStep, ...] = ()
     recover: tuple[ExerciseStep, ...] = ()
     tasks: Annotated[tuple[ExamTask, ...], Field(min_length=1, max_length=MAX_TASKS)]
 
@@ -172,9 +172,10 @@ class Exam(Frozen):
         return self.with_values(values or {name: value.expected for name, value in self.actual.items()})
 
     def without_solution(self) -> Exam:
-        """For a place where the student may be root."""
+        """For a place where the student may be root. Only exercises repeat their preparation."""
+        prepare = tuple(step.model_copy(update={"volatile": None, "breaks": None}) for step in self.prepare)
         tasks = tuple(task.model_copy(update={"solution": ()}) for task in self.tasks)
-        return self.model_copy(update={"tasks": tasks})
+        return self.model_copy(update={"tasks": tasks, "prepare": prepare})
 
     def targeted(self, parts: Iterable[Targeted]) -> tuple[Targeted, ...]:
         """Steps or checks with "all nodes" spelled out, which does not include the servers."""

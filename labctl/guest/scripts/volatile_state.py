@@ -1,24 +1,28 @@
 """Carries a node's volatile state over one power-off.
 
-argv: "save" and the transient node attributes as a JSON object; "restore"; or "discard".
+argv: "save", the transient node attributes as a JSON object, and the mount points of volumes; or "restore".
 
 `save` writes to the node's disk what an exercise or a student may have put into memory: tmpfs mounts and
 /tmp, nftables tables, transient services, services that run without being enabled, and the state files of
 Dummy resources. It enables a unit that runs `restore` in the next boot, before the cluster starts.
+That discards the state, unless the host has confirmed the power-off (labctl.lab.power_cycle).
 """
 
 from __future__ import annotations
 
 import contextlib
 import json
+import os
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 SAVED = Path("/var/lib/labctl-volatile")
 SCRIPT, STATE, FILES = SAVED / "volatile_state.py", SAVED / "state.json", SAVED / "files"
+CONFIRMED = SAVED / "confirmed"
 UNIT = Path("/etc/systemd/system/labctl-volatile.service")
 LINK = UNIT.parent / "multi-user.target.wants" / UNIT.name
 UNIT_TEXT = f"""[Unit]
@@ -31,6 +35,7 @@ Type=oneshot
 ExecStart=/usr/bin/python3 -I {SCRIPT} restore
 """
 SYSTEM_MOUNTS = ("/dev", "/proc", "/run", "/sys", "/var/log/journal")
+TMP = "/tmp"  # noqa: S108 (Debian empties it at boot, also if it is on the disk)
 SECONDS = 300
 
 
@@ -40,13 +45,36 @@ def output(*argv: str, stdin: str | None = None) -> str:
     ).stdout
 
 
-def tmpfs_mounts() -> list[dict[str, str]]:
-    listing = output("findmnt", "--json", "--list", "--types=tmpfs", "--output=TARGET,SOURCE,OPTIONS")
-    return [
-        mount
-        for mount in json.loads(listing)["filesystems"]
-        if not any(Path(mount["target"]).is_relative_to(folder) for folder in SYSTEM_MOUNTS)
-    ]
+def all_mounts() -> list[dict[str, str]]:
+    listing = output("findmnt", "--json", "--list", "--output=TARGET,SOURCE,FSTYPE,FSROOT,OPTIONS")
+    mounts: list[dict[str, str]] = json.loads(listing)["filesystems"]
+    return mounts
+
+
+def is_below(path: str, folders: Sequence[str]) -> bool:
+    return any(Path(path).is_relative_to(folder) for folder in folders)
+
+
+def is_node_tmpfs(mount: dict[str, str], volumes: Sequence[str]) -> bool:
+    """A directory of the host can be on a tmpfs, too."""
+    is_whole_tmpfs = (mount["fstype"], mount["fsroot"]) == ("tmpfs", "/")
+    return is_whole_tmpfs and not is_below(mount["target"], [*SYSTEM_MOUNTS, *volumes])
+
+
+def tree_of(top: str, mount_points: set[str]) -> Iterator[str]:
+    """The paths of one file system.
+
+    tar's --one-file-system would keep a mount point itself, and so overwrite its owner and mode.
+    """
+    yield top
+    for folder, folders, names in os.walk(top):
+        for entries in (folders, names):
+            entries[:] = [
+                name
+                for name in entries
+                if f"{folder}/{name}" not in mount_points and not name.startswith("systemd-private-")
+            ]
+            yield from (f"{folder}/{name}" for name in entries)
 
 
 def nftables_tables() -> list[str]:
@@ -79,13 +107,17 @@ def services_started_by_hand() -> list[dict[str, str]]:
     ]
 
 
-def save(attributes: dict[str, str]) -> None:
-    mounts, services = tmpfs_mounts(), services_started_by_hand()
+def save(attributes: dict[str, str], volumes: Sequence[str]) -> None:
+    CONFIRMED.unlink(missing_ok=True)
+    mounted, services = all_mounts(), services_started_by_hand()
+    mount_points = {mount["target"] for mount in mounted}
+    hidden = {mount["target"] for mount in mounted if not is_node_tmpfs(mount, volumes)}
+    mounts = [mount for mount in mounted if is_node_tmpfs(mount, volumes)]
+    tops = sorted({TMP, *(mount["target"] for mount in mounts)} - hidden)
     paths = [
-        "/tmp",  # noqa: S108 (Debian empties it at boot, also if it is on the disk)
-        *(mount["target"] for mount in mounts if mount["target"] != "/tmp"),  # noqa: S108
+        *(path for top in tops for path in tree_of(top, mount_points)),
         *(service["FragmentPath"] for service in services if service["UnitFileState"] == "transient"),
-        *map(str, Path("/run").glob("*.state")),
+        *(str(path) for path in Path("/run").glob("*.state") if str(path) not in mount_points),
     ]
     state = {
         "mounts": mounts,
@@ -94,9 +126,9 @@ def save(attributes: dict[str, str]) -> None:
         "attributes": attributes,
     }
     STATE.write_text(json.dumps(state))
-    tar = ("tar", "--create", "--sparse", "--absolute-names", "--exclude=/tmp/systemd-private-*")
+    tar = ("tar", "--create", "--sparse", "--absolute-names", "--no-recursion", "--ignore-failed-read")
     archive = [*tar, f"--file={FILES}", "--null", "--files-from=-"]
-    packed = subprocess.run(archive, input="\0".join(paths), text=True, timeout=SECONDS, check=False)
+    packed = subprocess.run(archive, input=os.fsencode("\0".join(paths)), timeout=SECONDS, check=False)
     if packed.returncode > 1:  # 1: a file changed while it was read (tar(1))
         sys.exit(packed.returncode)
     UNIT.write_text(UNIT_TEXT)
@@ -111,7 +143,7 @@ def restore(state: dict[str, Any]) -> None:
         with contextlib.suppress(subprocess.SubprocessError):
             output(*argv, stdin=stdin)
 
-    mounted = {mount["target"] for mount in tmpfs_mounts()}
+    mounted = {mount["target"] for mount in all_mounts()}
     for mount in state["mounts"]:
         if mount["target"] not in mounted:
             attempt("mount", "--types=tmpfs", "-o", mount["options"], "--", mount["source"], mount["target"])
@@ -138,10 +170,10 @@ def discard() -> None:
 
 if __name__ == "__main__":
     if sys.argv[1] == "save":
-        save(json.loads(sys.argv[2]))
+        save(json.loads(sys.argv[2]), sys.argv[3:])
     else:
         try:
-            if sys.argv[1] == "restore":
+            if CONFIRMED.exists():
                 restore(json.loads(STATE.read_text()))
         finally:
             discard()

@@ -54,6 +54,7 @@ prepare:
       printf '127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n' >/etc/hosts
       # Every name is now asked of a name server, which may not answer: then not for long.
       grep -q ^options /etc/resolv.conf || echo 'options timeout:1 attempts:1' >>/etc/resolv.conf
+    volatile: false
 solution:
   - on: node1
     run: hostnamectl set-hostname {node1.hostname}

@@ -88,6 +88,7 @@ start: nodes
 prepare:
   - on: all
     script: scripts/network-prepare.sh
+    volatile: false
 solution:
   - on: node1
     run: |

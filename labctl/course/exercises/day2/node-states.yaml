@@ -80,11 +80,13 @@ prepare:
   - on: node1
     script: scripts/node-states-prepare.sh
     settle: true
+    volatile: false
   - on: node1
     run: crm_attribute --node {node4.hostname} --name maintenance --update true
     settle: true
   - on: node4
     run: rm /run/log.state
+    volatile: false
 solution:
   - on: node1
     run: pcs node unstandby {node1.hostname}

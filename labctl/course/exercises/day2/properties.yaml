@@ -70,6 +70,7 @@ prepare:
         echo "</constraints></configuration>"
       } | cibadmin --modify --allow-create --xml-pipe
     settle: true
+    volatile: false
 solution:
   - on: node1
     run: |

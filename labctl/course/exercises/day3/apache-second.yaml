@@ -90,6 +90,7 @@ prepare:
   - on: node1
     script: scripts/apache-second-prepare.sh
     settle: true
+    volatile: false
 solution:
   - on: node1
     run: |

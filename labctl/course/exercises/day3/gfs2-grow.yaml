@@ -88,6 +88,8 @@ prepare:
       systemd-run --quiet --unit=lab-writer sh -c '
         until mountpoint --quiet /gfs2-share; do sleep 1; done
         exec >>/gfs2-share/log.$(hostname); while date; do sleep 1; done'
+    unless: systemctl --quiet is-active lab-writer
+    volatile: true
 solution:
   - on: node1
     run: lvextend --size 1536M vg_gfs2/lv_gfs2

@@ -91,10 +91,13 @@ prepare:
   - on: all
     run: |
       mkdir -p /srv/spool
-      mountpoint --quiet /srv/spool || mount -t tmpfs -o size=64m,mode=755 spool /srv/spool
-      rm -f /srv/spool/*
+      mount -t tmpfs -o size=64m,mode=755 spool /srv/spool
+    unless: mountpoint --quiet /srv/spool
+    volatile: true
   - on: node2
     run: head -c 60M /dev/zero >/srv/spool/old.log
+    volatile: true
+    breaks: back
   - on: node1
     run: |
       dummy() {

@@ -83,6 +83,7 @@ prepare:
   - on: node1
     script: scripts/logging-prepare.sh
     settle: true
+    volatile: false
 solution:
   - on: node1
     run: |

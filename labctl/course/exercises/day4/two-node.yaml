@@ -74,6 +74,7 @@ start: nodes
 prepare:
   - on: all
     run: systemctl start {unit.pcsd}  # the first task relies on it
+    volatile: true
 solution:
   - on: node1
     run: |

@@ -9,6 +9,7 @@ prepare:
     run: |
       systemctl stop pacemaker corosync
       systemctl disable pacemaker corosync 2>&1
+    volatile: false
 solution:
   - on: node3
     run: |

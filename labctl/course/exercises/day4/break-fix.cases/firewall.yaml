@@ -14,6 +14,9 @@ prepare:
         chain input { type filter hook input priority 0; tcp dport 8000 drop; }
       }
       END
+    unless: nft list chain inet hardening input | grep "dport 8000 drop"
+    volatile: true
+    breaks: answers
 solution:
   - on: node1
     run: nft delete table inet hardening

@@ -16,6 +16,9 @@ prepare:
       crm_resource --fail --resource shop --node {node1.hostname}
       until crm_resource --resource shop --locate --quiet | grep -v {node1.hostname}; do sleep 0.5; done
     settle: true
+    unless: mountpoint --quiet /var/lib/shop
+    volatile: true
+    breaks: home
 solution:
   - on: node1
     run: |

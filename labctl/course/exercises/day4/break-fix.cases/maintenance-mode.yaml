@@ -8,7 +8,7 @@ prepare:
   - on: node1
     run: crm_attribute --name maintenance-mode --update true
     settle: true
-  - {on: node1, run: systemctl stop shop}
+  - {on: node1, run: systemctl stop shop, volatile: false}
 solution:
   - on: node1
     run: |

@@ -8,7 +8,7 @@ prepare:
   - on: node1
     run: crm_resource --resource shop --meta --set-parameter is-managed --parameter-value false
     settle: true
-  - {on: node1, run: systemctl stop shop}
+  - {on: node1, run: systemctl stop shop, volatile: false}
 solution:
   - on: node1
     run: |

@@ -1,0 +1,150 @@
+"""Keeps a boot of the whole lab from solving the active exercise (docs/adr/0084-power-off.md).
+
+A step of the preparation that is declared `volatile` is repeated if a boot has undone it. Any other step may
+not be safe to repeat. If it looks volatile, and a task is suddenly solved after the boot, there is no pass.
+The same holds for every step if the nodes were replaced, e.g. by a snapshot from before the exercise.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+from typing import Final, Literal
+
+from labctl.base import files
+from labctl.base.not_judged import NotJudged
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Text
+from labctl.course import progress
+from labctl.course import student as students
+from labctl.course.exercise import HOST, Exercise, PrepareStep
+from labctl.course.fact_checks import PointResult
+from labctl.diagnose.checks.result import CheckStatus
+from labctl.labfile.sections import Frozen
+
+FORMAT: Final = 1
+# Commands and paths whose effect usually ends with a reboot.
+LOOKS_VOLATILE: Final = re.compile(
+    r"""
+      (?<![\w.-]) (nft | ip6?tables | ebtables | tc | sysctl | u?mount | losetup | modprobe | systemd-run
+                   | p?kill | killall | nohup | setsid | attrd_updater | firewall-cmd) \s
+    | \b ip \s .* \b (add | del | delete | flush | set | replace | change) \b
+    | \b systemctl \s .* (\b (start | stop | kill | freeze) \b | --runtime)
+    | \b pcs \s+ cluster \s+ (stop | kill) \b
+    | \b iscsiadm \s .* (--logout | \s -u \b)
+    | \b crm_resource \s .* --fail \b
+    | --lifetime [\s=]+ reboot
+    | (?<![\w/]) (/var)? /run/ | (?<![\w/]) /(tmp | dev/shm | proc/sys)/
+    """,
+    re.VERBOSE,
+)
+
+
+class PreparationState(Frozen):
+    """It is part of the lab's snapshots, because it describes the nodes' content.
+
+    attempt: the start time of the attempt that it belongs to.
+    solved: the checks of `at_start` that passed at their last grading.
+    lost: a boot may have solved a task.
+    """
+
+    format: Literal[1] = FORMAT
+    attempt: str
+    solved: tuple[str, ...] = ()
+    lost: bool = False
+
+
+def declared_steps(exercise: Exercise) -> list[PrepareStep]:
+    return [step for step in exercise.prepare if step.volatile]
+
+
+def suspected_steps(exercise: Exercise) -> list[PrepareStep]:
+    """The steps that look volatile, and do not say whether they are. A lesson has no task to solve."""
+    if exercise.experiment:
+        return []
+    undeclared = [step for step in exercise.prepare if step.volatile is None and step.on != (HOST,)]
+    return [step for step in undeclared if LOOKS_VOLATILE.search(step.run)]
+
+
+def is_volatile(exercise: Exercise) -> bool:
+    return bool(declared_steps(exercise) or suspected_steps(exercise))
+
+
+def record_start(paths: LabPaths) -> None:
+    """Note the attempt among the lab's content, and among its logs, which no restore replaces."""
+    attempt = _attempt(paths)
+    save(paths, PreparationState(attempt=attempt))
+    files.write(paths.prepared, attempt)
+
+
+def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
+    """Whether the lab has other nodes than those that were prepared, although the exercise needs those."""
+    about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
+    if not exercise.prepare or about_snapshots or exercise.experiment:
+        return False
+    return files.read(paths.prepared) == _attempt(paths) and _stored(paths) is None
+
+
+def load(paths: LabPaths) -> PreparationState:
+    """The state of the current attempt. Raises BadFile for a newer format."""
+    return _stored(paths) or PreparationState(attempt=_attempt(paths))
+
+
+def save(paths: LabPaths, state: PreparationState) -> None:
+    students.write(paths.preparation, state)
+
+
+def _stored(paths: LabPaths) -> PreparationState | None:
+    try:
+        state = students.read(paths.preparation, PreparationState, FORMAT)
+    except students.DAMAGE:
+        return None
+    return state if state and state.attempt == _attempt(paths) else None
+
+
+def _attempt(paths: LabPaths) -> str:
+    return progress.of_lab(paths).attempt.started
+
+
+def solved_checks(exercise: Exercise, results: Sequence[PointResult], before: Collection[str]) -> set[str]:
+    """The checks of `at_start` that pass. One that was skipped keeps its state."""
+    solved = set()
+    for check in exercise.at_start:
+        statuses = {result.status for result in results if result.id == check}
+        if CheckStatus.FAILED not in statuses and (statuses == {CheckStatus.PASSED} or check in before):
+            solved.add(check)
+    return solved
+
+
+def record_grade(paths: LabPaths, exercise: Exercise, results: Sequence[PointResult]) -> None:
+    """Remember what the student has solved, to tell it apart from what a later boot solves."""
+    if not is_volatile(exercise) or paths.boot.exists():
+        return
+    state = load(paths)
+    solved = tuple(sorted(solved_checks(exercise, results, state.solved)))
+    if solved != state.solved:
+        save(paths, state.model_copy(update={"solved": solved}))
+
+
+def steps_to_repeat(exercise: Exercise, nodes: Collection[str], solved: Collection[str]) -> list[PrepareStep]:
+    """The volatile steps, limited to these nodes, without those whose fault the student has repaired."""
+    steps = []
+    for step in declared_steps(exercise):
+        targets = tuple(name for name in exercise.targets(step.on) if name in nodes)
+        if targets and step.breaks not in solved:
+            steps.append(step.model_copy(update={"on": targets}))
+    return steps
+
+
+def loss(paths: LabPaths, exercise: Exercise) -> NotJudged | None:
+    """Why the attempt cannot be graded any more; None if it can."""
+    if not load(paths).lost:
+        return None
+    return NotJudged(
+        code="exercise.preparation_lost",
+        message=Text(
+            "The nodes have lost a part of the exercise's preparation, e.g. in a reboot, so this attempt"
+            " cannot pass. Starting again discards your work on the nodes."
+        ),
+        fix=f"labctl exercise {exercise.word} --reset{lab_flag(paths.lab)}",
+    )

@@ -1,0 +1,90 @@
+"""What the next boot of a lab knows about its power-off, and what the course learns about that boot.
+
+power-off.json lists the nodes whose volatile state is saved. Without it, the lab has lost its power, or is a
+copy of a running lab. log/boot.json exists from a boot until the open exercise or exam has been continued.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Literal, TypeVar
+
+from pydantic import ValidationError
+
+from labctl.base import files
+from labctl.base.paths import LabPaths
+from labctl.guest.scripts import volatile_state
+from labctl.labfile.model import LabSpec
+from labctl.labfile.sections import Frozen
+from labctl.nodes.engine.base import Engine, File, State
+
+
+class PowerOffRecord(Frozen):
+    """A node that is in neither list was already off."""
+
+    format: Literal[1] = 1
+    saved: tuple[str, ...]
+    unsaved: tuple[str, ...]
+
+
+class BootRecord(Frozen):
+    """unsaved: the nodes that have lost their volatile state."""
+
+    format: Literal[1] = 1
+    unsaved: tuple[str, ...]
+
+
+Record = TypeVar("Record", PowerOffRecord, BootRecord)
+
+
+def record_power_off(paths: LabPaths, *, saved: Sequence[str], unsaved: Sequence[str]) -> None:
+    files.write(paths.power_off, PowerOffRecord(saved=tuple(saved), unsaved=tuple(unsaved)).model_dump_json())
+
+
+def record_boot(paths: LabPaths, lab: LabSpec) -> None:
+    """Call it before the lab starts, so that no interruption hides the boot from the course."""
+    power_off = _read(paths.power_off, PowerOffRecord)
+    _add_boot(paths, lab, power_off.unsaved if power_off else [node.name for node in lab.nodes])
+
+
+def record_new_nodes(paths: LabPaths, lab: LabSpec, names: Sequence[str]) -> None:
+    """Call it before they are created. They will lack what an exercise has prepared."""
+    if names:
+        _add_boot(paths, lab, names)
+        paths.preparation.unlink(missing_ok=True)
+
+
+def _add_boot(paths: LabPaths, lab: LabSpec, unsaved: Sequence[str]) -> None:
+    if paths.course.exists() or paths.exam.exists():
+        earlier = pending_boot(paths, lab)
+        names = sorted({*unsaved, *(earlier.unsaved if earlier else ())})
+        files.write(paths.boot, BootRecord(unsaved=tuple(names)).model_dump_json())
+
+
+def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
+    """Let the nodes that are about to boot restore their state. Raises LabError.
+
+    A node cannot know whether the power-off followed its saving. If labctl was killed in between, the node
+    has kept running, and the saved state would undo later work.
+    """
+    if power_off := _read(paths.power_off, PowerOffRecord):
+        for name, machine in engine.observe().items():
+            if name in power_off.saved and machine.state is State.OFF:
+                engine.node(name).put([File(str(volatile_state.CONFIRMED), b"")])
+    paths.power_off.unlink(missing_ok=True)
+
+
+def pending_boot(paths: LabPaths, lab: LabSpec) -> BootRecord | None:
+    """The boot that the course has not dealt with yet."""
+    if not paths.boot.exists():
+        return None
+    return _read(paths.boot, BootRecord) or BootRecord(unsaved=tuple(node.name for node in lab.nodes))
+
+
+def _read(path: Path, model: type[Record]) -> Record | None:
+    """None for a missing or damaged record. The callers then assume that nothing was saved."""
+    try:
+        return model.model_validate_json(path.read_bytes())
+    except (FileNotFoundError, ValidationError):
+        return None

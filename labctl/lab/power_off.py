@@ -1,0 +1,87 @@
+"""The orderly power-off of a lab, after which its work can continue (docs/adr/0084-power-off.md)."""
+
+from __future__ import annotations
+
+import json
+from contextlib import closing
+
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import in_parallel
+from labctl.bubble import start as bubble
+from labctl.guest import scripts
+from labctl.guest.scripts import volatile_state
+from labctl.lab import lock, power_cycle, resolved
+from labctl.lab.down import end_processes
+from labctl.lab.engine import engine_of
+from labctl.lab.snapshots import capture, copying
+from labctl.lab.snapshots.live_copy import flush_caches
+from labctl.labfile.model import NodeSpec
+from labctl.nodes.engine.base import Engine, File, NodeAccess, State
+from labctl.pacemaker.cib.status import node_records
+from labctl.pacemaker.scheduler.simulation import live_cib
+
+SAVE_SECONDS = 120.0
+# Agents set other transient attributes, such as promotion scores, which must not outlive their resource.
+KEPT_ATTRIBUTES = ("#health", "fail-count-", "last-failure-", "standby", "maintenance")
+
+
+def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_timeout: float = 0.0) -> bool:
+    """Save the nodes' volatile state, flush the disks and end the lab's processes. True if it ran.
+
+    A lab that does not respond is powered off with a warning, because that is how it is repaired.
+    Raises Busy, ActionFailed.
+    """
+    paths = lab_paths(name)
+    with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
+        if bubble.find(paths):
+            try:
+                _save_lab(paths, say, warn)
+            except (LabError, OSError) as error:
+                reason = error.message if isinstance(error, LabError) else str(error)
+                warn(Text("Lab {lab} keeps only its disks: {reason}", lab=name, reason=reason))
+        ran = end_processes(paths)
+        if ran and paths.root.is_dir():
+            copying.flush(paths.root)  # the host is often switched off next
+        return ran
+
+
+def _save_lab(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) -> None:
+    capture.resume_if_frozen(paths, say)
+    known = resolved.known(paths)
+    with closing(engine_of(paths, known)) as engine:
+        states = {name: machine.state for name, machine in engine.observe().items()}
+        running = [node for node in known.lab.nodes if states.get(node.name) is State.ON]
+        say(Text("saving what the nodes have in memory"))
+        results = in_parallel(lambda node: _save_node(engine, node, warn), running)
+        flush_caches(engine, known.lab, say)
+    saved = [node.name for node, is_saved in zip(running, results, strict=True) if is_saved]
+    powered = [name for name, state in states.items() if state in (State.ON, State.FROZEN)]
+    power_cycle.record_power_off(paths, saved=saved, unsaved=[name for name in powered if name not in saved])
+
+
+def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
+    node = engine.node(spec.name)
+    folder = File(str(volatile_state.SAVED), b"", mode=0o700, directory=True)
+    script = File(str(volatile_state.SCRIPT), scripts.source("volatile_state.py").encode())
+    volumes = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
+    try:
+        attributes = _attributes(node, spec.hostname)
+        node.put([folder, script])
+        node.run(
+            ["python3", "-I", script.path, "save", json.dumps(attributes), *volumes], timeout=SAVE_SECONDS
+        )
+    except LabError as error:
+        warn(Text("{node} keeps only its disks: {reason}", node=spec.name, reason=error.message))
+        return False
+    return True
+
+
+def _attributes(node: NodeAccess, hostname: str) -> dict[str, str]:
+    try:
+        record = node_records(live_cib(node)).get(hostname.lower())
+    except LabError:  # Pacemaker is not running here
+        return {}
+    pairs = record.attributes if record else []
+    return {pair.name: pair.value for pair in pairs if pair.name.startswith(KEPT_ATTRIBUTES)}

@@ -1,0 +1,48 @@
+"""A teacher's exercise for two nodes, whose fault is given as a shell command."""
+
+import yaml
+
+EXERCISE = "extra/blocked"
+BLOCK = "nft 'table inet guard { chain in { type filter hook input priority 0; tcp dport 8000 drop; }; }'"
+IS_BLOCKED = "nft list ruleset | grep 'dport 8000 drop'"
+UNBLOCK = "nft delete table inet guard"
+
+
+def text(words):
+    return {"en": words, "ko": "연습입니다."}
+
+
+def write_course(directory, *, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, **step_keys):
+    """step_keys: more keys of the step that prepares the fault. Its check has the id `open`."""
+    check = {"id": "open", "type": "command", "task": 1, "on": "node1", "run": f"! {{ {has_fault}; }}"}
+    check |= {
+        "found": text("the fault is still there"),
+        "point": text("The fault is gone"),
+        "look": "labctl status",
+    }
+    miss = {
+        "why": text("Nothing."),
+        "steps": [{"on": "node2", "run": "true"}],
+        "fails": "open",
+        "says": "still",
+    }
+    exercise = {
+        "id": EXERCISE,
+        "title": text("A fault"),
+        "aim": text("node1 has a fault."),
+        "tasks": [text("Repair node1.")],
+        "hints": [text("Look at node1.")],
+        "nodes": ["node1", "node2"],
+        "start": start,
+        "prepare": [{"on": "node1", "run": fault, **step_keys}],
+        "solution": [{"on": "node1", "run": UNBLOCK, "why": text("That was the fault.")}],
+        "checks": [check],
+        "at_start": ["open"],
+        "near_miss": [miss],
+        "slide": "none",
+        "links": ["https://clusterlabs.org/"],
+    }
+    file = directory / f"{EXERCISE}.yaml"
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(yaml.safe_dump(exercise, allow_unicode=True))
+    return directory

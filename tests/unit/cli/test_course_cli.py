@@ -156,7 +156,7 @@ def test_a_day_goes_on_with_what_is_under_way(known: Known, capsys: pytest.Captu
         (["exercise", "day2/fence-sbd"], USAGE, "가상 머신"),
         (["exercise", "day1/nmaes"], USAGE, "혹시 day1/names인가요?"),
         (["hint"], USAGE, "진행 중인 실습이 없습니다"),
-        (["check"], FAILED, "실행되고 있지 않습니다"),
+        (["check"], FAILED, "꺼져 있습니다"),
         (["check", "--lab", "none"], USAGE, "'none' 랩이 없습니다"),
         (["guide", "day11"], USAGE, "안내서 'day11'이 없습니다"),
     ],

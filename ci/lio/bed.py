@@ -92,7 +92,15 @@ class Bed:
 
     # -- power ------------------------------------------------------------------------
 
-    def boot(self, *, selinux: bool = False, memory_mib: int = 6144, processors: int = 2) -> None:
+    def reboot(self, *, selinux: bool = False) -> None:
+        """Reboot the machine as its user would, with whatever still runs in it."""
+        self.ssh(["systemctl", "reboot"], timeout=60, check=False)
+        wait_until("the machine to shut down", lambda: not self._pid(), timeout=BOOT_SECONDS, last_seen=self.console)
+        self.boot(selinux=selinux, keep_writes=True)
+
+    def boot(
+        self, *, selinux: bool = False, memory_mib: int = 6144, processors: int = 2, keep_writes: bool = False
+    ) -> None:
         """Start the machine and wait for its ssh. Its disks stay as they are: all writes go to overlays."""
         if self._pid():
             return
@@ -103,6 +111,8 @@ class Bed:
         for name in DISKS:
             overlay = self.folder / f"{name}.qcow2"
             drives += ["-drive", f"file={overlay},if=virtio,cache=unsafe"]
+            if keep_writes:
+                continue
             overlay.unlink(missing_ok=True)
             # fmt: off
             run.run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b",

@@ -24,6 +24,7 @@ import proof_fencing
 import proof_hosts
 import proof_kernel
 import proof_kvm
+import proof_night
 import proof_user
 from ground import (
     LAB,
@@ -231,7 +232,7 @@ def step_kill() -> str:
     return step_down()
 
 
-MODULES = (proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_user)
+MODULES = (proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_night, proof_user)
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
     for names in (globals(), *map(vars, MODULES))

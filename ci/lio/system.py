@@ -50,8 +50,9 @@ FILES = {
     "etc/apparmor.d/unix-chkpwd": (HERE / "unix-chkpwd.apparmor").read_text(),
     # As on hosts that use it: two paths with one name become one device.
     "etc/multipath.conf": "defaults {\n find_multipaths yes\n}\n",
-    # podman's database names the directories of the machine that the images come from.
-    "etc/tmpfiles.d/lio.conf": f"R! {IMAGES}/libpod\nr! {IMAGES}/db.sql\n",
+    # podman's database names the directories of the machine that the images come from. Only the first boot
+    # removes it, so that a reboot finds the store as a user's host would.
+    "etc/tmpfiles.d/lio.conf": f"R! {IMAGES}/libpod\nr! {IMAGES}/db.sql\nr! /etc/tmpfiles.d/lio.conf\n",
 }
 # Runs in the tree, at this machine's speed and with its network: the VM has neither.
 SET_UP = f"""\

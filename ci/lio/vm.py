@@ -2,7 +2,8 @@
 """Test labctl on a host like a user's, in an emulated virtual machine (docs/development/host-vm.md).
 
     ci/lio/vm.py                 build what is missing, boot, run the whole proof, end the machine
-    ci/lio/vm.py make|boot|sync|pause|resume|stop
+    ci/lio/vm.py make|boot|reboot|sync|pause|resume|stop
+    ci/lio/vm.py night           in the machine that runs: an exercise over a suspend and a reboot
     ci/lio/vm.py ssh [WORD …]    in the machine that runs
 
 Needs root, qemu-utils and the means of `labctl build`.
@@ -25,8 +26,8 @@ PROOF_SECONDS = 6 * 3600.0
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", nargs="?", default="all",
-                        choices=("all", "make", "boot", "sync", "pause", "resume", "stop",
-                                 "ssh", "proof"))  # fmt: skip
+                        choices=("all", "make", "boot", "reboot", "sync", "pause", "resume", "stop",
+                                 "ssh", "proof", "night"))  # fmt: skip
     parser.add_argument("words", nargs=argparse.REMAINDER)
     parser.add_argument("--folder", type=Path, help="where to keep the machine (all: a temporary folder)")
     parser.add_argument("--rebuild", action="store_true", help="build the disks again")
@@ -53,6 +54,10 @@ def _one(bed: Bed, arguments: argparse.Namespace) -> int:
             bed.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
         case "boot":
             bed.boot(selinux=arguments.selinux)
+        case "reboot":
+            bed.reboot(selinux=arguments.selinux)
+        case "night":
+            return _night(bed)
         case "sync":
             bed.sync()
         case "pause" | "resume":
@@ -75,7 +80,9 @@ def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
         if arguments.words:
             bed.boot(selinux=arguments.selinux)
             return _proof(bed, arguments.words)
-        codes = []
+        bed.boot()
+        codes = [_night(bed)]
+        bed.stop()
         for selinux in (False, True):
             bed.boot(selinux=selinux)
             codes.append(_proof(bed, []))
@@ -83,6 +90,13 @@ def _whole(bed: Bed, arguments: argparse.Namespace) -> int:
         return max(codes)
     finally:
         bed.stop()
+
+
+def _night(bed: Bed) -> int:
+    if code := _proof(bed, ["first_day", "suspend"]):
+        return code
+    bed.reboot()
+    return _proof(bed, ["next_morning"])
 
 
 def _proof(bed: Bed, words: list[str]) -> int:

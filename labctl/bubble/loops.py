@@ -11,8 +11,10 @@ import fcntl
 import os
 from pathlib import Path
 
+from labctl.base import files
 from labctl.base.paths import LabPaths
 from labctl.host import udev
+from labctl.host.boot import boot_id
 
 LOOP_CTL_REMOVE = 0x4C81  # linux/loop.h
 CONTROL = Path("/dev/loop-control")
@@ -42,10 +44,10 @@ def _rule_name(paths: LabPaths) -> str:
 
 
 def remember(labs: Path) -> None:
-    """Note which loop devices there are before the first lab of this directory."""
+    """Note which loop devices there are before this directory's first lab since the host booted."""
     note = labs / NOTE
-    if not note.exists():
-        note.write_text(" ".join(str(number) for number in sorted(_present())))
+    if not files.read(note).startswith(boot_id()):
+        note.write_text(" ".join([boot_id(), *map(str, sorted(_present()))]))
 
 
 def tidy(labs: Path, *, last: bool) -> None:
@@ -55,9 +57,12 @@ def tidy(labs: Path, *, last: bool) -> None:
     """
     note = labs / NOTE
     with contextlib.suppress(OSError, ValueError):
-        before = {int(word) for word in note.read_text().split()}
+        boot, _, numbers = note.read_text().partition(" ")
         if last:
             note.unlink()
+        if boot != boot_id():
+            return
+        before = {int(word) for word in numbers.split()}
         control = os.open(CONTROL, os.O_RDWR | os.O_CLOEXEC)
         try:
             for number in sorted(_present() - before):

@@ -21,12 +21,13 @@ from labctl.base.revision import version_line
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
+from labctl.host import processes
 
 START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
 
 class Running(Model):
-    """The content of the gateway's lock file. created: tells the process from a later one with its id."""
+    """The content of the gateway's lock file. created: earlier releases identify the process by it."""
 
     pid: int
     created: float
@@ -119,12 +120,10 @@ def claimed(store: Store, record: ClassRecord) -> Iterator[socket.socket]:
 
 def find(store: Store) -> Running | None:
     """The gateway, if it accepts connections."""
-    with contextlib.suppress(OSError, ValueError, psutil.Error):
-        found = Running.model_validate_json((store.directory / "gateway.lock").read_bytes())
-        if (
-            _created(found.pid) == found.created
-            and psutil.Process(found.pid).status() != psutil.STATUS_ZOMBIE
-        ):
+    path = store.directory / "gateway.lock"
+    with contextlib.suppress(FileNotFoundError, ValueError):  # the file is empty without a gateway
+        found = Running.model_validate_json(path.read_bytes())
+        if processes.has_open(found.pid, path):
             return found
     return None
 

@@ -19,12 +19,12 @@ from labctl.base.deadline import scaled
 from labctl.base.errors import Busy, HostLacks, TimedOut
 from labctl.base.paths import vm_images
 from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.host.boot import boot_id
 from labctl.host.trial_guest import BootFiles, Kind, Trial, attempt, emulator, version
 
 # The test VM's timeouts in seconds. Under emulation on a small, busy host, it needs 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
 KVM = Path("/dev/kvm")
-BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
 
 @dataclass(frozen=True)
@@ -200,12 +200,12 @@ def _boot(by: TrialVmRunner, kind: Kind, image: Bootable, limit: float) -> tuple
 
 
 def _key(image: Bootable, qemu: str, factor: float) -> str:
-    return f"{BOOT_ID.read_text().strip()} {image.id} {qemu} {factor:g}"
+    return f"{boot_id()} {image.id} {qemu} {factor:g}"
 
 
 def _entries(cache: Path) -> dict[str, Acceleration]:
     """The cached results since the host booted, oldest first; none if the file is unreadable."""
-    boot = BOOT_ID.read_text().strip()
+    boot = boot_id()
     try:
         kept = json.loads(cache.read_text())
         return {

@@ -18,11 +18,14 @@ from labctl.host.cgroups import private_cgroup2_prefix
 from labctl.host.containers_conf import containers_conf, environment, programs
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.image import host_access, watchdog
+from labctl.image.run_root import TMP_DIR, discard_earlier_boot
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
 # Where podman 4.3, and later ones, keep layers on their way to the store (containers/image, internal/tmpdir).
 HALF_COPIED = ("storage[0-9]*", "container_images_*")
+# ErrImageUnknown of containers/storage. An exit code cannot tell: unshare's failures have the same ones.
+IMAGE_UNKNOWN = "image not known"
 # With SELinux a RUN step would be container_t, which may not write to mounted directories of the host.
 NO_LABELS = ("--security-opt", "label=disable")
 
@@ -41,13 +44,18 @@ class ImageStore:
     def run_root(self) -> Path:
         return self.root / "run"
 
+    @property
+    def _build_lock(self) -> Path:
+        return self.root / "build.lock"
+
     def prepare(self) -> None:
-        """Make the directories. Raises NotPermitted."""
+        """Make the store usable: create its directories, or clean up after a reboot. Raises NotPermitted."""
         try:
             self.run_root.mkdir(parents=True, exist_ok=True, mode=0o700)
+            discard_earlier_boot(self.run_root, self._build_lock)
             conf = self.root / "containers.conf"
             text = containers_conf(
-                programs(), networks=self.root / "networks", tmp=self.run_root / "tmp", events="none"
+                programs(), networks=self.root / "networks", tmp=self.run_root / TMP_DIR, events="none"
             )
             if not conf.is_file() or conf.read_text() != text:
                 files.write(conf, text)
@@ -136,22 +144,43 @@ class ImageStore:
             return self.podman_stream(*arguments, timeout=timeout, on_line=on_line)
 
     def inspect(self, reference: str) -> dict[str, Any] | None:
-        """podman's description of an image in this store, None where there is no such image."""
-        if not (self.graph_root / "overlay-images").is_dir():
+        """podman's description of an image; None if there is no such image.
+
+        Raises HostLacks if podman fails for another reason.
+        """
+        try:
+            (self.graph_root / "overlay-images").stat()
+        except FileNotFoundError:
             return None
         result = self.podman("image", "inspect", "--format", "json", reference, timeout=60, check=False)
         if not result.ok:
-            return None
+            if IMAGE_UNKNOWN in result.stderr:
+                return None
+            raise self.unreadable(result.describe())
         found: list[dict[str, Any]] = json.loads(result.stdout)
         return found[0] if found else None
 
     def records(self, kind: Literal["images", "layers", "containers"]) -> list[dict[str, Any]]:
-        """The storage's own index, which podman replaces atomically. No podman command lists layers."""
+        """The storage's own index, which podman replaces atomically. No podman command lists layers.
+
+        Raises HostLacks if it is damaged.
+        """
+        path = self.graph_root / f"overlay-{kind}" / f"{kind}.json"
         try:
-            text = (self.graph_root / f"overlay-{kind}" / f"{kind}.json").read_bytes()
+            return json.loads(path.read_bytes() or b"[]") or []
         except FileNotFoundError:
             return []
-        return json.loads(text or b"[]") or []
+        except ValueError as error:
+            raise self.unreadable(f"{path}: {error}") from None
+
+    def unreadable(self, details: str) -> HostLacks:
+        """The error for a failure that says nothing about which images exist."""
+        return HostLacks(
+            Text("The image store {path} cannot be read.", path=self.root),
+            details=details,
+            fix="labctl doctor",
+            code="image.store_unreadable",
+        )
 
     def layer_chains(self) -> dict[str, list[dict[str, Any]]]:
         """For each layer's id, the records of the layers from the bottom up to that one."""
@@ -185,7 +214,7 @@ class ImageStore:
         """One build or transfer at a time: waits for the other to end, and says so. Raises TimedOut."""
         self.prepare()
         return files.locked(
-            self.root / "build.lock",
+            self._build_lock,
             Text("another image build in {path} to finish", path=self.root),
             timeout=timeout,
             on_wait=lambda: on_line(

@@ -18,6 +18,7 @@ from labctl.base import files, run
 from labctl.base.errors import LabError
 from labctl.base.text import ProgressCallback
 from labctl.image.layer import write_manifest
+from labctl.image.run_root import JOURNAL
 from labctl.image.store import ImageStore
 
 FORMAT = 1
@@ -35,7 +36,7 @@ class Transaction:
 
     @property
     def journal(self) -> Path:
-        return self.store.run_root / "transfer.json"
+        return self.store.run_root / JOURNAL
 
     def begin_changes(self, *borrowed: str) -> None:
         """Call this before podman changes the store.

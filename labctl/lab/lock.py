@@ -63,8 +63,9 @@ def held(
 
 def holder(lab: str) -> Holder | None:
     """Who holds the lab's lock. This does not try the lock, which would make another caller fail."""
-    found = _recorded(lock_file(lab))
-    return None if found is None or processes.has_exited(found.pid) else found
+    path = lock_file(lab)
+    found = _recorded(path)
+    return found if found and processes.has_open(found.pid, path) else None
 
 
 def _recorded(path: Path) -> Holder | None:

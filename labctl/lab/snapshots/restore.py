@@ -32,7 +32,6 @@ from labctl.nodes.cluster import state
 from labctl.nodes.engine.domain import Hardware
 
 QUORUM_SECONDS = 90.0
-PODMAN_SECONDS = 60.0
 
 
 @dataclass(frozen=True)
@@ -144,7 +143,7 @@ def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None)
         if hardware is not None and image == hardware.image:
             machines.require_disk(paths.lab, hardware)
             continue
-        if not store.podman("image", "exists", image, timeout=PODMAN_SECONDS, check=False).ok:
+        if store.inspect(image) is None:
             raise HostLacks(
                 Text(
                     "The node image of snapshot {name} has been removed from the image store.",

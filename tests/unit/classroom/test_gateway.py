@@ -273,6 +273,16 @@ def test_only_a_gateway_of_another_version_is_restarted(context):
         assert process.find(store).pid != running.pid
 
 
+def test_a_lock_file_left_by_a_reboot_names_no_gateway(context, tmp_path):
+    with context.active():
+        left = (Store(NAME).directory / "gateway.lock").read_text()
+    with Context(state_dir=tmp_path).active():
+        store = Store(NAME)
+        store.directory.mkdir(parents=True)
+        (store.directory / "gateway.lock").write_text(left)  # PID and start time fit an unrelated process
+        assert process.find(store) is None
+
+
 def test_other_settings_restart_the_gateway_with_tls(private_context, tmp_path):
     context = private_context
     certificate, key = certificate_for("localhost", tmp_path)

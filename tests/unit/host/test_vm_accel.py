@@ -230,7 +230,7 @@ def test_another_image_or_qemu_is_tried_anew(bench: Bench) -> None:
 def test_a_host_that_booted_is_tried_anew(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     bench.ask()
     (bench.base / "boot").write_text("another\n")
-    monkeypatch.setattr(acceleration, "BOOT_ID", bench.base / "boot")
+    monkeypatch.setattr("labctl.host.boot.BOOT_ID", bench.base / "boot")
     assert remembered(bench.cache) is None
     bench.behave(kvm="dies")
     found = bench.ask()

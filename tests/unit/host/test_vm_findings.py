@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from labctl.base.errors import HostLacks
-from labctl.host import acceleration, capacity, packages, vm_needs
+from labctl.host import capacity, packages, vm_needs
+from labctl.host.boot import boot_id
 from labctl.host.needs import RequirementFinding
 from tests.rig.errors import raises_code
 
@@ -94,5 +95,5 @@ def test_kvm_is_told_as_tried(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     (tmp_path / "kvm").touch()
     assert "will be tested" in noted(tmp_path)["vm-kvm"].message
     known = {"kind": "tcg", "reason": "Guests are emulated, because I say so.", "boot_seconds": 9.0}
-    (tmp_path / "cache").write_text(json.dumps({acceleration.BOOT_ID.read_text().strip() + " x": known}))
+    (tmp_path / "cache").write_text(json.dumps({boot_id() + " x": known}))
     assert noted(tmp_path)["vm-kvm"].message == known["reason"]

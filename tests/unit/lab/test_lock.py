@@ -74,3 +74,11 @@ def test_a_waiting_call_gets_the_lab_when_it_is_free() -> None:
     thread.join(10)
     assert order == ["first", "second"]
     assert "first" in said[0]
+
+
+def test_a_lock_file_left_by_a_reboot_names_no_holder() -> None:
+    with lock.held("x", "labctl up"):
+        assert lock.holder("x").pid == os.getpid()
+        left = lock_file("x").read_text()
+    lock_file("x").write_text(left)  # its PID is now that of a process without the lock
+    assert lock.holder("x") is None

@@ -202,8 +202,8 @@ def stored(monkeypatch: pytest.MonkeyPatch) -> set[str]:
         def __init__(self, _: Path) -> None:
             pass
 
-        def podman(self, *words: str, timeout: float, check: bool) -> SimpleNamespace:
-            return SimpleNamespace(ok=words[-1] in there)
+        def inspect(self, image: str) -> dict[str, str] | None:
+            return {"Id": image} if image in there else None
 
     monkeypatch.setattr(restore, "ImageStore", Store)
     return there

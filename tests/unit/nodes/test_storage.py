@@ -378,10 +378,13 @@ def test_a_cut_runs_one_command_for_each_target(tmp_path, monkeypatch):
 def test_the_first_lab_notes_the_loop_devices_and_later_ones_leave_the_note(tmp_path: Path) -> None:
     loops.remember(tmp_path)
     note = tmp_path / ".loops"
-    assert note.read_text().split()
-    note.write_text("0 1")
+    first = note.read_text()
+    note.write_text(f"{first} 9999")
     loops.remember(tmp_path)
-    assert note.read_text() == "0 1"
+    assert note.read_text() == f"{first} 9999"
+    note.write_text("an-earlier-boot 9999")
+    loops.remember(tmp_path)
+    assert note.read_text().split()[0] == first.split()[0]
 
 
 def test_without_a_note_nothing_is_removed(tmp_path: Path) -> None:

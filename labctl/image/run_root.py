@@ -1,0 +1,52 @@
+"""Discards what an earlier boot of the host has left in the image store's run root.
+
+podman expects a reboot to empty its run root and tmp_dir. Since 5.1 it refuses to run if the file `alive`
+names another boot (checkBootID in libpod/runtime_linux.go). The store cannot move them to /run: podman's
+database records both paths, earlier releases pass the same ones, and builds keep large files there.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from pathlib import Path
+
+from labctl.base import files
+from labctl.base.errors import TimedOut, is_full
+from labctl.base.text import Text
+from labctl.host.boot import boot_id
+
+TMP_DIR = "tmp"
+JOURNAL = "transfer.json"  # describes changes of the store, so it must survive a crash
+DISCARD_SECONDS = 300.0
+
+
+def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
+    """Empty the run root if the host has rebooted since its last use. Raises OSError, TimedOut."""
+    stamp, alive, boot = run_root.with_name("boot_id"), run_root / TMP_DIR / "alive", boot_id()
+    if files.read(stamp) == boot and files.read(alive) in ("", boot):
+        return
+    what = Text("exclusive access to {path}", path=run_root)
+    with files.locked(run_root, what, timeout=DISCARD_SECONDS), contextlib.ExitStack() as stack:
+        podmans_boot = files.read(alive)  # empty before podman 5.1
+        if (podmans_boot or files.read(stamp)) not in ("", boot):
+            if not podmans_boot:
+                try:
+                    stack.enter_context(files.locked(build_lock, what, timeout=0))
+                except TimedOut:  # an earlier release, which writes no stamp, is building there
+                    return
+            _empty(run_root)
+        try:
+            files.write(stamp, f"{boot}\n")
+        except OSError as error:
+            if not is_full(error):  # `image prune` must work on a full disk
+                raise
+
+
+def _empty(run_root: Path) -> None:
+    """tmp_dir goes last: until then, the next call sees that an interrupted one has not finished."""
+    for path in sorted(run_root.iterdir(), key=lambda path: path.name == TMP_DIR):
+        if path.is_dir() and not path.is_symlink():
+            shutil.rmtree(path)
+        elif path.name != JOURNAL:
+            path.unlink()

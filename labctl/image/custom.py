@@ -82,13 +82,15 @@ def required_family(containerfile: str) -> str:
 def remove_unused(store: ImageStore, used: Container[str]) -> None:
     """Remove the labs' custom images whose ids are not used, with the layers that only they have.
 
+    An image stays while a used one is derived from it, as `packages` is from `build`.
     Raises TimedOut during a build, which may be reusing those layers.
     """
-    listed = {str(image["id"]): image.get("names") or [] for image in _images(store.graph_root)}
+    listed = {str(image["id"]): image.get("names") or [] for image in store.records("images")}
+    needed = _with_ancestors(store, used)
     for image, names in listed.items():
         unused = image if names and all(name.startswith(f"{LAB_IMAGES}:") for name in names) else ""
         base = ""
-        while unused and unused not in used:
+        while unused and unused not in needed:
             details = store.inspect(unused) or {}
             base = base or (details.get("Labels") or {}).get(BASE, "")
             with store.locked(lambda _: None, timeout=0):
@@ -96,6 +98,15 @@ def remove_unused(store: ImageStore, used: Container[str]) -> None:
                 store.podman("rmi", "--no-prune", unused, timeout=60, check=False)
             parent = str(details.get("Parent") or "")
             unused = "" if parent == base or listed.get(parent, [parent]) else parent
+
+
+def _with_ancestors(store: ImageStore, used: Container[str]) -> set[str]:
+    """The ids of the used images, and of all images whose layers are part of one."""
+    top_layers = {image["id"]: image.get("layer", "") for image in store.records("images")}
+    chains = store.layer_chains()
+    used_chains = [chains.get(top, []) for image, top in top_layers.items() if image in used]
+    layers = {layer["id"] for chain in used_chains for layer in chain}
+    return {image for image, top in top_layers.items() if image in used or top in layers}
 
 
 def _content(folder: Path) -> list[str]:
@@ -157,7 +168,7 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
     known = store.inspect(copied)
     if known and FAMILY in (known.get("Labels") or {}):
         return str(known["Id"])
-    store.podman("rmi", copied, timeout=60, check=False)
+    store.podman("rmi", "--no-prune", copied, timeout=60, check=False)
     return ""
 
 

@@ -118,8 +118,8 @@ def build_vm_image(
                 fix="labctl down --all",
                 code="image.in_use",
             )
-        if force:
-            store.podman("rmi", "--force", vm_tag(image.family), timeout=120, check=False)
+        if force:  # its parent may be an untagged node image that a lab uses
+            store.podman("rmi", "--force", "--no-prune", vm_tag(image.family), timeout=120, check=False)
         provide_layer(image, store, on_line)
         on_line(Text("Creating the base disk for virtual machines."))
         _pack(store, image.family, folder / identity, source)
@@ -258,10 +258,10 @@ def in_use(labs: Path) -> set[Path]:
     """The directories of the disks that labs use, or are about to use.
 
     A lab names its disk in lab.json (of 0.1.0: machines.json) when it has chosen it, and in vms/NODE/base,
-    one line each; both also in its snapshots.
+    one line each; both also in its snapshots, and in the copy that an interrupted restore has left.
     """
     used = set()
-    for top in ("*", "*/snapshots/*/tree"):
+    for top in ("*", "*/snapshots/*/tree", "*/.restore/tree"):
         # A file that disappears belongs to a lab that is being removed.
         for path in labs.glob(f"{top}/vms/*/base"):
             with contextlib.suppress(FileNotFoundError):

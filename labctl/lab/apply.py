@@ -68,7 +68,7 @@ class UpContext:
     """What actions need besides the plan.
 
     images: the shared image store's graph root.  driver: None for a lab without storage.
-    fencing: also wait for the fence devices.
+    fencing: also wait for the fence devices.  keep_nodes: see plan().
     """
 
     known: ResolvedLab
@@ -80,6 +80,7 @@ class UpContext:
     say: ProgressCallback
     driver: Driver | None
     fencing: bool = True
+    keep_nodes: bool = False
 
     @property
     def lab(self) -> LabSpec:

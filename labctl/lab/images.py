@@ -27,7 +27,7 @@ def image_users() -> dict[str, set[str]]:
     """The ids in the records of each lab (LAB) and snapshot (LAB/SNAPSHOT)."""
     users = {}
     for lab in filter(Path.is_dir, labs_root().glob("*")):
-        users[lab.name] = _ids(lab)
+        users[lab.name] = _ids(lab) | _ids(lab / ".restore/tree")  # of an interrupted restore
         for snapshot in lab.glob("snapshots/*"):
             users[f"{lab.name}/{snapshot.name}"] = _ids(snapshot) | _ids(snapshot / "tree")
     return users

@@ -87,10 +87,13 @@ def plan(
     observed: ObservedLab,
     until: Until,
     changed: Mapping[str, tuple[str, ...]] = MappingProxyType({}),
+    *,
+    keep_nodes: bool = False,
 ) -> list[PlanAction]:
     """The actions that take the lab from what is observed to what is wanted; none when it is there.
 
     changed: the keys of the file that have changed, by node, for the reasons.
+    keep_nodes: use the existing nodes as they are, even if they differ from the description.
     """
     actions: list[PlanAction] = []
     if not observed.image:
@@ -101,7 +104,7 @@ def plan(
         )
     if not observed.bubble:
         actions.append(PlanAction(Do.START_BUBBLE, reason=Text("the lab's namespaces are not running")))
-    surplus = sorted(set(observed.machines) - {node.name for node in lab.nodes})
+    surplus = [] if keep_nodes else sorted(set(observed.machines) - {node.name for node in lab.nodes})
     actions += [
         PlanAction(Do.REMOVE_NODE, name, Text("the node is no longer in the lab file")) for name in surplus
     ]
@@ -111,7 +114,9 @@ def plan(
     for node in lab.nodes:
         roster = clusters.get(node.name)
         setup = _cluster_setup(node, roster, observed, until)
-        if machine := _for_machine(lab, node, observed, changed.get(node.name, ()), setup):
+        if not keep_nodes and _is_outdated(lab, node, observed):
+            actions += _recreation(node, changed.get(node.name, ()), setup)
+        elif machine := _for_machine(node, observed, setup):
             actions += machine
         elif until is not Until.NODES:
             actions += _for_cluster(node, observed.members[node.name], roster, setup)
@@ -158,21 +163,26 @@ def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[P
     return actions
 
 
-def _for_machine(
-    lab: LabSpec, node: NodeSpec, observed: ObservedLab, changed: tuple[str, ...], setup: ClusterSetup
-) -> list[PlanAction]:
+def _is_outdated(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> bool:
+    machine = observed.machines.get(node.name)
+    return machine is not None and machine.spec_hash != node.spec_hash(lab)
+
+
+def _recreation(node: NodeSpec, changed: tuple[str, ...], setup: ClusterSetup) -> list[PlanAction]:
+    reason = Text("the node's configuration changed")
+    if changed:
+        reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(changed))
+    return [
+        PlanAction(Do.REMOVE_NODE, node.name, reason),
+        PlanAction(Do.CREATE_NODE, node.name, reason, setup),
+    ]
+
+
+def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> list[PlanAction]:
     """The actions that make the node exist, run and respond; empty if it does."""
     machine = observed.machines.get(node.name)
     if machine is None:
         return [PlanAction(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
-    if machine.spec_hash != node.spec_hash(lab):
-        reason = Text("the node's configuration changed")
-        if changed:
-            reason = Text("these settings changed in the lab file: {keys}", keys=", ".join(changed))
-        return [
-            PlanAction(Do.REMOVE_NODE, node.name, reason),
-            PlanAction(Do.CREATE_NODE, node.name, reason, setup),
-        ]
     if machine.state is State.OFF:
         return [PlanAction(Do.START_NODE, node.name, Text("the node is powered off"), ClusterSetup.KEEP)]
     if machine.state is State.FROZEN:

@@ -26,6 +26,7 @@ class UpRequest:
     """How `up` was called.
 
     reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file.
+    No custom image is built then, and no node is removed or recreated.
     until: the stage of the options, or else the default for this lab.
     fencing: wait until the fence devices run, too; a caller that changes the cluster next waits itself.
     check: run the checks of `validate`.  repair: fix the problems that they find.

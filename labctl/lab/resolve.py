@@ -96,8 +96,9 @@ def resolve(
                 base = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base.family, lab.storage.driver)
     image = kept_image(asked, store) or node_image(lab.family, store, progress)
-    with progress.during(Text("image")):
-        lab = with_own_images(lab, image, store, progress)
+    if request.reread:  # otherwise the stored lab has the ids, whatever has become of the build directory
+        with progress.during(Text("image")):
+            lab = with_own_images(lab, image, store, progress)
     lab = storage.resolved(settled(lab, image.family, lab.storage.driver))
     if new_machines:
         with progress.during(Text("machines")):

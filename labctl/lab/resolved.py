@@ -51,6 +51,12 @@ class ResolvedLab(Frozen):
         return self.model_copy(update={name: merged(old, new, keys) for name, (old, new) in pairs.items()})
 
     @property
+    def container_images(self) -> set[str]:
+        """The ids of the images that its containers are made from."""
+        containers = [node for node in self.lab.nodes if node.mode == "container"]
+        return {node.extras.image or self.image for node in containers} - {""}
+
+    @property
     def timeout_factor(self) -> float:
         """The factor by which its timeouts are longer (labctl.nodes.engine.timeout_factor)."""
         return self.machines.pace if self.machines else self.container_pace

@@ -55,7 +55,7 @@ def converge(
 def _boot(context: apply.UpContext, progress: UpProgress) -> tuple[list[PlanAction], ObservedLab]:
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
         observed = _observe(context)
-        planned = plan(context.lab, observed, context.until)
+        planned = _plan(context, observed)
         actions = [action for action in planned if action.do in (Do.SERVE_DISKS, Do.START_NODE)]
         _apply(actions, context, observed)
         progress.say(Text("waiting for the nodes to boot"))
@@ -74,7 +74,6 @@ def _start_late_pcsd(context: apply.UpContext) -> None:
 def _run_rounds(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
-    until = context.until
     done: list[PlanAction] = []
     seen = _observe(context, examined.facts) if examined else None
     is_settled = False  # the last round has waited for its effects
@@ -84,7 +83,7 @@ def _run_rounds(
                 if context.timeout_factor > EMULATED and seen is None:
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
-                actions = plan(context.lab, observed, until, context.changed)
+                actions = _plan(context, observed)
             done += actions
             try:
                 with progress.during(Text("nodes")):
@@ -128,6 +127,10 @@ def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
     return sorted({fencing.target for fencing in current - ended if fencing.status != "failed"})
 
 
+def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
+    return plan(context.lab, observed, context.until, context.changed, keep_nodes=context.keep_nodes)
+
+
 def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:
     logging_in = any(action.do is Do.LOG_IN for action in actions)
     with waits.with_target_diagnosis(context) if logging_in else contextlib.nullcontext():
@@ -160,7 +163,7 @@ def _wait_for(
             return None
         # The configuration of a node that was off is visible only after its boot.
         again = _observe(context)
-        more = plan(context.lab, again, until)
+        more = _plan(context, again)
         _apply(more, context, again)
     with progress.during(Text("cluster")):
         if context.fencing:
@@ -179,7 +182,7 @@ def _wait_for(
             seen = _observe(context)
             late = [
                 action
-                for action in plan(context.lab, seen, until)
+                for action in _plan(context, seen)
                 if action.do is Do.LOG_IN and not seen.storage.configured(action.node)
             ]
             lacking = any(seen.storage.lacking(context.lab, node.name) for node in context.lab.members)

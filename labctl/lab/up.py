@@ -138,6 +138,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         say=progress.say,
         driver=storage.driver(lab),
         fencing=request.fencing and not lab.cib_text,  # its devices may be meant to be stopped
+        keep_nodes=not request.reread,
     )
     if before and before.machines and not request.replaces:
         machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)

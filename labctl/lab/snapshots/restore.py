@@ -29,7 +29,6 @@ from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
-from labctl.nodes.engine.domain import Hardware
 
 QUORUM_SECONDS = 90.0
 
@@ -114,7 +113,7 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
     if kept is None:
         message = Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message)
-    require_same_machines(paths, chosen, kept.lab)
+    _require_same_nodes(paths, chosen, kept.lab)
     there = copying.usage(tree, chosen.names)
     if (there.entries, there.size) != (chosen.entries, chosen.bytes):
         message = Text("Snapshot {name} is incomplete.", name=chosen.name)
@@ -132,17 +131,17 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
             name=chosen.name,
         )
         raise snapshot.damaged(paths, chosen.name, message)
-    _verify_images(paths, chosen, kept.machines)
+    _verify_images(paths, chosen, kept)
     return kept
 
 
-def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None) -> None:
+def _verify_images(paths: LabPaths, chosen: Snapshot, record: ResolvedLab) -> None:
     """Check that the base images of the machines still exist. Raises HostLacks."""
     store = ImageStore(image_store())
-    for image in chosen.images:
-        if hardware is not None and image == hardware.image:
-            machines.require_disk(paths.lab, hardware)
-            continue
+    machines.require_disk(paths.lab, record.machines)
+    base_disk = {record.machines.image} if record.machines else set()
+    # The snapshot of a lab that was off names only the node image.
+    for image in sorted({*chosen.images, *record.container_images} - base_disk):
         if store.inspect(image) is None:
             raise HostLacks(
                 Text(
@@ -159,11 +158,8 @@ def _verify_images(paths: LabPaths, chosen: Snapshot, hardware: Hardware | None)
             )
 
 
-def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
-    """Check that the lab describes the machines in the snapshot. Raises UsageError, BadFile.
-
-    Otherwise `up` would recreate the machines that differ, and their content would be lost.
-    """
+def _require_same_nodes(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
+    """Check that the lab has the snapshot's node names and family. Raises UsageError, BadFile."""
     today = [node.name for node in lab.nodes]
     if sorted(chosen.nodes) != sorted(today):
         raise UsageError(
@@ -184,6 +180,14 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> No
             other=lab.family,
         )
         raise snapshot.damaged(paths, chosen.name, message, details=details)
+
+
+def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
+    """Check that the lab describes the machines in the snapshot. Raises UsageError, BadFile.
+
+    Otherwise the next `up` would recreate the machines that differ.
+    """
+    _require_same_nodes(paths, chosen, lab)
     changed = [node.name for node in lab.nodes if chosen.nodes[node.name] not in ("", node.spec_hash(lab))]
     if changed:
         raise UsageError(

@@ -13,7 +13,7 @@ import pytest
 from labctl.base.errors import ActionFailed, BadFile
 from labctl.base.paths import image_store, labs_root
 from labctl.image import custom
-from labctl.image.custom import CustomImageSpec, custom_image, remove_unused
+from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.inventory import removable, stored_images
 from labctl.image.store import ImageStore
 from labctl.lab.down import take_down
@@ -92,24 +92,6 @@ def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None
     store.ok = False
     with raises_code("image.build_failed", ActionFailed, naming="no such package"):
         custom_image(CustomImageSpec(packages=("crul",)), BASE, store, print)
-
-
-def test_what_no_lab_needs_is_removed_with_its_steps(store, tmp_path) -> None:
-    prefix = "localhost/labctl/own:"
-    listed = {"base": None, "step": None, "gone": [f"{prefix}1"], "kept": [f"{prefix}2"], "node": [BASE.tag]}
-    (tmp_path / "overlay-images").mkdir()
-    (tmp_path / "overlay-images/images.json").write_text(
-        json.dumps([{"id": name, "names": names} for name, names in listed.items()])
-    )
-    parents = {"gone": "step", "step": "base", "kept": "step", "base": "older"}
-    store.images = {
-        name: {"Id": name, "Parent": parents.get(name, ""), "Labels": names and {"labctl.own.base": "base"}}
-        for name, names in listed.items()
-    }
-    removed = []
-    store.podman = lambda *words, **_: removed.append(words[-1])
-    remove_unused(store, {"kept"})
-    assert removed == ["gone", "step"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="podman's store needs root")

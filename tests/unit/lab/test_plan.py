@@ -50,6 +50,13 @@ def test_nothing_to_do_on_a_healthy_lab(lab: LabSpec) -> None:
     assert plan(lab, healthy(lab), Until.ALL) == []
 
 
+def test_a_restore_starts_the_nodes_that_up_would_replace(lab: LabSpec) -> None:
+    machines = {name: machine(lab, name, State.OFF, spec="other") for name in NAMES}
+    machines["node5"] = ObservedMachine("node5", State.OFF)
+    actions = plan(lab, ObservedLab(image="i", bubble=True, machines=machines), Until.ALL, keep_nodes=True)
+    assert does(actions) == [(Do.START_NODE, name, ClusterSetup.KEEP) for name in NAMES]
+
+
 def test_from_nothing_every_node_is_made_into_a_new_cluster(lab: LabSpec) -> None:
     actions = plan(lab, ObservedLab(image="", bubble=False), Until.ALL)
     assert does(actions) == [

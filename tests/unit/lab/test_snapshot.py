@@ -224,11 +224,28 @@ def test_a_valid_snapshot_is_accepted(lab: LabSpec, paths: LabPaths) -> None:
 
 
 @pytest.mark.usefixtures("stored")
+def test_nodes_that_an_interrupted_up_has_recreated_are_restorable(paths: LabPaths) -> None:
+    restore.verify(paths, edit(paths, nodes=dict.fromkeys(take(paths).nodes, "another hash")))
+
+
+def test_the_custom_images_of_a_lab_that_was_off_are_verified(paths: LabPaths, stored: set[str]) -> None:
+    record = resolved.load(paths)
+    first, *others = record.lab.nodes
+    first = first.model_copy(update={"extras": first.extras.model_copy(update={"image": "custom"})})
+    lab = record.lab.model_copy(update={"nodes": (first, *others)})
+    resolved.save(paths, record.model_copy(update={"lab": lab}))
+    made = take(paths)
+    with raises_code("snapshot.image_missing", HostLacks):
+        restore.verify(paths, made)
+    stored.add("custom")
+    restore.verify(paths, made)
+
+
+@pytest.mark.usefixtures("stored")
 @pytest.mark.parametrize(
     ("changes", "error", "code"),
     [
         ({"nodes": {"node1": "", "node2": ""}}, UsageError, "other_nodes"),
-        ({"nodes": {f"node{n}": "00" for n in range(1, 5)}}, UsageError, "definition_changed"),
         ({"format": 99, "version": "9.9"}, BadFile, "other_version"),
         ({"family": "centos"}, BadFile, "damaged"),
         ({"lab": "another"}, UsageError, "other_lab"),
@@ -236,7 +253,7 @@ def test_a_valid_snapshot_is_accepted(lab: LabSpec, paths: LabPaths) -> None:
         ({"bytes": 1}, BadFile, "damaged"),
         ({"surprise": 1}, BadFile, "damaged"),
     ],
-    ids=["nodes", "description", "format", "family", "lab", "image", "tree", "key"],
+    ids=["nodes", "format", "family", "lab", "image", "tree", "key"],
 )
 def test_what_is_refused(
     lab: LabSpec, paths: LabPaths, changes: dict[str, Any], error: type[LabError], code: str

@@ -59,7 +59,7 @@ def _boot(
     """Only power the machines on, unless one must be created or changed."""
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
         observed = _observe(context, examined.facts if examined else None)
-        actions = limited_to_boot(plan(context.lab, observed, context.until, context.changed))
+        actions = limited_to_boot(_plan(context, observed))
         if all(action.do in BOOTING for action in actions):
             _apply(actions, context, observed)
             if actions or not all(member.booted for member in observed.members.values()):
@@ -80,7 +80,6 @@ def _start_late_pcsd(context: apply.UpContext) -> None:
 def _run_rounds(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
-    until = context.until
     done: list[PlanAction] = []
     seen = _observe(context, examined.facts) if examined else None
     is_settled = False  # the last round has waited for its effects
@@ -90,7 +89,7 @@ def _run_rounds(
                 if context.timeout_factor > EMULATED and seen is None:
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
-                actions = plan(context.lab, observed, until, context.changed)
+                actions = _plan(context, observed)
             done += actions
             try:
                 with progress.during(Text("nodes")):
@@ -134,6 +133,10 @@ def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
     return sorted({fencing.target for fencing in current - ended if fencing.status != "failed"})
 
 
+def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
+    return plan(context.lab, observed, context.until, context.changed, keep_nodes=context.keep_nodes)
+
+
 def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:
     created = [action.node for action in actions if action.do is Do.CREATE_NODE]
     power_cycle.record_new_nodes(context.paths, context.lab, created)
@@ -168,7 +171,7 @@ def _wait_for(
             return None
         # The configuration of a node that was off is visible only after its boot.
         again = _observe(context)
-        more = plan(context.lab, again, until)
+        more = _plan(context, again)
         _apply(more, context, again)
     with progress.during(Text("cluster")):
         if context.fencing:
@@ -187,7 +190,7 @@ def _wait_for(
             seen = _observe(context)
             late = [
                 action
-                for action in plan(context.lab, seen, until)
+                for action in _plan(context, seen)
                 if action.do is Do.LOG_IN and not seen.storage.configured(action.node)
             ]
             lacking = any(seen.storage.lacking(context.lab, node.name) for node in context.lab.members)

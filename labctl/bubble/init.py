@@ -32,8 +32,7 @@ from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor, code, kernel
 from labctl.bubble.listeners import listen
-from labctl.bubble.network import enable_nat, make_bridge, name_network, own_network
-from labctl.bubble.outside import NETNS
+from labctl.bubble.network import enable_nat, make_bridge, own_network
 from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED
@@ -75,8 +74,6 @@ def main() -> int:
                 make_bridge(bridge)
             enable_nat(settings.bridges)
             installation.result()
-        if NETNS in settings.outside:
-            name_network(Path(NETNS), host_mounts)
         # Nodes are root on machines of their own, but the clock, the modules, the log and the
         # raw memory are the host's.
         kernel.drop_capabilities()

@@ -68,14 +68,3 @@ def ruleset(addresses: Iterable[str]) -> str:
         return ""
     chain = "\n".join(["type nat hook postrouting priority 100;", *rules])
     return f"table ip labctl {{\nchain out {{\n{chain}\n}}\n}}\n"
-
-
-def name_network(name: Path, mounts: int) -> None:
-    """Give our network namespace a name in other mounts, as ip-netns(8) does. mounts: their open namespace.
-
-    /proc/PID/ns is closed to processes that may not trace PID, such as pasta.  The name's directory is
-    covered in these mounts, so that nothing of it is on the host.
-    """
-    make = 'mount -t tmpfs labctl "${0%/*}" && : >"$0" && mount --bind /proc/1/ns/net "$0"'
-    argv = ["nsenter", f"--mount=/proc/self/fd/{mounts}", "--", "sh", "-c", make, str(name)]
-    run(argv, timeout=10, pass_fds=[mounts])

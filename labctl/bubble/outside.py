@@ -12,11 +12,16 @@ from pathlib import Path
 from labctl.base import files
 from labctl.base.resolver import RESOLVER
 from labctl.base.run import python_module
+from labctl.host.namespaces import unshare
 from labctl.host.packages import find_program
 
-# The bubble's network namespace by name, in mounts that only outbound networking sees. AppArmor's profile for
-# pasta lets it open files there.
+# /proc/1/ns is closed to pasta, so the bubble's network namespace gets a name, as from ip-netns(8).
+# AppArmor's profile for pasta lets it open files in /tmp. Only pasta gets this /tmp: the labctl that starts it
+# may be in the host's.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
+WITH_NETNS = (
+    "sh", "-c", 'mount -t tmpfs labctl /tmp && : >"$0" && mount --bind /proc/1/ns/net "$0" && exec "$@"', NETNS,
+)  # fmt: skip
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
 SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")
 # passt(1), with slirp4netns's addresses; by itself it would take the host's, and forward every open port.
@@ -40,5 +45,6 @@ def command() -> list[str]:
         return [str(program), *SLIRP4NETNS]
     if program := find_program("pasta"):
         enforcing = files.read(SELINUX_ENFORCE) == "1"
-        return python_module("labctl.bubble.pasta", *(AS_COPY if enforcing else ()), str(program), *PASTA)
+        pasta = [*(AS_COPY if enforcing else ()), str(program), *PASTA]
+        return python_module("labctl.bubble.pasta", *unshare("--mount"), *WITH_NETNS, *pasta)
     return []

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import os
 import sys
+import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -101,8 +103,6 @@ settings = init.BubbleSettings.load(Path(sys.argv[1]))
 mounts = init.own_mounts()
 host = os.open("/proc/self/ns/net", os.O_RDONLY)
 network.own_network([])
-if init.NETNS in settings.outside:
-    network.name_network(Path(init.NETNS), mounts)
 init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(host, mounts, 0))._start("outside")
 routes = Path("/proc/net/route")
 wait_until("a default route", lambda: "tap0\\t00000000" in routes.read_text(), timeout=20, every=0.05)
@@ -126,10 +126,21 @@ print(json.dumps([*looked, answered]))
 """
 
 
+@pytest.fixture
+def python_below_tmp(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """As in a clone there. pasta gets a /tmp of its own."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as directory:
+        prefix = Path(directory, "venv")
+        prefix.symlink_to(sys.prefix)
+        monkeypatch.setattr(sys, "executable", str(prefix / "bin/python3"))
+        yield
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
 @pytest.mark.parametrize("resolver", ["198.51.100.2", "127.0.0.1"])
 @pytest.mark.parametrize(("program", "enforce"), [("slirp4netns", "1"), ("pasta", "0"), ("pasta", "1")])
 @pytest.mark.needs("up", "pasta")
+@pytest.mark.usefixtures("python_below_tmp")
 def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
     program: str, enforce: str, resolver: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

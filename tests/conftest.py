@@ -1,10 +1,9 @@
-"""What holds for all tests: the plugins, the language and the student."""
+"""What holds for all tests: the plugins, the family and the student."""
 
 from __future__ import annotations
 
 import gc
 import os
-import signal
 
 import pytest
 
@@ -16,6 +15,7 @@ gc.set_threshold(50_000, 20, 100)
 
 pytest_plugins = [
     "labctl.pytest_plugin",
+    "tests.rig.environment",
     "tests.rig.runs",
     "tests.rig.host_packages",
     "tests.rig.labs",
@@ -27,14 +27,6 @@ pytest.register_assert_rewrite("tests.rig")
 
 
 def pytest_configure(config):
-    """What tests start would inherit the language of who runs them, and tests read English.
-
-    A shell that starts us in the background has SIGINT ignored, which would be inherited, too.
-    """
-    os.environ["LC_ALL"] = "C.UTF-8"
-    os.environ.pop("LABCTL_LANG", None)
-    os.environ.setdefault("LABCTL_IMAGE_REPOSITORY", "")  # not the registry of this clone's origin
-    signal.signal(signal.SIGINT, signal.default_int_handler)
     config.option.lab_family = config.option.lab_family or os.environ.get("LABCTL_FAMILY")
 
 

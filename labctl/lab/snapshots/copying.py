@@ -1,14 +1,9 @@
-"""Copies a directory tree that is in use, incrementally.
-
-GNU cp(1) does the copying, because it handles reflinks, holes, hard links, devices and extended attributes,
-all of which occur in an overlay's upper layer. This module finds what changed between two passes.
-"""
+"""Copies a directory tree that is in use, incrementally: each pass copies what has changed since the last."""
 
 from __future__ import annotations
 
 import contextlib
 import errno
-import fcntl
 import os
 import shutil
 import stat
@@ -16,21 +11,16 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, HostLacks, full_disk_details, is_full, reported_full_disk
+from labctl.base.errors import ActionFailed, HostLacks, full_disk_details, is_full
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
+from labctl.lab.snapshots.entries import clone, copy_attributes, copy_entry
 
-COPY_SECONDS = 1800.0
 SYNC_SECONDS = 60.0
-BATCH = 500  # paths per cp call, to stay below ARG_MAX
-FICLONE = 0x40049409  # ioctl_ficlone(2)
 MARGIN = 64 * 1024**2  # bytes that must remain free after the copy
-# An orphaned cp must not keep writing to a directory that is being removed. The parent-death signal is not
-# sent if the parent has already exited (prctl(2)), so the shell checks that case.
-DIE_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL", "sh", "-c", '[ "$PPID" = "$0" ] && exec "$@"')
-CP = ("cp", "-a", "--reflink=auto", "--sparse=auto")
 REMOVE_SECONDS = 10.0
 
 
@@ -111,16 +101,15 @@ def on_disk_full(message: str, details: str, fix: str) -> Iterator[None]:
 
 def can_clone(folder: Path) -> bool:
     """Whether the directory's file system supports reflinks (Btrfs, XFS, bcachefs)."""
-    original, clone = folder / ".clone-1", folder / ".clone-2"
+    original, copy = folder / ".clone-1", folder / ".clone-2"
     try:
         original.write_bytes(b"x" * 4096)
-        with original.open("rb") as source, clone.open("wb") as target:
-            fcntl.ioctl(target, FICLONE, source.fileno())
-        return True
+        with original.open("rb") as source, copy.open("wb") as target:
+            return clone(source.fileno(), target.fileno())
     except OSError:
         return False
     finally:
-        for path in (original, clone):
+        for path in (original, copy):
             with contextlib.suppress(OSError):
                 path.unlink()
 
@@ -135,7 +124,13 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
 
     moving: the source may change during the copy; files that disappear are skipped.
     """
-    _cp(["-t", copy, "--", *names], top, copy, moving=moving)
+    for name in names:
+        with _reported(copy / name, moving=moving):
+            (top / name).lstat()  # the walk would skip a missing one
+    folders, files = list[str](), list[str]()
+    for path, info in _walk(top, names):
+        (folders if stat.S_ISDIR(info.st_mode) else files).append(path)
+    apply_changes(top, names, copy, TreeChanges(tuple(folders), tuple(files), (), 0), moving=moving)
 
 
 def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
@@ -155,12 +150,11 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
         elif _differs(
             info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns", "st_size", "st_rdev")
         ):
-            files.append((info.st_ino, path))
+            files.append(path)
             disk += info.st_blocks * 512
     there = {path for path, _ in _walk(copy, [path.name for path in copy.iterdir()])}
     gone = sorted(there - wanted, key=len, reverse=True)
-    # Sorting by inode puts hard links into the same cp call, which preserves them.
-    return TreeChanges(tuple(sorted(folders)), tuple(path for _, path in sorted(files)), tuple(gone), disk)
+    return TreeChanges(tuple(folders), tuple(files), tuple(gone), disk)
 
 
 def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChanges, *, moving: bool) -> None:
@@ -171,24 +165,22 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
     for path in found.gone:
         remove(copy / path)
     for path in found.folders:
-        if not _is_directory(copy / path):
-            remove(copy / path)
-            (copy / path).mkdir(mode=0o700)
-    for path in found.files:
-        if _is_directory(copy / path):
-            remove(copy / path)  # replaced by a file or an overlay whiteout
-    for batch in _batches(top, found.files):
-        _cp(["--parents", "--remove-destination", "-t", copy, "--", *batch], top, copy, moving=moving)
-    # Directories come last and bottom-up, because creating an entry changes its directory's mtime.
-    for path, info in sorted(_walk(top, names), reverse=True):
-        if stat.S_ISDIR(info.st_mode):
-            with contextlib.suppress(FileNotFoundError):
-                if path in found.folders or (copy / path).lstat().st_mtime_ns != info.st_mtime_ns:
-                    _copy_attributes(top / path, info, copy / path)
+        with _reported(copy / path, moving=moving):
+            if not _is_directory(copy / path):
+                remove(copy / path)
+                (copy / path).mkdir(mode=0o700)
+    _copy_files(top, found.files, copy, moving=moving)
+    # Directories come last, because creating an entry changes its directory's mtime.
+    changed = set(found.folders)
+    for path, info in _walk(top, names):
+        if stat.S_ISDIR(info.st_mode) and _is_directory(copy / path):
+            with _reported(copy / path, moving=moving):
+                if path in changed or (copy / path).lstat().st_mtime_ns != info.st_mtime_ns:
+                    copy_attributes(top / path, info, copy / path)
 
 
 def remove_tree(top: Path) -> None:
-    """Remove a directory if it exists, retrying while a killed cp is still writing to it."""
+    """Remove a directory if it exists, retrying while a killed process is still writing to it."""
 
     def removed() -> bool:
         try:
@@ -258,25 +250,38 @@ def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequ
     return any(getattr(info, field) != getattr(other, field) for field in fields)
 
 
-def _batches(top: Path, files: Sequence[str]) -> Iterator[list[str]]:
-    """Split the paths into batches, keeping hard links to one file together."""
-    batch, last = list[str](), -1
-    for path in files:
-        number = _inode(top / path)
-        if len(batch) >= BATCH and number != last:
-            yield batch
-            batch = []
-        batch.append(path)
-        last = number
-    if batch:
-        yield batch
+def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) -> None:
+    """Replace these entries of the copy. Hard links among them stay hard links."""
+    first_copies: dict[tuple[int, int], Path] = {}
+    for path in paths:
+        cancellation().check()
+        source, target = top / path, copy / path
+        with _reported(target, moving=moving):
+            info = source.lstat()
+            inode = (info.st_dev, info.st_ino)
+            remove(target)  # also a directory that a file or an overlay whiteout has replaced
+            if inode in first_copies:
+                os.link(first_copies[inode], target, follow_symlinks=False)
+            else:
+                copy_entry(source, target)
+                if info.st_nlink > 1:
+                    first_copies[inode] = target
 
 
-def _inode(path: Path) -> int:
+@contextlib.contextmanager
+def _reported(target: Path, *, moving: bool) -> Iterator[None]:
+    """Raises OSError for a full disk. Other errors become ActionFailed, unless a later pass will follow."""
     try:
-        return path.lstat().st_ino
-    except OSError:
-        return -1
+        yield
+    except OSError as error:
+        if is_full(error):
+            raise OSError(error.errno, error.strerror, str(target)) from None
+        if not moving:
+            raise ActionFailed(
+                Text("Some files of the lab could not be copied."),
+                details=f"{target}: {error}",
+                code="snapshot.copy_failed",
+            ) from None
 
 
 def _is_directory(path: Path) -> bool:
@@ -290,30 +295,3 @@ def remove(path: Path) -> None:
             force_remove(path)
         else:
             path.unlink()
-
-
-def _copy_attributes(source: Path, info: os.stat_result, copy: Path) -> None:
-    """Copy a directory's owner, mode, extended attributes and timestamps."""
-    os.chown(copy, info.st_uid, info.st_gid)
-    copy.chmod(stat.S_IMODE(info.st_mode))
-    wanted = {name: os.getxattr(source, name) for name in os.listxattr(source)}
-    for name in os.listxattr(copy):
-        if name not in wanted:
-            os.removexattr(copy, name)
-    for name, value in wanted.items():
-        os.setxattr(copy, name, value)
-    os.utime(copy, ns=(info.st_atime_ns, info.st_mtime_ns))
-
-
-def _cp(arguments: Sequence[str | Path], folder: Path, copy: Path, *, moving: bool) -> None:
-    """Run cp. The kernel kills it if the calling thread exits (prctl(2))."""
-    argv = [*DIE_WITH_PARENT, str(os.getpid()), *CP, *arguments]
-    result = run(argv, timeout=COPY_SECONDS, cwd=folder, check=False)
-    if full := reported_full_disk(result.stderr, copy):
-        raise full
-    if not (result.ok or moving):
-        raise ActionFailed(
-            Text("Some files of the lab could not be copied."),
-            details=result.describe(),
-            code="snapshot.copy_failed",
-        )

@@ -27,7 +27,7 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
+from labctl.lab.snapshots import capture, copying, entries, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
@@ -598,6 +598,13 @@ def test_the_last_restore_is_remembered_and_in_no_snapshot(lab: LabSpec, paths: 
 # -- the copy ----------------------------------------------------------------------------------
 
 
+# In the kernel's formats: vfs_cap_data of linux/capability.h, and linux/posix_acl_xattr.h for u:5:rwx.
+CAP_NET_RAW = bytes.fromhex("01000002 00200000 00000000 00000000 00000000")
+ACL = bytes.fromhex(
+    "02000000 01000700ffffffff 0200070005000000 04000500ffffffff 10000700ffffffff 20000500ffffffff"
+)
+
+
 @pytest.fixture
 def trees(tmp_path: Path) -> tuple[Path, Path]:
     top, copy = tmp_path / "top", tmp_path / "copy"
@@ -685,33 +692,77 @@ def test_overlay_metadata_is_preserved(trees: tuple[Path, Path]) -> None:
     assert "trusted.overlay.opaque" not in os.listxattr(copy / "a" / "deep")
 
 
-def test_hard_links_are_preserved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Hard links over the border of a portion."""
-    monkeypatch.setattr(copying, "BATCH", 2)
-    top, copy = tmp_path / "top", tmp_path / "copy"
-    top.mkdir()
-    copy.mkdir()
-    (top / "0").write_text("x")
-    for number in range(1, 5):
-        (top / str(number)).hardlink_to(top / "0")
-        (top / f"single{number}").write_text(str(number))
-    names = [path.name for path in top.iterdir()]
-    copying.apply_changes(top, names, copy, copying.changes(top, names, copy, since=None), moving=False)
-    assert (copy / "0").stat().st_nlink == 5
-    assert not copying.changes(top, names, copy, since=None)
+def described(top: Path) -> dict[str, object]:
+    """Everything about a tree's entries, apart from their inode numbers and their access and change times."""
+    paths = sorted(top.rglob("*"))
+    descriptions = {}
+    for path in paths:
+        info = path.lstat()
+        names = os.listxattr(path, follow_symlinks=False)
+        descriptions[str(path.relative_to(top))] = (
+            (info.st_mode, info.st_uid, info.st_gid, info.st_rdev, info.st_mtime_ns),
+            {name: os.getxattr(path, name, follow_symlinks=False) for name in names},
+            [other.relative_to(top) for other in paths if other.lstat().st_ino == info.st_ino],
+            os.readlink(path) if path.is_symlink() else path.is_file() and path.read_bytes(),  # noqa: PTH115
+        )
+    return descriptions
 
 
-def test_a_copy_whose_labctl_is_dead_already_does_not_begin(
-    trees: tuple[Path, Path], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Killed between the fork and the word to the kernel that ends cp with it."""
+@root_only
+@pytest.mark.parametrize("passes", [1, 2])
+def test_every_kind_of_entry_is_copied_exactly(trees: tuple[Path, Path], passes: int) -> None:
     top, copy = trees
-    with monkeypatch.context() as patched:
-        patched.setattr(os, "getpid", lambda: 1)
-        copying.copy_all(top, ["a"], copy, moving=True)
-    assert list(copy.iterdir()) == []
-    copying.copy_all(top, ["a"], copy, moving=True)
-    assert (copy / "a").is_dir()
+    if passes == 2:
+        copying.copy_all(top, ["a", "b"], copy)
+    long = top / "a" / ("longer than the address of a socket " * 4)
+    long.mkdir()
+    os.mknod(long / "socket", stat.S_IFSOCK | 0o755)
+    os.mknod(long / "disk", stat.S_IFBLK | 0o660, os.makedev(7, 99))
+    os.mkfifo(long / "fifo")
+    os.mknod(long / "whiteout", stat.S_IFCHR, 0)
+    (top / "b" / "whiteout").hardlink_to(long / "whiteout")  # as overlayfs creates them
+    os.symlink("./dangling//", long / os.fsdecode(b"\xff\n"))  # noqa: PTH211
+    os.lchown(top / "a/deep/link", 7, 8)
+    os.setxattr(top / "a/deep/link", "trusted.overlay.origin", b"\0", follow_symlinks=False)
+    os.chown(top / "a/file", 5, 6)
+    (top / "a/file").chmod(0o6755)
+    os.setxattr(top / "a/file", "security.capability", CAP_NET_RAW)
+    os.setxattr(top / "b", "system.posix_acl_default", ACL)  # which b's older files must not inherit
+    (top / "b").chmod(0o1555)
+    if passes == 2:
+        copying.apply_changes(
+            top, ["a", "b"], copy, copying.changes(top, ["a", "b"], copy, since=0.0), moving=False
+        )
+    else:
+        copying.copy_all(top, ["a", "b"], copy)
+    assert described(copy) == described(top)
+
+
+@pytest.mark.parametrize("data_at", [(), (0,), (1, 5), (0, 7)])
+def test_holes_stay_holes(trees: tuple[Path, Path], data_at: tuple[int, ...], monkeypatch) -> None:
+    monkeypatch.setattr(entries, "CHUNK", 100_000)
+    top, copy = trees
+    with (top / "disk").open("wb") as disk:
+        disk.truncate(8 * 1024**2)
+        for mebibyte in data_at:
+            disk.seek(mebibyte * 1024**2)
+            disk.write(os.urandom(1024**2))
+    copying.copy_all(top, ["disk"], copy)
+    assert (copy / "disk").read_bytes() == (top / "disk").read_bytes()
+    assert (copy / "disk").stat().st_blocks * 512 < (len(data_at) + 1) * 1024**2
+
+
+def test_only_a_running_lab_may_lose_files_during_the_copy(trees: tuple[Path, Path]) -> None:
+    top, copy = trees
+    found = copying.changes(top, ["a", "b"], copy, since=None)
+    (top / "b" / "gone").unlink()
+    copying.apply_changes(top, ["a", "b"], copy, found, moving=True)
+    assert described(copy) == described(top)
+    with pytest.raises(ActionFailed) as lost_file:
+        copying.apply_changes(top, ["a", "b"], copy, found, moving=False)
+    with pytest.raises(ActionFailed) as lost_part:
+        copying.copy_all(top, ["a", "missing"], copy)
+    assert lost_file.value.code == lost_part.value.code == "snapshot.copy_failed"
 
 
 def test_removal_waits_for_a_remaining_writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

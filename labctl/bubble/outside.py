@@ -16,12 +16,10 @@ from labctl.host.namespaces import unshare
 from labctl.host.packages import find_program
 
 # /proc/1/ns is closed to pasta, so the bubble's network namespace gets a name, as from ip-netns(8).
-# AppArmor's profile for pasta lets it open files in /tmp. Only pasta gets this /tmp: the labctl that starts it
-# may be in the host's.
+# AppArmor's profile for pasta lets it open files in /tmp. Only pasta gets this /tmp: the labctl that starts
+# it may be in the host's.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
-WITH_NETNS = (
-    "sh", "-c", 'mount -t tmpfs labctl /tmp && : >"$0" && mount --bind /proc/1/ns/net "$0" && exec "$@"', NETNS,
-)  # fmt: skip
+WITH_NETNS = f'mount -t tmpfs labctl /tmp && : >{NETNS} && mount --bind /proc/1/ns/net {NETNS} && exec "$@"'
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
 SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")
 # passt(1), with slirp4netns's addresses; by itself it would take the host's, and forward every open port.
@@ -46,5 +44,6 @@ def command() -> list[str]:
     if program := find_program("pasta"):
         enforcing = files.read(SELINUX_ENFORCE) == "1"
         pasta = [*(AS_COPY if enforcing else ()), str(program), *PASTA]
-        return python_module("labctl.bubble.pasta", *unshare("--mount"), *WITH_NETNS, *pasta)
+        with_netns = [*unshare("--mount"), "sh", "-c", WITH_NETNS, "sh"]
+        return python_module("labctl.bubble.pasta", *with_netns, *pasta)
     return []

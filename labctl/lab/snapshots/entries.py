@@ -84,8 +84,8 @@ def _copy_data(source: Path, copy: Path, size: int) -> None:
         stack.callback(os.close, writer)
         if clone(reader, writer):
             return
-        for position, end in _data_ranges(reader, size):
-            os.lseek(writer, position, os.SEEK_SET)
+        for start, end in _data_ranges(reader, size):
+            position = os.lseek(writer, start, os.SEEK_SET)
             while sent := os.sendfile(writer, reader, position, min(CHUNK, end - position)):
                 position += sent
                 cancellation().check()

@@ -95,7 +95,9 @@ class Bed:
     def reboot(self, *, selinux: bool = False) -> None:
         """Reboot the machine as its user would, with whatever still runs in it."""
         self.ssh(["systemctl", "reboot"], timeout=60, check=False)
-        wait_until("the machine to shut down", lambda: not self._pid(), timeout=BOOT_SECONDS, last_seen=self.console)
+        wait_until(
+            "the machine to shut down", lambda: not self._pid(), timeout=BOOT_SECONDS, last_seen=self.console
+        )
         self.boot(selinux=selinux, keep_writes=True)
 
     def boot(

@@ -10,6 +10,7 @@ from pydantic import Field
 from labctl.api.exam_rules import in_exam, refuse_after_submission, require_own_work
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result, Stage, internal, stages
+from labctl.api.up import active_exercise, continue_course
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
 from labctl.lab.progress import UpProgress
@@ -129,7 +130,12 @@ def restore(lab: LabHandle, name: str, *, lock_timeout: float = 0) -> SnapshotRe
             lab, snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
         )
     progress = UpProgress(lab.context.say, lab.context.stage)
-    restored = restore_lab(lab.require_exists(), name, progress, lock_timeout=lock_timeout)
+    in_course = in_exam(lab) or bool(active_exercise(lab))
+    restored = restore_lab(
+        lab.require_exists(), name, progress, boot_only=in_course, lock_timeout=lock_timeout
+    )
+    if in_course:
+        continue_course(lab)
     return SnapshotRestored(
         lab=lab.name,
         snapshot=name,

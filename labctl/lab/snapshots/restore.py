@@ -51,13 +51,14 @@ def restore(
     for_start: bool = False,
     discard_first: bool = False,
     fencing: bool = True,
+    boot_only: bool = False,
     lock_timeout: float = 0.0,
 ) -> Restored:
     """Restore a snapshot and start the lab, discarding its current state, whatever that is.
 
     for_start: keep the current lab description, which must describe the same machines.
     discard_first: delete the current state first if there is no space for both.
-    fencing: also wait until the fence devices are running.
+    fencing: also wait until the fence devices are running.  boot_only: as for UpRequest.
     UsageError, BadFile, HostLacks and Busy leave the lab unchanged. Errors of `up` are passed on.
     """
     began = time.monotonic()
@@ -80,11 +81,16 @@ def restore(
             resolved.save(paths, record)
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = UpRequest(
-            paths.lab, reread=False, until=record.until, fencing=fencing, replaces=was_running
+            paths.lab,
+            reread=False,
+            until=record.until,
+            fencing=fencing,
+            replaces=was_running,
+            boot_only=boot_only,
         )
         bring_up_locked(request, progress, memory_in=memory_directory)
-        quorate = chosen.quorate  # `up` has waited for it, unless until is "nodes"
-        if quorate and record.until == Until.NODES:
+        quorate = chosen.quorate  # `up` has waited for it if it has started the cluster
+        if quorate and (boot_only or record.until == Until.NODES):
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(record.lab, paths, progress)
     return Restored(chosen, quorate, time.monotonic() - began, progress.times)

@@ -34,7 +34,6 @@ services:
 LOOK = f"""
 echo "$(tr '\\0' '\\n' </proc/1/environ | sed -n 's/^EDITION=//p')"; cat /opt/edition
 echo "$(cat /root/work)"; echo "$(cat /tmp/work)"
-for try in $(seq 300); do [ -b /dev/sdb ] && break; sleep 0.2; done
 dd if=/dev/sdb bs=4096 count=1 iflag=direct status=none | tr -d '\\0'; echo
 {IS_BLOCKED} >/dev/null && echo fault || echo sound
 """

@@ -27,10 +27,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from ci.corpus.grader_changes import ChangeTarget, apply_first, draw_changes
 from labctl import Context, Lab
-from labctl.api.course.environment import connected
 from labctl.api.exam.results import LostPoints
 from labctl.api.exam.session import read_exam
 from labctl.api.exam.testing import STUDENT, solve
+from labctl.api.exercise_env import connected
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.yamlfile.validate import load
 from labctl.course import progress

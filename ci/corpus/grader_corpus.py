@@ -26,9 +26,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from ci.corpus.grader_changes import ChangeTarget, apply_first, draw_changes
 from labctl import Context, LabError
 from labctl.api.course.contract import Contract
-from labctl.api.course.environment import connected
 from labctl.api.course.session import Course
 from labctl.api.course.tester import STUDENT, LabChoice
+from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.errors import ActionFailed

@@ -68,7 +68,7 @@ def _power_off(name: str, context: Context, lock_timeout: float) -> bool:
     from labctl.lab.power_off import power_off  # slow to import
 
     if lab_paths(name).course.exists() and (lab := LabHandle(name, context)).running:
-        from labctl.api.course import resuming
+        from labctl.api import resuming
 
         resuming.before_power_off(lab)
     return power_off(name, say=context.say, warn=context.warn, lock_timeout=lock_timeout)

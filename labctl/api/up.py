@@ -115,7 +115,7 @@ def continue_course(lab: LabHandle) -> None:
     """Continue the open exercise or exam in a lab that has booted. If that fails, `check` tries again."""
     if not lab.paths.boot.exists():
         return
-    from labctl.api.course import resuming
+    from labctl.api import resuming
 
     try:
         resuming.after_boot(lab)

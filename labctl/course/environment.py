@@ -18,7 +18,7 @@ LABCTL_COMMAND = re.compile(r"`(labctl [^`]*)`")
 
 
 class LabControl(Protocol):
-    """The operations on a whole lab that the course needs. labctl.api.course.environment implements it.
+    """The operations on a whole lab that the course needs. labctl.api.exercise_env implements it.
 
     Those that change the lab raise LabError.
     """

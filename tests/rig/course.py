@@ -14,8 +14,8 @@ import pytest
 
 from labctl import Context, Lab
 from labctl.api.course.contract import Depth
-from labctl.api.course.environment import environment_of, variable_names
 from labctl.api.course.tester import ExerciseTester, LabChoice
+from labctl.api.exercise_env import environment_of, variable_names
 from labctl.base.errors import FAILED
 from labctl.course import catalog
 from labctl.course.environment import ExerciseEnv

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, Literal
 
-from labctl.api.course.environment import connected
 from labctl.api.course.results import Grade
 from labctl.api.course.session import Course
+from labctl.api.exercise_env import connected
 from labctl.api.result import Check
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Final
 
 from labctl.api import faults
-from labctl.api.course.environment import connected
+from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.base import files, internal_failures
 from labctl.base.deadline import Deadline, scaled

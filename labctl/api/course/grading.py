@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from labctl.api.course import convert, marks, resuming
-from labctl.api.course.environment import connected
+from labctl.api import resuming
+from labctl.api.course import convert, marks
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
+from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.base import internal_failures
 from labctl.base.errors import is_full

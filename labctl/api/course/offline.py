@@ -45,7 +45,7 @@ def lint(paths: Iterable[Path | str] = (), *, context: Context | None = None) ->
 
     Errors in the files are part of the result. Raises UsageError if a path does not exist.
     """
-    from labctl.api.course.environment import variable_names
+    from labctl.api.exercise_env import variable_names
     from labctl.course import catalog
     from labctl.course.lint import lint as check
 

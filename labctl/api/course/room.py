@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from labctl.api.course import other_labs, resuming
+from labctl.api import resuming
+from labctl.api.course import other_labs
 from labctl.api.down import down
 from labctl.api.handle import LabHandle
 from labctl.base.errors import Cancelled, HostLacks, LabError

@@ -39,7 +39,7 @@ def load_catalog(
     """
     names = None
     if directories:  # the tests check the variables of the built-in exercises
-        from labctl.api.course.environment import variable_names
+        from labctl.api.exercise_env import variable_names
 
         names = variable_names()
     course = catalog.load(directories, variables=names, only=set(filter(None, only)))

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from labctl.api.course import convert, grading, other_labs, results, selection, starting
-from labctl.api.course.environment import connected, environment_of, refresh_advice
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
 from labctl.api.exam_rules import refuse_during_exam
+from labctl.api.exercise_env import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle, operation
 from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text

@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
 
-from labctl.api.course import convert, other_labs, results, resuming, selection
-from labctl.api.course.environment import connected, environment_of, refresh_advice
+from labctl.api import resuming
+from labctl.api.course import convert, other_labs, results, selection
+from labctl.api.exercise_env import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
 from labctl.base.errors import HostLacks
 from labctl.base.text import Text

@@ -8,8 +8,8 @@ from pathlib import Path
 from pydantic import Field
 
 from labctl.api.course import convert, results
-from labctl.api.course.environment import described_variables, printed_variables
 from labctl.api.course.selection import load_catalog
+from labctl.api.exercise_env import described_variables, printed_variables
 from labctl.api.result import Message, Result, optional
 from labctl.base.context import Context, current
 from labctl.base.text import MappedText, Text

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 import time
 
-from labctl.api.course.environment import environment_of
 from labctl.api.exam.results import ExamStatus, LostPoints, ObjectiveScore, PaperTask
+from labctl.api.exercise_env import environment_of
 from labctl.api.handle import LabHandle
 from labctl.course.exam.open_exam import OpenExam
 from labctl.course.exam_record import CheckLoss, Sitting

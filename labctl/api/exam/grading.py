@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterator
 
 from labctl.api import faults
-from labctl.api.course.environment import connected, environment_of
+from labctl.api.exercise_env import connected, environment_of
 from labctl.api.handle import LabHandle
 from labctl.base import files, internal_failures
 from labctl.base.context import Cancellation

@@ -9,11 +9,11 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from labctl.api.course import other_labs, selection
-from labctl.api.course.environment import connected, environment_of, refresh_advice, variable_names
 from labctl.api.course.students import revision_of
 from labctl.api.exam import convert
 from labctl.api.exam.results import ExamStatus
 from labctl.api.exam_rules import refuse_after_submission
+from labctl.api.exercise_env import connected, environment_of, refresh_advice, variable_names
 from labctl.api.handle import LabHandle, operation
 from labctl.base import files
 from labctl.base.errors import ActionFailed, Busy, TimedOut, UsageError

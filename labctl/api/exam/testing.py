@@ -6,10 +6,10 @@ import time
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from labctl.api.course.environment import connected
 from labctl.api.course.tester import LabChoice
 from labctl.api.exam.results import ExamTestReport, TestedPaper
 from labctl.api.exam.session import LabExam, random_seed, read_exam, require_valid
+from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle, operation
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base.context import Context

@@ -8,7 +8,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from labctl.api.course.environment import environment_of
+from labctl.api.exercise_env import environment_of
 from labctl.api.handle import LabHandle
 from labctl.base.context import Context
 from labctl.classroom import lifecycle, process

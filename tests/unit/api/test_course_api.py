@@ -10,7 +10,8 @@ import pytest
 import yaml
 
 from labctl import Context, Lab
-from labctl.api.course import environment, results
+from labctl.api import exercise_env
+from labctl.api.course import results
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, ActionFailed, Busy
 from labctl.base.run import RunResult
@@ -82,7 +83,7 @@ def engine(running_lab, paths):
 @pytest.fixture
 def host(engine, monkeypatch):
     fake = FakeHost(engine)
-    monkeypatch.setattr(environment, "LocalLab", lambda *_: fake)
+    monkeypatch.setattr(exercise_env, "LocalLab", lambda *_: fake)
     return fake
 
 
@@ -341,7 +342,7 @@ def test_next_steps_name_what_is_left(paths):
 
 def test_the_commands_follow_an_exercise_into_a_second_lab(course, directory, paths, monkeypatch):
     """Lab x, which runs, is the second lab of a lab with one node."""
-    monkeypatch.setattr(environment, "variable_names", functools.cache(environment.variable_names))
+    monkeypatch.setattr(exercise_env, "variable_names", functools.cache(exercise_env.variable_names))
     home, stored = Lab("home").course([directory]), resolved.known(paths)
     small = stored.lab.model_copy(update={"name": "home", "nodes": stored.lab.nodes[:1]})
     home.lab.paths.root.mkdir()

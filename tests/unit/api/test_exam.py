@@ -10,8 +10,9 @@ from types import SimpleNamespace
 import pytest
 
 from labctl import Lab
+from labctl.api import exercise_env
 from labctl.api import up as up_module
-from labctl.api.course import environment, offline, students
+from labctl.api.course import offline, students
 from labctl.api.exam import grading
 from labctl.api.exam.session import read_exam
 from labctl.api.exam_rules import require_own_work
@@ -78,7 +79,7 @@ def nodes(running_lab, paths, monkeypatch):
     engine.strict = False
     script("node1")
     script("node2")
-    monkeypatch.setattr(environment, "LocalLab", lambda *_: state.host)
+    monkeypatch.setattr(exercise_env, "LocalLab", lambda *_: state.host)
     monkeypatch.setattr(grading, "switch", switch)
     monkeypatch.setattr(grading.faults, "heal", lambda _: None)
     return state

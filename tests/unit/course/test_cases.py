@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.course.environment import variable_names
+from labctl.api.exercise_env import variable_names
 from labctl.base.errors import UsageError
 from labctl.base.paths import LabPaths
 from labctl.course import cases, catalog, next_exercise, progress

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.course.environment import variable_names
+from labctl.api.exercise_env import variable_names
 from labctl.base.errors import OK, USAGE, HostLacks
 from labctl.base.paths import lab_paths
 from labctl.cli.main import run

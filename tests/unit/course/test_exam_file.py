@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from labctl.api.course.environment import printed_variables, variable_names
+from labctl.api.exercise_env import printed_variables, variable_names
 from labctl.base.errors import BadFile
 from labctl.base.run import run
 from labctl.course import needs

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from labctl.api.course.convert import KOREAN_HEADING
-from labctl.api.course.environment import variable_names
+from labctl.api.exercise_env import variable_names
 from labctl.base.errors import BAD_FILE, USAGE, BadFile, UsageError
 from labctl.base.language import CODES, from_locale
 from labctl.base.run import run

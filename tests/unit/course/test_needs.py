@@ -6,8 +6,8 @@ import shlex
 
 import pytest
 
-from labctl.api.course.environment import described_variables
 from labctl.api.course.other_labs import candidates
+from labctl.api.exercise_env import described_variables
 from labctl.api.handle import LabHandle, valid_lab_name
 from labctl.base.errors import UsageError
 from labctl.base.language import load

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from labctl.api.course.environment import variable_names
+from labctl.api.exercise_env import variable_names
 from labctl.course import catalog, next_exercise
 from labctl.course.exam import reading
 from labctl.course.progress import CourseProgress

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from labctl.api.course.environment import variable_names
+from labctl.api.exercise_env import variable_names
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, UsageError
 from labctl.base.events import Event

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Collection, Sequence
+from pathlib import Path
 
-from labctl.api.course import selection
-from labctl.api.course.environment import connected
+from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.base import files
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
-from labctl.course import attempt, preparation
+from labctl.course import attempt, cases, catalog, preparation, progress, sizes
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exam import open_exam
 from labctl.course.exercise import Exercise, PrepareStep
@@ -28,11 +28,8 @@ LOCK_SECONDS = 900.0
 def before_power_off(lab: LabHandle) -> None:
     """Record what the student has solved. A failure does not keep the lab from being powered off."""
     try:
-        record = selection.load_record(lab)
-        if not record.active:
-            return
-        exercise = selection.find_started(lab, (), record)
-        if preparation.is_volatile(exercise) and not lab.paths.boot.exists():
+        exercise = _active_exercise(lab)
+        if exercise and preparation.is_volatile(exercise) and not lab.paths.boot.exists():
             with connected(lab) as env:
                 preparation.record_grade(lab.paths, exercise, grade(env, exercise, proofs=False, wait=False))
     except (LabError, OSError) as error:
@@ -51,15 +48,21 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
         boot = power_cycle.pending_boot(paths, lab.description())
         if boot is None:  # another process was faster
             return
-        record = selection.load_record(lab)
-        if exam := open_exam.load(paths):
-            exercise = exam.paper.as_exercise()
-        elif record.active and exercise is None:
-            exercise = selection.find_started(lab, (), record)
+        exam = open_exam.load(paths)
+        exercise = exam.paper.as_exercise() if exam else exercise or _active_exercise(lab)
         if exercise is not None:
             with connected(lab) as env:
                 _continue(lab, env, exercise, boot.unsaved)
         paths.boot.unlink(missing_ok=True)
+
+
+def _active_exercise(lab: LabHandle) -> Exercise | None:
+    """Raises UsageError or BadFile if its file is gone or invalid."""
+    record = progress.load(lab.paths)
+    if not record.active:
+        return None
+    course = catalog.load([Path(folder) for folder in record.folders], only=[record.active])
+    return sizes.fitted(cases.last_started(course.find(record.active), record), lab.description())
 
 
 def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]) -> None:

@@ -7,9 +7,10 @@ import math
 import os
 import re
 import select
+import shlex
 import termios
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, cast
 
@@ -89,8 +90,8 @@ def transfer(
         for end in (ours, theirs):
             stack.callback(os.close, end)
         termios.tcsetwinsize(theirs, (200, 200))
-        prefix = store.isolated(
-            "env", *(f"{name}={value}" for name, value in variables.items()), marker,
+        prefix = stack.enter_context(_with_environment(variables)) + store.isolated(
+            "env", marker,
             # The shell stays as PID 1: recent versions of timeout(1) fail in that role.
             "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(theirs),
             "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_argv(),
@@ -122,6 +123,19 @@ def transfer(
 def drain(lines: object) -> None:
     """Run a call with stream_logs=True to its end: the only form that neither prints nor passes --quiet."""
     list(cast("Iterable[object]", lines))
+
+
+@contextlib.contextmanager
+def _with_environment(variables: Mapping[str, str]) -> Iterator[list[str]]:
+    """The argv prefix that gives a command these variables; python-on-whales has no parameter for them.
+
+    A proxy's URL may have a password, and every user can read a process's arguments. So a shell reads them
+    from a file in our memory, which only those who may trace this process can open (proc_pid_fd(5)).
+    """
+    with os.fdopen(os.memfd_create("environment"), "wb", buffering=0) as file:
+        assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
+        file.write(os.fsencode(f"unset {' '.join(run.NOT_INHERITED)}\nexport {assignments}\n"))
+        yield ["sh", "-c", '. "$0" && exec "$@"', f"/proc/{os.getpid()}/fd/{file.fileno()}"]
 
 
 def _no_data(seconds: float) -> TimedOut:

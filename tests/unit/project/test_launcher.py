@@ -338,7 +338,8 @@ def test_passwords_reach_root_in_no_argument_and_stay_in_no_file(clone: Clone, g
     clone.put("sudo", f'printf "%s\\n" "$@" >"{clone.base}/arguments"; {grant if granted else "exit 1"}')
     (clone.base / "lab.yaml").write_text("a: $WORD")
     proxy = "http://kim:s3cret' $x@proxy.test"
-    result = clone.lab("up", "--file", "lab.yaml", cwd=clone.base, https_proxy=proxy, WORD="s3cret")
+    variables = {"https_proxy": proxy, "PIP_INDEX_URL": "https://index.test/s3cret/simple", "WORD": "s3cret"}
+    result = clone.lab("up", "--file", "lab.yaml", cwd=clone.base, **variables)
     assert ({f"https_proxy={proxy}", "LABCTL_FILE_WORD=s3cret"} <= set(result.stdout.splitlines())) is granted
     arguments = (clone.base / "arguments").read_text().splitlines()
     assert "s3cret" not in str(arguments)

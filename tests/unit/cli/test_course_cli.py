@@ -176,7 +176,7 @@ def test_the_language_that_was_asked_for_once_holds_for_errors(
     run(["exercise", "list", "--lang", "ko"])
     capsys.readouterr()
     assert run(["check"]) == FAILED
-    assert "실행되고 있지 않습니다" in capsys.readouterr().err
+    assert "꺼져 있습니다" in capsys.readouterr().err
 
 
 def test_the_whole_course_is_told_in_the_same_keys(known: Known, capsys: pytest.CaptureFixture[str]) -> None:

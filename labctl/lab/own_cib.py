@@ -9,6 +9,7 @@ from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.lab.apply import UpContext, together
 from labctl.lab.heal import member
+from labctl.lab.snapshots import before_up
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import own_cib
 from labctl.nodes.cluster.cib import AWAITING
@@ -63,6 +64,7 @@ def reload(context: UpContext) -> None:
     """Replace the cluster's configuration with the changed file. Resources keep running."""
     node = member(context.clusters[0])
     configuration = _configuration(context, node, _parsed(context))
+    before_up.save(context.paths, Text("the cluster's configuration will be replaced"), context.say)
     files = agent_files(context.lab)
     together(context.lab.nodes, lambda machine: context.engine.node(machine.name).put(files))
     _replace(node, configuration)

@@ -16,7 +16,7 @@ from labctl.lab.examine import Examined
 from labctl.lab.observe import ObservedLab, current_rosters, observe
 from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until, plan
 from labctl.lab.progress import UpProgress
-from labctl.lab.snapshots import memory
+from labctl.lab.snapshots import before_up, memory
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import Facts
@@ -84,6 +84,8 @@ def _run_rounds(
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
                 observed = seen or _observe(context)
                 actions = _plan(context, observed)
+            if number == 1:  # before any node is started or removed
+                _save_before_removal(actions, context, progress)
             done += actions
             try:
                 with progress.during(Text("nodes")):
@@ -129,6 +131,13 @@ def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
 
 def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
     return plan(context.lab, observed, context.until, context.changed, keep_nodes=context.keep_nodes)
+
+
+def _save_before_removal(actions: list[PlanAction], context: apply.UpContext, progress: UpProgress) -> None:
+    if removed := [action.node for action in actions if action.do is Do.REMOVE_NODE]:
+        change = Text("the files of {nodes} will be discarded", nodes=", ".join(removed))
+        with progress.during(Text("snapshot")):
+            before_up.save(context.paths, change, progress.say)
 
 
 def _apply(actions: list[PlanAction], context: apply.UpContext, seen: ObservedLab) -> None:

@@ -33,7 +33,7 @@ from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, with_own_images
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
-from labctl.lab.snapshots import capture, swap
+from labctl.lab.snapshots import before_up, capture, swap
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.hypervisor import Hypervisor
@@ -149,6 +149,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     )
     host_network = context.host_network  # refuses a wrong setting before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
+    earlier_snapshots = before_up.names(paths)
     actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
     host_network.configure_relay()
     apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
@@ -157,6 +158,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
             left = amend.amend(changes, context, before.lab, progress.notes.append)
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
+    before_up.conclude(paths, earlier_snapshots, progress.notes.append)
     made = {action.node for action in actions if action.do is Do.CREATE_NODE}
     if not request.boot_only:
         actions += remotes.connect(context, progress, observed, actions, repair=request.check)

@@ -70,7 +70,7 @@ def create(
                 fix=f"labctl fault heal{lab_flag(paths.lab)}",
                 code="snapshot.faults_active",
             )
-        return _take(record, paths, name, note, say, fast=False)
+        return take(record, paths, name, note, say, fast=False)
 
 
 def resume_if_frozen(paths: LabPaths, say: ProgressCallback) -> None:
@@ -91,7 +91,7 @@ def snapshot_initial_state(paths: LabPaths, record: ResolvedLab, *, say: Progres
         return None
     try:
         remove_incomplete(paths)
-        return _take(record, paths, name, BY_UP, say, fast=True)
+        return take(record, paths, name, BY_UP, say, fast=True)
     except (LabError, OSError) as error:
         say(
             Text(
@@ -103,10 +103,13 @@ def snapshot_initial_state(paths: LabPaths, record: ResolvedLab, *, say: Progres
         return None
 
 
-def _take(
+def take(
     record: ResolvedLab, paths: LabPaths, name: str, note: str, say: ProgressCallback, *, fast: bool
 ) -> Snapshot:
-    """Copy the lab. fast: skip the cluster query and the disk flushes, which a new lab does not need."""
+    """Copy the lab, whose lock the caller must hold.
+
+    fast: skip the cluster query and the disk flushes, which a new lab does not need.
+    """
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
     fix = Text(

@@ -64,7 +64,8 @@ class Snapshot:
 # The notes of automatic snapshots. They are stored in meta.json and compared, so they must not be reworded.
 BY_UP = Text("made by labctl up")
 BY_COURSE = Text("made by labctl exercise")
-NOTES = (BY_UP, BY_COURSE, Text("the lab before the course"), Text("the start of {exercise}"))
+BEFORE_UP = Text("the lab before labctl up changed it")
+NOTES = (BY_UP, BY_COURSE, BEFORE_UP, Text("the lab before the course"), Text("the start of {exercise}"))
 
 
 def folder(paths: LabPaths, name: str) -> Path:
@@ -170,8 +171,14 @@ def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_
                 )
         for name in dict.fromkeys(selected):
             say(Text("deleting snapshot {name}", name=name))
-            folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
-        remove_incomplete(paths)
+            remove(paths, name)
+
+
+def remove(paths: LabPaths, name: str) -> None:
+    """Delete a snapshot; a kill leaves all of it or nothing. The caller must hold the lab's lock."""
+    remove_incomplete(paths)  # a killed deletion may have left the temporary name
+    folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
+    remove_incomplete(paths)
 
 
 def remove_incomplete(paths: LabPaths) -> None:

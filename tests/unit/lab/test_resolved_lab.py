@@ -230,7 +230,7 @@ def test_an_old_labs_machines_are_what_they_were() -> None:
 @pytest.mark.usefixtures("old")
 def test_an_old_snapshot_can_be_restored(monkeypatch: pytest.MonkeyPatch) -> None:
     """Its tree is counted, so nothing in it may change; and its nodes must be those of the lab today."""
-    there = SimpleNamespace(podman=lambda *_, **__: SimpleNamespace(ok=True))
+    there = SimpleNamespace(inspect=lambda image: {"Id": image})
     monkeypatch.setattr(restore, "ImageStore", lambda _: there)
     paths = lab_paths("course")
     kept = restore.verify(paths, snapshot.load(paths, "fresh-cluster"))

@@ -19,6 +19,7 @@ import pytest
 from labctl.base.errors import USAGE, ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.run import run
+from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble.guard import guard
 from labctl.lab import lock, resolved
@@ -27,7 +28,7 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import capture, copying, restore, snapshot, starts, swap
+from labctl.lab.snapshots import before_up, capture, copying, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
@@ -186,6 +187,32 @@ def test_delete(lab: LabSpec, paths: LabPaths) -> None:
     assert snapshot.names(paths) == ["one", "two"], "all or none"
     snapshot.delete(paths, ["one", "one"], say=quiet)
     assert [path.name for path in paths.snapshots.iterdir()] == ["two"]
+
+
+def save_before_up(paths: LabPaths) -> None:
+    before_up.save(paths, Text("the node is frozen"), quiet)
+
+
+def test_only_a_completed_up_deletes_its_oldest_snapshots_and_names_them(paths: LabPaths) -> None:
+    users = take(paths, "before-up-8").name
+    notes: list[str] = []
+    for _ in range(before_up.KEPT + 1):  # attempts that were killed
+        save_before_up(paths)
+    earlier = before_up.names(paths)
+    before_up.conclude(paths, earlier, notes.append)
+    assert (before_up.names(paths), notes) == ([f"before-up-{number}" for number in (9, 10, 11, 12)], [])
+    save_before_up(paths)
+    before_up.conclude(paths, earlier, notes.append)
+    assert set(snapshot.names(paths)) == {users, "before-up-11", "before-up-12", "before-up-13"}
+    for note, name in zip(notes, ("before-up-13", "before-up-9", "before-up-10"), strict=True):
+        assert name in note
+
+
+def test_a_name_can_be_deleted_again_after_a_killed_deletion(paths: LabPaths) -> None:
+    take(paths)
+    shutil.copytree(snapshot.folder(paths, "one"), paths.snapshots / ".one.deleted")
+    snapshot.delete(paths, ["one"], say=quiet)
+    assert not list(paths.snapshots.iterdir())
 
 
 # -- going back ------------------------------------------------------------------------------

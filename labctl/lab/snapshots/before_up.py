@@ -1,0 +1,67 @@
+"""The snapshots that `up` takes before a change that discards work. The caller must hold the lab's lock."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Sequence
+
+from labctl.base.errors import BadFile, LabError
+from labctl.base.paths import LabPaths, lab_flag
+from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.lab import resolved
+from labctl.lab.snapshots import capture, snapshot
+
+PREFIX = "before-up-"
+KEPT = 3
+_NAME = re.compile(rf"{PREFIX}([0-9]+)")
+
+
+def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
+    """Take the next snapshot. change: the reason, as a clause. Raises LabError; `up` must stop then."""
+    name = f"{PREFIX}{max(_numbers(paths).values(), default=0) + 1}"
+    say(Text("saving the lab as snapshot {name}, because {change}", name=name, change=change))
+    try:
+        snapshot.remove_incomplete(paths)
+        capture.take(resolved.known(paths), paths, name, snapshot.BEFORE_UP, say, fast=False)
+    except LabError as error:
+        reason = Text("up has stopped, because {change} and the lab could not be saved first.", change=change)
+        error.details = Joined("\n", filter(None, (error.details, reason)))
+        raise
+
+
+def names(paths: LabPaths) -> list[str]:
+    """These snapshots, oldest first. A user's snapshot with such a name is not among them."""
+    numbers, automatic = _numbers(paths), []
+    for name in sorted(numbers, key=numbers.__getitem__):
+        with contextlib.suppress(BadFile):  # an unreadable one is never deleted
+            if snapshot.load(paths, name).note == snapshot.BEFORE_UP:
+                automatic.append(name)
+    return automatic
+
+
+def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) -> None:
+    """Name the snapshots that this `up` has taken, and delete the oldest beyond KEPT.
+
+    earlier: names() before this `up`. Only an `up` that has applied its changes calls this, so failed
+    attempts do not displace the state from before them.
+    """
+    current = names(paths)
+    new = [name for name in current if name not in earlier]
+    for name in new:
+        command = f"labctl snapshot restore {name}{lab_flag(paths.lab)}"
+        note(
+            Text(
+                "The previous state is saved; labctl keeps the last {count} such snapshots. To return to it:"
+                " {command}",
+                count=KEPT,
+                command=command,
+            )
+        )
+    for name in current[:-KEPT] if new else ():
+        snapshot.remove(paths, name)
+        note(Text("Deleted the oldest automatic snapshot, {name}.", name=name))
+
+
+def _numbers(paths: LabPaths) -> dict[str, int]:
+    return {name: int(match[1]) for name in snapshot.names(paths) if (match := _NAME.fullmatch(name))}

@@ -38,11 +38,16 @@ dd if=/dev/sdb bs=4096 count=1 iflag=direct status=none | tr -d '\\0'; echo
 {IS_BLOCKED} >/dev/null && echo fault || echo sound
 """
 WRITE_DISK = "printf %s $0 | dd of=/dev/sdb bs=4096 conv=sync,fsync status=none"
-OF_LABCTL = ("fresh", "before-course")
+OF_COURSE = {"fresh", "before-course"}
+RESCUE, KEPT_RESCUES = "before-up-", 3
 
 # When labctl is killed, as a part of the command's usual duration; and whether the host then reboots.
 KILLS = st.one_of(st.none(), st.none(), st.tuples(st.integers(20, 95), st.booleans()))
 CHOICES = st.integers(0, 9)
+
+
+def rescue_number(name):
+    return int(name.removeprefix(RESCUE)) if name.startswith(RESCUE) else 0
 
 
 class Life:
@@ -58,7 +63,7 @@ class Life:
             directory / "course", start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
         )
         self.steps, self.seconds, self.failure = 0, {}, None
-        self.edition, self.ignored = (0, 0), set(OF_LABCTL)
+        self.edition, self.ignored = (0, 0), set()
         self.write_files()
         family = image.rpartition(":")[2]
         self.options = ("--file", directory / "lab.yaml", "--family", family)
@@ -120,21 +125,33 @@ class Life:
     def compare(self):
         """Keep the states that agree with the lab. There must be one."""
         self.adopt_rescue()
+        self.drop_displaced_rescues()
         seen = self.observe()
         matching = {state for state in self.states if self.expected(state) == seen}
         assert matching, f"found    {seen}" + "".join(f"\nexpected {self.expected(s)}" for s in self.states)
         self.states = matching
 
-    def snapshots(self):
-        """Oldest first."""
+    def all_snapshots(self):
         listing = self.lab.list_snapshots()
         assert listing.damaged == []
-        return [name for name in reversed(listing.names) if name not in self.ignored]
+        return set(listing.names)
+
+    def snapshots(self):
+        existing = self.all_snapshots()
+        self.ignored &= existing  # `up` uses the number of a deleted one again
+        return sorted(existing - self.ignored - OF_COURSE)
+
+    def drop_displaced_rescues(self):
+        """`up` may delete its snapshot if it has made three newer ones."""
+        numbers = sorted(filter(None, map(rescue_number, self.all_snapshots())))
+        if len(numbers) >= KEPT_RESCUES:
+            for number in range(1, numbers[0]):
+                self.apply(partial(model.delete_snapshot, name=f"{RESCUE}{number}"))
 
     def adopt_rescue(self):
         """Add the snapshot that `up` made before it recreated nodes. After a kill, it may make a second."""
         known = {name for state in self.states for name, _ in state.snapshots}
-        new = [name for name in self.snapshots() if name not in known]
+        new = sorted(set(self.snapshots()) - known, key=rescue_number)
         rescuing = {state for state in self.states if state.rescued}
         assert rescuing or not new, f"unexpected snapshots: {new}"
         self.states -= rescuing
@@ -148,7 +165,7 @@ class Life:
             record = progress.load(self.lab.paths, STUDENT)
         seen = {
             "running": self.lab.running,
-            "snapshots": sorted(self.snapshots()),
+            "snapshots": self.snapshots(),
             "open": bool(record.active),
             "passed": bool(record.of(EXERCISE).passed),
         }

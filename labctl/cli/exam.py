@@ -15,7 +15,14 @@ from labctl.cli import console, course_output, exam_output
 from labctl.cli.course_options import CourseOption, LangOption, open_course
 from labctl.cli.exam_question import YesOption, may_discard_exams
 from labctl.cli.help import add, add_group
-from labctl.cli.options import FamilyOption, JsonOption, LabOption, WaitOption, showing_progress
+from labctl.cli.options import (
+    FamilyOption,
+    JsonOption,
+    LabOption,
+    WaitOption,
+    mention_power_off,
+    showing_progress,
+)
 
 if TYPE_CHECKING:
     from labctl.api.exam.results import ExamStatus
@@ -72,7 +79,11 @@ def start(
 
 def status(lab: LabOption = DEFAULT_LAB, as_json: JsonOption = False, lang: LangOption = None) -> None:
     """Show the tasks and the time left, or the last result."""
-    _show(_open(lab, lang).status(), as_json=as_json)
+    exam = _open(lab, lang)
+    result = exam.status()
+    _show(result, as_json=as_json)
+    if result.is_open and not (result.handed_in or as_json):
+        mention_power_off(exam.lab)
 
 
 def submit(

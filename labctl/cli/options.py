@@ -103,7 +103,7 @@ def mention_active_lab(lab: Lab, command: str) -> None:
         )
 
 
-def mention_power_off(lab: Lab) -> None:
+def mention_power_off(lab: handle.LabHandle) -> None:
     """For a command that also works on a lab that is off: say so, and how to continue."""
     if lab.exists and not lab.running:
         command = f"labctl up{lab.flag}"

@@ -15,8 +15,9 @@ from tests.rig.machines import (
     registered,
     writing,
 )
+from tests.rig.small_course import BLOCK, IS_BLOCKED, UNBLOCK
 
-pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(11), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(14), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
@@ -54,6 +55,16 @@ def vm(image, tmp_path_factory):
 
 def test_input_and_output_of_any_size(vm):
     check_large_io(vm.engine.node("node1"))
+
+
+def test_a_power_off_keeps_unflushed_writes_and_the_volatile_state(vm):
+    no_writeback = "sysctl --quiet vm.dirty_writeback_centisecs=0"
+    vm.on("node1", "sh", "-ec", f"{no_writeback}; {BLOCK}; echo kept | tee /root/work /tmp/work")
+    vm.disconnect()
+    vm("down", "--keep")
+    vm("up")
+    assert vm.on("node1", "sh", "-c", "cat /root/work /tmp/work").stdout.split() == ["kept", "kept"]
+    vm.on("node1", "sh", "-ec", f"{IS_BLOCKED}; {UNBLOCK}")
 
 
 def test_gfs2_survives_a_fencing_by_fence_scsi(vm):

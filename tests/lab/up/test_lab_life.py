@@ -14,6 +14,7 @@ from functools import partial
 import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
+from hypothesis.errors import Flaky
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule, run_state_machine_as_test
 
 from labctl.course import progress
@@ -315,5 +316,8 @@ def test_no_sequence_of_commands_loses_work(image, tmp_path):
     )
     with rebootable_host() as host:
         life = Life(host, tmp_path, image)
-        run_state_machine_as_test(seed(SEED)(partial(Commands, life)), settings=without_shrinking)
+        try:
+            run_state_machine_as_test(seed(SEED)(partial(Commands, life)), settings=without_shrinking)
+        except Flaky as error:
+            raise life.failure or error from None
     assert life.steps > STEPS / 2

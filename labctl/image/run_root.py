@@ -7,7 +7,6 @@ database records both paths, earlier releases pass the same ones, and builds kee
 
 from __future__ import annotations
 
-import contextlib
 import shutil
 from pathlib import Path
 
@@ -22,20 +21,24 @@ DISCARD_SECONDS = 300.0
 
 
 def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
-    """Empty the run root if the host has rebooted since its last use. Raises OSError, TimedOut."""
-    stamp, alive, boot = run_root.with_name("boot_id"), run_root / TMP_DIR / "alive", boot_id()
-    if files.read(stamp) == boot and files.read(alive) in ("", boot):
+    """Empty the run root if the host has rebooted since its last use. Raises OSError, TimedOut.
+
+    Our stamp decides, not podman's record: LXC mounts a container's own boot id over the kernel's, and
+    podman, which has a new /proc, sees the kernel's.
+    """
+    stamp, boot = run_root.with_name("boot_id"), boot_id()
+    if files.read(stamp) == boot:
         return
     what = Text("exclusive access to {path}", path=run_root)
-    with files.locked(run_root, what, timeout=DISCARD_SECONDS), contextlib.ExitStack() as stack:
-        podmans_boot = files.read(alive)  # empty before podman 5.1
-        if (podmans_boot or files.read(stamp)) not in ("", boot):
-            if not podmans_boot:
-                try:
-                    stack.enter_context(files.locked(build_lock, what, timeout=0))
-                except TimedOut:  # an earlier release, which writes no stamp, is building there
-                    return
-            _empty(run_root)
+    with files.locked(run_root, what, timeout=DISCARD_SECONDS):
+        # An earlier release writes no stamp, and podman before 5.1 leaves `alive` empty.
+        recorded = {files.read(stamp), files.read(run_root / TMP_DIR / "alive")} - {""}
+        if recorded and boot not in recorded:
+            try:
+                with files.locked(build_lock, what, timeout=0):
+                    _empty(run_root)
+            except TimedOut:  # an earlier release is building there
+                return
         try:
             files.write(stamp, f"{boot}\n")
         except OSError as error:

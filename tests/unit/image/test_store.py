@@ -57,6 +57,14 @@ def test_a_store_of_an_earlier_release_is_judged_by_podmans_own_record(store, bo
     assert mounts.exists() == is_kept
 
 
+def test_podman_may_see_another_boot_id_than_a_container_has(store, boot_as):
+    boot_as("of the container")
+    store.prepare()
+    mounts = use(store, "of the kernel\n")
+    store.prepare()
+    assert mounts.exists()
+
+
 def test_a_running_build_of_an_earlier_release_keeps_its_files(store, boot_as):
     boot_as("monday")
     store.prepare()

@@ -21,7 +21,7 @@ from labctl.host import capacity, doctor, packages, vm_needs
 from labctl.host.needs import RequirementFinding
 from labctl.image import auto_order
 from labctl.image.store import ImageStore
-from labctl.lab import trial_container
+from labctl.lab import stored_state, trial_container
 from labctl.lab.options import LabOptions, Mode, Storage
 from labctl.labfile.family import AUTO, families, load_family
 from labctl.labfile.load import load_lab
@@ -116,6 +116,7 @@ def _findings() -> list[RequirementFinding]:
     if os.geteuid() == 0 and not any(finding.blocks for finding in findings):
         findings.append(trial_container.finding(doctor.existing(state_root())))
         findings.append(_bmc())
+        findings += stored_state.findings()
     return [*findings, choose.finding(kernel), *machines, _families()]
 
 

@@ -203,6 +203,21 @@ def from_os(error: OSError) -> LabError | None:
     return None
 
 
+def raise_if_unreadable(path: Path, error: Exception) -> None:
+    """Raise HostLacks if the error says nothing about a stored file's content, e.g. an I/O error.
+
+    Such a file must not count as missing or damaged: that leads to its replacement.
+    """
+    is_damage = isinstance(error, FileNotFoundError | IsADirectoryError | NotADirectoryError)
+    if isinstance(error, OSError) and not is_damage:
+        raise HostLacks(
+            Text("The file {path} cannot be read.", path=path),
+            details=str(error),
+            fix=Text("check the disk and the file's permissions, then run the command again"),
+            code="state.unreadable",
+        ) from None
+
+
 def _is_cwd_deleted() -> bool:
     try:
         Path.cwd()

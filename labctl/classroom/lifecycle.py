@@ -96,7 +96,7 @@ def _check(before: ClassRecord, record: ClassRecord) -> None:
                 "The labs of class {name} cannot be moved to another place or kind of instance.",
                 name=record.name,
             ),
-            details=Text("Remove them first. The grades are kept."),
+            details=Text("Remove them first, which deletes the students' work in them. The grades are kept."),
             fix=f"labctl class down{class_flag(record.name)}",
             code="class.other_place",
         )

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from labctl.base.advice import or_recreate
 from labctl.base.errors import FREE_DISK_SPACE, HostLacks
 from labctl.base.text import Joined, Text
 from labctl.base.vm_memory import APPLIANCE_MEMORY_MIB, MIN_VM_MIB
@@ -165,11 +166,7 @@ def require_memory(memory: Mapping[str, int], host: HostCapacity, lab: str) -> N
                 "The memory size and CPU count of the VMs in lab {lab} were fixed when the lab was created.",
                 lab=lab,
             ),
-            fix=Text(
-                "stop other programs or labs (labctl ls) and retry, or recreate the lab with smaller VMs:"
-                " labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
-                lab=lab,
-            ),
+            fix=or_recreate(Text("stop other programs or labs (labctl ls) and retry"), lab, "--mode vm"),
             code="host.not_enough_memory",
         )
 

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import hashlib
-import json
 import re
 from collections.abc import Container, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from labctl.base.errors import ActionFailed, BadFile, CommandFailed
 from labctl.base.text import ProgressCallback, Text
 from labctl.host.limits import container_limits, ulimit_options
 from labctl.image.build import BuiltImage, node_tag
 from labctl.image.stages import staged
-from labctl.image.store import ImageStore
+from labctl.image.store import ImageStore, storage_records
 from labctl.labfile.family import load_family
 
 SECONDS: Final = 3600.0
@@ -163,8 +162,13 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
     source = f"containers-storage:[overlay@{HOST}+/run/containers/storage]{name}"
     try:
         copied = store.copy_in(source, timeout=SECONDS)
-    except CommandFailed:
-        return ""
+    except CommandFailed as error:
+        raise ActionFailed(
+            Text("The image {image} cannot be copied from root's podman.", image=name),
+            details=error.details,
+            fix=Text("correct that cause, then run labctl up"),
+            code="image.transfer_failed",
+        ) from None
     known = store.inspect(copied)
     if known and FAMILY in (known.get("Labels") or {}):
         return str(known["Id"])
@@ -175,17 +179,8 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
 def _holds(storage: Path, name: str) -> bool:
     """Whether a podman has an image of that name, without starting one: most files name others."""
     wanted = name if ":" in name.rpartition("/")[2] else f"{name}:latest"
-    names = [known for image in _images(storage) for known in image.get("names") or ()]
+    names = [known for image in storage_records(storage, "images") for known in image.get("names") or ()]
     return any(known == wanted or known.endswith(f"/{wanted}") for known in names)
-
-
-def _images(storage: Path) -> list[dict[str, Any]]:
-    """What a podman's storage lists: each with its id, and its names if it has any."""
-    try:
-        found: list[dict[str, Any]] = json.loads((storage / "overlay-images" / "images.json").read_text())
-    except (OSError, ValueError):
-        return []
-    return found
 
 
 def _require_family(found: str, wanted: CustomImageSpec, base: BuiltImage, store: ImageStore) -> None:

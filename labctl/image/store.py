@@ -156,31 +156,12 @@ class ImageStore:
         if not result.ok:
             if IMAGE_UNKNOWN in result.stderr:
                 return None
-            raise self.unreadable(result.describe())
+            raise unreadable_store(self.root, result.describe())
         found: list[dict[str, Any]] = json.loads(result.stdout)
         return found[0] if found else None
 
     def records(self, kind: Literal["images", "layers", "containers"]) -> list[dict[str, Any]]:
-        """The storage's own index, which podman replaces atomically. No podman command lists layers.
-
-        Raises HostLacks if it is damaged.
-        """
-        path = self.graph_root / f"overlay-{kind}" / f"{kind}.json"
-        try:
-            return json.loads(path.read_bytes() or b"[]") or []
-        except FileNotFoundError:
-            return []
-        except ValueError as error:
-            raise self.unreadable(f"{path}: {error}") from None
-
-    def unreadable(self, details: str) -> HostLacks:
-        """The error for a failure that says nothing about which images exist."""
-        return HostLacks(
-            Text("The image store {path} cannot be read.", path=self.root),
-            details=details,
-            fix="labctl doctor",
-            code="image.store_unreadable",
-        )
+        return storage_records(self.graph_root, kind)
 
     def layer_chains(self) -> dict[str, list[dict[str, Any]]]:
         """For each layer's id, the records of the layers from the bottom up to that one."""
@@ -238,6 +219,32 @@ class ImageStore:
             for folder in self.run_root.glob(pattern):
                 shutil.rmtree(folder, ignore_errors=True)
         (self.run_root / "base.tar").unlink(missing_ok=True)
+
+
+def storage_records(
+    graph_root: Path, kind: Literal["images", "layers", "containers"]
+) -> list[dict[str, Any]]:
+    """A container storage's own index, which podman replaces atomically. No podman command lists layers.
+
+    Raises HostLacks if it is damaged.
+    """
+    path = graph_root / f"overlay-{kind}" / f"{kind}.json"
+    try:
+        return json.loads(path.read_bytes() or b"[]") or []
+    except FileNotFoundError:
+        return []
+    except ValueError as error:
+        raise unreadable_store(graph_root, f"{path}: {error}") from None
+
+
+def unreadable_store(path: Path, details: str) -> HostLacks:
+    """The error for a failure that says nothing about which images exist."""
+    return HostLacks(
+        Text("The image store {path} cannot be read.", path=path),
+        details=details,
+        fix="labctl doctor",
+        code="image.store_unreadable",
+    )
 
 
 def require_free_space(folder: Path, needed: int, what: str) -> None:

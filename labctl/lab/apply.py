@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import wait
 from dataclasses import dataclass, replace
@@ -30,7 +29,7 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
 from labctl.nodes.cluster.secrets import Secrets
-from labctl.nodes.engine.base import Engine, File
+from labctl.nodes.engine.base import Engine, File, existing_files
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import NodeFacts
@@ -195,9 +194,7 @@ def _cluster_configuration(
         source = max(having, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
         conf, *keys = SHARED
         files = {conf: members[source].conf.encode()}
-        for path in keys:
-            with contextlib.suppress(LabError):  # a cluster may do without
-                files[path] = context.engine.node(source).get(path)
+        files |= existing_files(context.engine.node(source), keys)  # a cluster may do without
         found |= dict.fromkeys(roster.machines, files)
     return found
 

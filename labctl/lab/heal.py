@@ -27,7 +27,7 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_devices
 from labctl.nodes.cluster.files import PCS_FILES, hosts_with, pcs_token_files
-from labctl.nodes.engine.base import NodeAccess
+from labctl.nodes.engine.base import NodeAccess, existing_files
 from labctl.pacemaker.cib.policy import parse_cib
 from labctl.pacemaker.idle import is_idle
 
@@ -154,10 +154,7 @@ def _authorise_pcs(context: UpContext) -> None:
     }
 
     def one(node: NodeAccess) -> None:
-        present = {}
-        for path in PCS_FILES:
-            with contextlib.suppress(LabError):  # pcsd writes each at its first use
-                present[path] = node.get(path)
+        present = existing_files(node, PCS_FILES)  # pcsd writes each at its first use
         node.put(pcs_token_files(lab, context.secrets, names, present))
 
     together([engine.node(node.name) for node in lab.nodes if engine.is_on(node.name)], one)

@@ -6,6 +6,7 @@ Each lab has a podman of its own, so the store's podman cannot see that an image
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import shutil
 from pathlib import Path
@@ -19,25 +20,39 @@ from labctl.image.store import ImageStore
 from labctl.lab import lock
 
 # Searched as text, so that a damaged record, or one of another version, still protects its images.
-_RECORDS = ("lab.json", "meta.json", "storage/overlay-containers/*containers.json")
+_RECORDS = (
+    "lab.json",
+    "meta.json",
+    "storage/overlay-containers/containers.json",
+    "storage/overlay-containers/volatile-containers.json",
+)
 _ID = re.compile(r"\b[0-9a-f]{64}\b")
 
 
 def image_users() -> dict[str, set[str]]:
     """The ids in the records of each lab (LAB) and snapshot (LAB/SNAPSHOT)."""
     users = {}
-    for lab in filter(Path.is_dir, labs_root().glob("*")):
+    for lab in _directories(labs_root()):
         users[lab.name] = _ids(lab) | _ids(lab / ".restore/tree")  # of an interrupted restore
-        for snapshot in lab.glob("snapshots/*"):
+        for snapshot in _directories(lab / "snapshots"):
             users[f"{lab.name}/{snapshot.name}"] = _ids(snapshot) | _ids(snapshot / "tree")
     return users
 
 
+def _directories(parent: Path) -> list[Path]:
+    """Unlike glob(), this raises OSError for a directory that cannot be read: its images are not unused."""
+    try:
+        with os.scandir(parent) as entries:
+            return [Path(entry) for entry in entries if entry.is_dir()]
+    except FileNotFoundError:
+        return []
+
+
 def _ids(directory: Path) -> set[str]:
     found: set[str] = set()
-    for path in (path for pattern in _RECORDS for path in directory.glob(pattern)):
+    for name in _RECORDS:
         with contextlib.suppress(FileNotFoundError):
-            found.update(_ID.findall(path.read_text(errors="replace")))
+            found.update(_ID.findall((directory / name).read_text(errors="replace")))
     return found
 
 

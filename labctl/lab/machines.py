@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from labctl.base.advice import or_recreate
 from labctl.base.errors import HostLacks
 from labctl.base.text import ProgressCallback, Text
 from labctl.labfile.family import load_family
@@ -153,7 +154,7 @@ def require_disk(lab: str, hardware: Hardware | None) -> None:
         raise HostLacks(
             Text("The VM base disk of lab {lab} is missing.", lab=lab),
             details=Text("The VM disks use {disk} as their backing file.", disk=hardware.disk),
-            fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+            fix=or_recreate(Text("put that file back, e.g. from a backup"), lab, "--mode vm"),
             code="vm.base_disk_missing",
         )
 
@@ -165,10 +166,8 @@ def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) ->
     if hardware.kind == "kvm" and not hypervisor.may_have_kvm():
         raise HostLacks(
             Text("The VMs of lab {lab} need KVM, but {device} is not available.", lab=lab, device=KVM),
-            fix=Text(
-                "enable virtualization in the firmware and load kvm_intel or kvm_amd, or recreate the lab"
-                " with software emulation: labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
-                lab=lab,
+            fix=or_recreate(
+                Text("enable virtualization in the firmware and load kvm_intel or kvm_amd"), lab, "--mode vm"
             ),
             code="vm.kvm_missing",
         )

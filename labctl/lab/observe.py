@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from labctl.base.advice import or_recreate
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
@@ -116,10 +117,7 @@ def observe(
                     "The iSCSI target's configuration changed. Recreating its VM would destroy"
                     " the shared disks."
                 ),
-                fix=Text(
-                    "undo the change, or recreate the lab: labctl down --lab {lab} && labctl up --lab {lab}",
-                    lab=lab.name,
-                ),
+                fix=or_recreate(Text("undo the change"), lab.name),
                 code="storage.target_changed",
             )
         storage = ObservedStorage(

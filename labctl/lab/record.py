@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import labctl
-from labctl.base.errors import BadFile
+from labctl.base.advice import or_recreate, restore_or_recreate
+from labctl.base.errors import BadFile, raise_if_unreadable
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 
@@ -37,12 +38,13 @@ def container_named(paths: LabPaths, name: str) -> str | None:
 
 
 def read(path: Path, lab: str) -> dict[str, Any] | None:
-    """The document of a format that can be read. Raises BadFile."""
+    """The document of a format that can be read. Raises BadFile, HostLacks."""
     try:
         raw = json.loads(path.read_text())
     except FileNotFoundError:
         return None
     except (OSError, ValueError) as error:
+        raise_if_unreadable(path, error)
         raise damaged(path, lab, error) from None
     if not isinstance(raw, dict) or raw.get("format") not in (1, FORMAT):
         version = raw.get("version", "?") if isinstance(raw, dict) else "?"
@@ -52,7 +54,7 @@ def read(path: Path, lab: str) -> dict[str, Any] | None:
                 "This version of labctl ({version}) cannot manage labs created by that version.",
                 version=labctl.__version__,
             ),
-            fix=_from_scratch(lab),
+            fix=or_recreate(Text("use labctl {version}", version=version), lab),
             code="lab.unsupported_version",
         )
     return raw
@@ -62,10 +64,6 @@ def damaged(path: Path, lab: str, error: Exception) -> BadFile:
     return BadFile(
         Text("The state file of lab {lab} is damaged: {path}.", lab=lab, path=path),
         details=str(error),
-        fix=_from_scratch(lab),
+        fix=restore_or_recreate(lab),
         code="lab.state_damaged",
     )
-
-
-def _from_scratch(lab: str) -> str:
-    return f"labctl down --lab {lab} && labctl up --lab {lab}"

@@ -5,9 +5,10 @@ from __future__ import annotations
 import shlex
 from dataclasses import dataclass
 
+from labctl.base.advice import RECREATING_DELETES
 from labctl.base.errors import UsageError
 from labctl.base.paths import lab_flag
-from labctl.base.text import ProgressCallback, Text
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.lab import defaults, machines
 from labctl.lab.changes import LabChanges, compare
 from labctl.lab.options import LabOptions, UpOptions, settled
@@ -19,6 +20,9 @@ from labctl.nodes.engine.libvirt_uri import absolute, require_usable
 from labctl.nodes.engine.timeout_factor import configured_timeout_factor
 
 MIXED = "mixed"
+_KEEP_OR_RECREATE = Joined(
+    " ", [Text("To keep that lab, choose another name with --lab."), RECREATING_DELETES]
+)
 
 
 @dataclass(frozen=True)
@@ -79,7 +83,8 @@ def asked_for(
     if changes.held:
         note(
             Text(
-                "Changing {keys} requires recreating the lab: labctl down{lab} && labctl up{lab}{options}",
+                "Changing {keys} requires recreating the lab, which deletes its nodes' files, shared disks"
+                " and snapshots: labctl down{lab} && labctl up{lab}{options}",
                 keys=", ".join(changes.held),
                 lab=lab_flag(request.lab),
                 options=options.words(),
@@ -104,7 +109,7 @@ def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, optio
             Text(
                 "Lab {lab} exists, and its nodes, networks or isolation differ from the file's.", lab=now.name
             ),
-            details=Text("To keep that lab, choose another name with --lab."),
+            details=_KEEP_OR_RECREATE,
             fix=f"labctl down{flag} && labctl up{flag}{options.words()}",
             code="up.recreate_required",
         )
@@ -151,6 +156,7 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
             Text("Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=has)
             if has
             else Text("Lab {lab} was created without --{option}.", lab=lab.name, option=option),
+            details=_KEEP_OR_RECREATE,
             fix=f"labctl down --lab {lab.name} && "
             f"labctl up --lab {lab.name} {vm}--{option} {shlex.quote(str(wanted))}",
             code="up.recreate_required",

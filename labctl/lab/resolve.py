@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import labctl
-from labctl.base.paths import LabPaths
+from labctl.base.advice import or_recreate
+from labctl.base.errors import HostLacks
+from labctl.base.paths import LabPaths, image_store
 from labctl.base.text import Text
 from labctl.image.build import BuiltImage, build, find_image, stored_image
 from labctl.image.custom import CustomImageSpec, custom_image
@@ -22,6 +24,10 @@ from labctl.nodes.engine.hypervisors import hypervisor_of, new_hypervisor
 
 if TYPE_CHECKING:
     from labctl.lab.progress import UpProgress
+
+BRING_IMAGE_BACK = Text(
+    "if you have saved or pushed that image, get it back with `labctl image load` or `labctl image pull`"
+)
 
 
 def with_own_images(
@@ -62,8 +68,25 @@ def hypervisor_for(
 
 
 def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
-    """The image of an existing lab. It keeps that: a newer one would need a build and is untested."""
-    return stored_image(asked.image, asked.lab.family, store=store) if asked.image else None
+    """The image of an existing lab. It keeps that: a newer one would need a build and is untested.
+
+    Raises HostLacks if its containers need an image that is gone: a new build cannot replace their layers.
+    """
+    image = stored_image(asked.image, asked.lab.family, store=store)
+    if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
+        raise image_missing(asked.lab.name, asked.image)
+    return image
+
+
+def image_missing(lab: str, image: str) -> HostLacks:
+    return HostLacks(
+        Text("The node image of lab {lab} has been removed from the image store.", lab=lab),
+        details=Text(
+            "The nodes' file systems are based on image {image} in {path}.", image=image, path=image_store()
+        ),
+        fix=or_recreate(BRING_IMAGE_BACK, lab),
+        code="lab.image_missing",
+    )
 
 
 def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:

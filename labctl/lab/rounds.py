@@ -18,8 +18,10 @@ from labctl.lab.plan import BOOTING, ClusterSetup, Do, PlanAction, Until, limite
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import before_up, memory
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
+from labctl.nodes.engine.base import State
 from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import Facts
+from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.status import FenceEvent
 
 ROUNDS = 4  # a round can reveal more to do
@@ -91,7 +93,7 @@ def _run_rounds(
                 observed = seen or _observe(context)
                 actions = _plan(context, observed)
             if number == 1:  # before any node is started or removed
-                _save_before_removal(actions, context, progress)
+                _save_before_removal(actions, context, observed, progress)
             done += actions
             try:
                 with progress.during(Text("nodes")):
@@ -139,8 +141,16 @@ def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
     return plan(context.lab, observed, context.until, context.changed, keep_nodes=context.keep_nodes)
 
 
-def _save_before_removal(actions: list[PlanAction], context: apply.UpContext, progress: UpProgress) -> None:
-    if removed := [action.node for action in actions if action.do is Do.REMOVE_NODE]:
+def _save_before_removal(
+    actions: list[PlanAction], context: apply.UpContext, observed: ObservedLab, progress: UpProgress
+) -> None:
+    missing = [node.name for node in context.lab.nodes if node.name not in observed.machines]
+    if observed.storage.wanted and observed.storage.target is State.MISSING:
+        missing.append(TARGET)
+    # libvirt omits a VM whose definition it cannot load, and creating that VM replaces its disk.
+    removed = [name for name in missing if (context.paths.vms / name).exists()]
+    removed += [action.node for action in actions if action.do is Do.REMOVE_NODE]
+    if removed and not context.keep_nodes:
         change = Text("the files of {nodes} will be discarded", nodes=", ".join(removed))
         with progress.during(Text("snapshot")):
             before_up.save(context.paths, change, progress.say)

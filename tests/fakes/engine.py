@@ -198,7 +198,7 @@ class FakeNode:
             self._engine._machine(self._name)
             file = self._engine._files[self._name].get(path)
         if file is None or file.directory:
-            raise ActionFailed(f"There is no file {path} on {self._name}.")
+            raise ActionFailed(f"There is no file {path} on {self._name}.", code="node.not_a_file")
         return self.get(file.link_to) if file.link_to else file.content
 
     def _answer(self, words: tuple[str, ...], stdin: str | None) -> RunResult:

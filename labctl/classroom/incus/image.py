@@ -106,7 +106,9 @@ def _copy_node_image(instances: Instances, name: str, family: str, archive: Path
     context = current()
     try:
         images.save(context, archive, family)
-    except (HostLacks, UsageError):
+    except (HostLacks, UsageError) as error:
+        if error.code == "image.store_unreadable":
+            raise
         return
     context.say(Text("copying the node image"))
     try:

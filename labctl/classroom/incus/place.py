@@ -76,7 +76,10 @@ class OnIncus(ClassBackend):
         material.pack(ClassLabSpec.of(record))
         if any(stored.source != source.digest() for stored in image.find(self._instances)):
             current().warn(
-                Text("The instances run another version of labctl. To replace them, run `class down` first.")
+                Text(
+                    "The instances run another version of labctl. To replace them, run `class down` first,"
+                    " which deletes the students' work."
+                )
             )
         if pending and not overcommit:
             starting = sum(lab.state != "starting" for lab in pending.values())
@@ -251,7 +254,7 @@ class OnIncus(ClassBackend):
             raise self._not_running(student)
         name = self._instances.name(student, student.instance.number)
         fix = Text(
-            "run `labctl class up` again, or replace the lab: {command}",
+            "run `labctl class up` again, or replace the lab, which deletes the student's work: {command}",
             command=f"labctl class reset {student.id} --recreate{class_flag(record.name)}",
         )
         return self._instances.target(name, record.lab_of(student), ClassLabSpec.of(record), fix)

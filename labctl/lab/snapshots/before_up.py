@@ -6,7 +6,7 @@ import contextlib
 import re
 from collections.abc import Sequence
 
-from labctl.base.errors import BadFile, LabError
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.lab import resolved
@@ -34,7 +34,7 @@ def names(paths: LabPaths) -> list[str]:
     """These snapshots, oldest first. A user's snapshot with such a name is not among them."""
     numbers, automatic = _numbers(paths), []
     for name in sorted(numbers, key=numbers.__getitem__):
-        with contextlib.suppress(BadFile):  # an unreadable one is never deleted
+        with contextlib.suppress(LabError):  # an unreadable one is never deleted
             if snapshot.load(paths, name).note == snapshot.BEFORE_UP:
                 automatic.append(name)
     return automatic

@@ -11,7 +11,7 @@ from contextlib import closing
 from dataclasses import dataclass
 
 from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import HostLacks, UsageError
+from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.paths import LabPaths, image_store
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
@@ -23,6 +23,7 @@ from labctl.lab.engine import engine_of
 from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
+from labctl.lab.resolve import BRING_IMAGE_BACK
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, snapshot, swap
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
@@ -96,7 +97,11 @@ def restore(
     return Restored(chosen, quorate, time.monotonic() - began, progress.times)
 
 
-def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
+def _is_stored(image: str) -> bool:
+    return ImageStore(image_store()).inspect(image) is not None
+
+
+def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] = _is_stored) -> ResolvedLab:
     """Check that the snapshot can be restored, and return its lab record.
 
     Raises UsageError, BadFile, HostLacks.
@@ -115,7 +120,11 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
             code="snapshot.other_lab",
         )
     tree = snapshot.folder(paths, chosen.name) / TREE
-    kept = resolved.load(paths, tree)
+    try:
+        kept = resolved.load(paths, tree)
+    except BadFile as error:  # its advice is for the lab's own file
+        message = Text("Snapshot {name} is damaged.", name=chosen.name)
+        raise snapshot.damaged(paths, chosen.name, message, details=error.message) from None
     if kept is None:
         message = Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message)
@@ -137,18 +146,19 @@ def verify(paths: LabPaths, chosen: Snapshot) -> ResolvedLab:
             name=chosen.name,
         )
         raise snapshot.damaged(paths, chosen.name, message)
-    _verify_images(paths, chosen, kept)
+    _verify_images(paths, chosen, kept, has_image)
     return kept
 
 
-def _verify_images(paths: LabPaths, chosen: Snapshot, record: ResolvedLab) -> None:
+def _verify_images(
+    paths: LabPaths, chosen: Snapshot, record: ResolvedLab, has_image: Callable[[str], bool]
+) -> None:
     """Check that the base images of the machines still exist. Raises HostLacks."""
-    store = ImageStore(image_store())
     machines.require_disk(paths.lab, record.machines)
     base_disk = {record.machines.image} if record.machines else set()
     # The snapshot of a lab that was off names only the node image.
     for image in sorted({*chosen.images, *record.container_images} - base_disk):
-        if store.inspect(image) is None:
+        if not has_image(image):
             raise HostLacks(
                 Text(
                     "The node image of snapshot {name} has been removed from the image store.",
@@ -157,9 +167,9 @@ def _verify_images(paths: LabPaths, chosen: Snapshot, record: ResolvedLab) -> No
                 details=Text(
                     "The nodes' file systems are based on image {image} in {path}.",
                     image=image,
-                    path=store.graph_root,
+                    path=image_store(),
                 ),
-                fix=f"labctl down --lab {paths.lab} && labctl up --lab {paths.lab}",
+                fix=BRING_IMAGE_BACK,
                 code="snapshot.image_missing",
             )
 

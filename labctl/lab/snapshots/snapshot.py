@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import labctl
-from labctl.base.errors import BadFile, UsageError, did_you_mean
+from labctl.base.errors import BadFile, UsageError, did_you_mean, raise_if_unreadable
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.lab import lock
@@ -80,7 +80,7 @@ def names(paths: LabPaths) -> list[str]:
 
 
 def load(paths: LabPaths, name: str) -> Snapshot:
-    """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if it is unreadable."""
+    """Load a snapshot's metadata. Raises UsageError if it is unknown, BadFile if damaged, HostLacks."""
     path = require(paths, name) / META
     try:
         raw = json.loads(path.read_text())
@@ -95,12 +95,13 @@ def load(paths: LabPaths, name: str) -> Snapshot:
                     "labctl {version} cannot restore snapshots of that version.",
                     version=labctl.__version__,
                 ),
-                fix=f"labctl snapshot delete {name} --lab {paths.lab}",
+                fix=Text("use labctl {version}", version=raw.get("version", "?")),
                 code="snapshot.other_version",
             )
         raw["images"], raw["names"] = tuple(raw["images"]), tuple(raw["names"])
         return Snapshot(**raw)
     except (OSError, ValueError, TypeError, KeyError) as error:
+        raise_if_unreadable(path, error)
         message = Text("Snapshot {name} is damaged.", name=name)
         raise damaged(paths, name, message, details=f"{path}: {error!r}") from None
 

@@ -14,6 +14,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from labctl.base import files
+from labctl.base.advice import or_recreate
 from labctl.base.errors import ActionFailed, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
@@ -157,7 +158,7 @@ def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
                 lab=lab,
                 name=snapshot,
             ),
-            fix=f"labctl down --lab {lab} && labctl up --lab {lab}",
+            fix=or_recreate(Text("put back the directory {path}", path=origin.parent), lab),
             code="snapshot.restore_source_missing",
         )
     _empty(paths)

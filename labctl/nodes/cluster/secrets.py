@@ -11,7 +11,8 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from labctl.base import files
-from labctl.base.errors import BadFile
+from labctl.base.advice import restore_or_recreate
+from labctl.base.errors import BadFile, raise_if_unreadable
 from labctl.base.text import Text
 
 KEY_BYTES = 256  # what pcs makes; corosync asks for 128 to 4096 (corosync-keygen(8))
@@ -65,9 +66,10 @@ def load_or_make(folder: Path, lab: str) -> Secrets:
         raw["pacemaker_key"] = b64decode(raw["pacemaker_key"])
         return Secrets(**raw)
     except (OSError, ValueError, TypeError, KeyError) as error:
+        raise_if_unreadable(path, error)
         raise BadFile(
             Text("{path} is damaged ({error}).", path=path, error=error),
-            fix=f"labctl down --lab {lab} && labctl up --lab {lab}",
+            fix=restore_or_recreate(lab),
             code="lab.state_damaged",
         ) from None
 

@@ -14,6 +14,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
+from labctl.base.errors import ActionFailed
 from labctl.base.run import RunResult
 
 if TYPE_CHECKING:  # pydantic takes a fifth of a second, and the lab's own daemon needs none of it
@@ -117,8 +118,20 @@ class NodeAccess(Protocol):
         ...
 
     def get(self, path: str) -> bytes:
-        """A file's content. Raises ActionFailed when there is no such file."""
+        """A file's content. Raises ActionFailed, with the code node.not_a_file if there is none."""
         ...
+
+
+def existing_files(node: NodeAccess, paths: Sequence[str]) -> dict[str, bytes]:
+    """The contents of those files that exist. Raises LabError if the node cannot tell."""
+    contents = {}
+    for path in paths:
+        try:
+            contents[path] = node.get(path)
+        except ActionFailed as error:
+            if error.code != "node.not_a_file":
+                raise
+    return contents
 
 
 class Engine(Protocol):

@@ -18,6 +18,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 from labctl.base import files
+from labctl.base.advice import or_recreate
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, LabError, TimedOut
 from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.text import ProgressCallback, Text
@@ -127,7 +128,7 @@ class HostHypervisor(Hypervisor):
                             node=file.parent.name,
                         ),
                         details=str(error),
-                        fix=f"labctl down --lab {lab} && labctl up --lab {lab} --mode vm",
+                        fix=or_recreate(Text("correct that cause, then run labctl up"), lab, "--mode vm"),
                         code="libvirt.failed",
                     ) from None
 

@@ -266,8 +266,10 @@ class PodmanEngine:
         )
 
     def get(self, name: str, path: str) -> bytes:
-        answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path})
-        content = first_file(answer.content)
+        answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path}, accept=(404,))
+        if answer.status_code == 404 and self._inspect(name) is None:
+            raise self._api.refused("GET", f"/containers/{name}/archive", reason_of(answer))
+        content = first_file(answer.content) if answer.status_code == 200 else None
         if content is None:
             raise ActionFailed(
                 Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"

@@ -75,12 +75,12 @@ class Api:
             raise (late if what else internal_failures.noted(late)) from None
         status = answer.status_code
         if status >= 400 and status not in accept:
-            raise self._refused(method, path, reason_of(answer))
+            raise self.refused(method, path, reason_of(answer))
         return answer
 
-    def _refused(self, method: str, path: str, reason: str) -> ActionFailed:
+    def refused(self, method: str, path: str, reason: str) -> ActionFailed:
         message = Text("podman refused the API request {method} {path}.", method=method, path=path)
-        fix: str = f"labctl down --lab {self._lab} && labctl up --lab {self._lab}"
+        fix: str = f"labctl down --keep --lab {self._lab} && labctl up --lab {self._lab}"
         if reported_full_disk(reason):
             message = Text("podman cannot write to the lab's directory: no space left on device.")
             fix = FREE_DISK_SPACE

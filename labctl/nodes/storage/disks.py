@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from labctl.base import files
+from labctl.base.advice import restore_or_recreate
 from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.text import Joined, Text
 from labctl.nodes.storage import saveconfig
@@ -140,9 +141,8 @@ def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any], *, on_host: boo
             Text("The iSCSI target cannot provide {count} of the shared disks.", count=len(problems)),
             details=Joined("\n", problems),
             fix=Text(
-                "labctl snapshot restore NAME --lab {lab}, or start from scratch: labctl down --lab {lab} &&"
-                " labctl up --lab {lab}",
-                lab=lab.name,
+                "if you have changed a disk's size, undo that; otherwise {advice}",
+                advice=restore_or_recreate(lab.name),
             ),
             code="storage.disk_damaged",
         )

@@ -175,7 +175,7 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
         raise ActionFailed(
             Text("Some iSCSI objects of lab {lab} could not be removed from the host kernel.", lab=lab),
             details="\n".join(problems),
-            fix=f"labctl down --lab {lab}",
+            fix=f"labctl down --keep --lab {lab}",
             code="storage.cleanup_failed",
         )
     lio_host.remove_udev_rule(lab)

@@ -183,7 +183,7 @@ class DiskAccess:
             raise ActionFailed(
                 Text("Cannot confirm that {node} is disconnected from the shared disks.", node=node),
                 details="\n".join([*problems, str(error)]),
-                fix=f"labctl down --lab {self.plan.lab}",
+                fix=f"labctl down --keep --lab {self.plan.lab}",
                 code="storage.disconnect_unconfirmed",
             ) from None
 
@@ -231,7 +231,8 @@ class DiskAccess:
                     ),
                     details=made.describe(),
                     fix=Text(
-                        "run labctl down --lab {lab}, then labctl up, which picks another port", lab=plan.lab
+                        "run labctl down --keep --lab {lab}, then labctl up, which picks another port",
+                        lab=plan.lab,
                     ),
                     code="storage.cannot_listen",
                 )

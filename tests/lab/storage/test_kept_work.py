@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 
 import pytest
@@ -9,7 +10,9 @@ import pytest
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
 from labctl.image.build import node_tag
+from labctl.nodes.engine.base import existing_files
 from tests.rig.driver import FAMILY, Driver, dos, labctl, refused
+from tests.rig.errors import raises_code
 
 pytestmark = pytest.mark.minutes(3)
 
@@ -52,6 +55,13 @@ def test_another_labs_down_leaves_up_nothing_to_do(lab):
     assert lab.snapshots() == []
 
 
+def test_only_a_nodes_answer_makes_a_file_absent(lab):
+    paths = ["/opt/app", "/opt/other", "/other/app"]
+    assert existing_files(lab.engine.node("node1"), paths) == {"/opt/app": b"first"}
+    with raises_code("podman.refused"):
+        existing_files(lab.engine.node("node9"), paths)
+
+
 def test_no_node_is_recreated_without_a_snapshot(lab, project):
     (project / "image/app").write_text("second")
     lab.paths.snapshots.mkdir(exist_ok=True)
@@ -76,5 +86,8 @@ def test_work_survives_a_killed_up_of_a_lab_that_was_off_and_the_loss_of_the_pro
 
     shutil.rmtree(project)
     labctl("down", "--lab", "t-work-other")
+    findings = json.loads(labctl("doctor", "--json").stdout)["findings"]
+    assert "image-store" in [finding["id"] for finding in findings if finding["status"] == "ok"]
+    assert not [finding for finding in findings if finding["message"].startswith(lab.name)]
     lab.snapshot("restore", "before-up-1")
     assert content(lab) == "first work"

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.base.errors import ActionFailed, BadFile
+from labctl.base.errors import ActionFailed, BadFile, CommandFailed
 from labctl.base.paths import image_store, labs_root
 from labctl.image import custom
 from labctl.image.custom import CustomImageSpec, custom_image
@@ -82,6 +82,21 @@ def test_another_programs_image_has_no_effect(store, tmp_path) -> None:
         for name in ("nginx", "mine:1", "nowhere/x:1")
     ]
     assert found == ["", "m", ""]
+
+
+def test_an_image_is_not_ignored_because_podman_has_failed(store, tmp_path, monkeypatch) -> None:
+    def fail(*_, **__):
+        raise CommandFailed("podman failed")
+
+    index = tmp_path / "host/overlay-images/images.json"
+    index.parent.mkdir(parents=True)
+    monkeypatch.setattr(custom, "HOST", tmp_path / "host")
+    store.copy_in = fail
+    listed = json.dumps([{"id": "m", "names": ["localhost/mine:1"]}])
+    for text, code in (("{", "image.store_unreadable"), (listed, "image.transfer_failed")):
+        index.write_text(text)
+        with raises_code(code):
+            custom_image(CustomImageSpec(image="mine:1"), BASE, store, print)
 
 
 def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None:

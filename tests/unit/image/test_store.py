@@ -11,6 +11,7 @@ from labctl.base.errors import HostLacks
 from labctl.host import boot
 from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction
+from labctl.lab import stored_state
 from tests.rig.errors import raises_code
 from tests.rig.tiny_images import empty_state
 
@@ -79,12 +80,15 @@ def test_a_running_build_of_an_earlier_release_keeps_its_files(store, boot_as):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="podman's store needs root")
 @pytest.mark.needs("up")
-def test_only_podmans_answer_makes_an_image_absent():
+def test_only_podmans_answer_makes_an_image_absent(monkeypatch):
     with empty_state() as state:
         store, image = state.store, state.put("image")
+        monkeypatch.setenv("LABCTL_STATE", str(state.root))
+        assert stored_state.findings()[0].ok
         assert store.inspect("0" * 64) is None
         assert store.inspect("localhost/labctl/node:other") is None
         (store.graph_root / "overlay-layers/layers.json").write_text("{")
         for read in (lambda: store.inspect(image), store.layer_chains):
             with raises_code("image.store_unreadable", HostLacks):
                 read()
+        assert [finding.id for finding in stored_state.findings() if finding.blocks] == ["image-store"]

@@ -68,7 +68,8 @@ def test_a_damaged_one_names_the_fix(paths: LabPaths, text: str) -> None:
     for read in (resolved.load, record.glance):
         with pytest.raises(BadFile) as caught:
             read(paths)
-        assert caught.value.fix == "labctl down --lab x && labctl up --lab x"
+        assert caught.value.fix.endswith("labctl down --lab x && labctl up --lab x")
+        assert caught.value.commands == [], "a script must not discard the lab unasked"
 
 
 def test_a_lab_of_another_version_is_refused(paths: LabPaths) -> None:

@@ -17,16 +17,19 @@ from typing import Any
 import pytest
 
 from labctl.base.errors import USAGE, ActionFailed, BadFile, Busy, HostLacks, LabError, UsageError
-from labctl.base.paths import LabPaths, lab_paths
+from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.bubble.guard import guard
-from labctl.lab import lock, resolved
+from labctl.image.store import ImageStore
+from labctl.lab import lock, resolved, stored_state
+from labctl.lab.images import image_users
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
+from labctl.lab.resolve import kept_image
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import before_up, capture, copying, entries, restore, snapshot, starts, swap
 from labctl.lab.snapshots.snapshot import META, TREE, Snapshot
@@ -309,6 +312,53 @@ def test_a_damaged_meta_file(lab: LabSpec, paths: LabPaths, text: str) -> None:
     (snapshot.folder(paths, "one") / META).write_text(text)
     with raises_code("snapshot.damaged", BadFile):
         snapshot.load(paths, "one")
+
+
+def fail_to_read(path: Path) -> None:
+    path.unlink()
+    path.symlink_to("/proc/self/mem")  # reading its first byte fails with EIO
+
+
+@pytest.mark.usefixtures("stored")
+@pytest.mark.parametrize("part", [META, f"{TREE}/lab.json"])
+def test_a_snapshot_with_an_io_error_is_not_deleted_as_damaged(paths: LabPaths, part: str) -> None:
+    take(paths, "fresh")
+    fail_to_read(snapshot.folder(paths, "fresh") / part)
+    with raises_code("state.unreadable", HostLacks):
+        starts.go_to(paths, "fresh", UpProgress(quiet))
+    assert snapshot.names(paths) == ["fresh"]
+
+
+@pytest.mark.usefixtures("stored")
+def test_a_snapshots_damaged_record_is_no_reason_to_remove_the_lab(paths: LabPaths) -> None:
+    made = take(paths)
+    (snapshot.folder(paths, "one") / TREE / "lab.json").write_text("{")
+    with raises_code("snapshot.damaged", BadFile):
+        restore.verify(paths, made)
+
+
+def test_up_builds_no_image_in_place_of_a_labs_own(paths: LabPaths) -> None:
+    with raises_code("lab.image_missing", HostLacks):
+        kept_image(resolved.load(paths), ImageStore(image_store()))
+
+
+def test_an_unreadable_lab_does_not_make_its_images_unused(paths: LabPaths) -> None:
+    paths.snapshots.symlink_to(paths.snapshots)
+    with pytest.raises(OSError, match="symbolic links"):
+        image_users()
+
+
+def test_doctor_reads_labs_and_snapshots(paths: LabPaths, monkeypatch: pytest.MonkeyPatch) -> None:
+    def found() -> list[tuple[str, bool | None]]:
+        return [(finding.id, finding.ok) for finding in stored_state.findings()[1:]]
+
+    take(paths)
+    assert found() == [("lab-image", None), ("lab-snapshot", None)]
+    monkeypatch.setattr(stored_state, "_image_ids", lambda _: {IMAGE})
+    assert found() == [("stored-labs", True)]
+    (snapshot.folder(paths, "one") / TREE / "storage/diff/motd").unlink()
+    fail_to_read(paths.record)
+    assert found() == [("lab-state", None), ("lab-snapshot", None)]
 
 
 def test_an_unknown_name(lab: LabSpec, paths: LabPaths) -> None:

@@ -1,0 +1,77 @@
+"""What `doctor` finds in the image store, and in the stored labs and snapshots. Changes none of them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Set
+
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, image_store, lab_paths
+from labctl.base.text import Joined, Text
+from labctl.host.needs import RequirementFinding
+from labctl.image.store import ImageStore, unreadable_store
+from labctl.lab import machines, resolved
+from labctl.lab.down import labs
+from labctl.lab.resolve import image_missing
+from labctl.lab.snapshots import restore, snapshot
+
+PODMAN_SECONDS = 120.0
+
+
+def findings() -> list[RequirementFinding]:
+    """The finding `image-store`; then `stored-labs`, or a warning for each problem of a lab or snapshot."""
+    store = ImageStore(image_store())
+    try:
+        images = _image_ids(store)
+    except LabError as error:
+        return [_unreadable(store, error)]
+    readable = Text("the image store is readable (images: {count})", count=len(images))
+    problems = [problem for name in labs() for problem in _problems(lab_paths(name), images)]
+    complete = Text("the stored labs and snapshots are readable, and have their images")
+    return [
+        RequirementFinding("image-store", True, readable),
+        *(problems or [RequirementFinding("stored-labs", True, complete, required=False)]),
+    ]
+
+
+def _image_ids(store: ImageStore) -> set[str]:
+    if not store.graph_root.exists():
+        return set()
+    listed = store.podman("images", "--all", "--quiet", "--no-trunc", timeout=PODMAN_SECONDS, check=False)
+    if not listed.ok:
+        raise unreadable_store(store.root, listed.stderr.strip() or listed.describe())
+    return {image.removeprefix("sha256:") for image in listed.stdout.split()}
+
+
+def _unreadable(store: ImageStore, error: LabError) -> RequirementFinding:
+    fix = Text(
+        "correct that cause; as a last resort, move {path} away, after which the existing labs and snapshots"
+        " cannot start",
+        path=store.root,
+    )
+    message = Joined(" ", [error.message, *error.details.splitlines()[-1:]])
+    return RequirementFinding("image-store", False, message, fix)
+
+
+def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]:
+    try:
+        record = resolved.load(paths, paths.root)
+    except LabError as error:
+        record = None
+        yield _warning("lab-state", paths, error)
+    try:
+        if record:
+            machines.require_disk(paths.lab, record.machines)
+            if missing := record.container_images - images:
+                raise image_missing(paths.lab, min(missing))
+    except LabError as error:
+        yield _warning("lab-image", paths, error)
+    for name in snapshot.names(paths):
+        try:
+            restore.verify(paths, snapshot.load(paths, name), has_image=images.__contains__)
+        except LabError as error:
+            yield _warning("lab-snapshot", paths, error)
+
+
+def _warning(finding: str, paths: LabPaths, error: LabError) -> RequirementFinding:
+    message = Joined(": ", [paths.lab, error.message])
+    return RequirementFinding(finding, None, message, error.fix, required=False)

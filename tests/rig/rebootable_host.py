@@ -87,6 +87,10 @@ class RebootableHost:
             for directory in labs_root().glob("[!.]*"):
                 bubble.stop(self.lab(directory.name).paths)
         self._boot.close()
+        # podman 5.1 and later store the boot id. They get a new /proc, which has the kernel's.
+        for alive in self.context.state_dir.glob("images/run/*/alive"):
+            if alive.read_text():
+                alive.write_text(f"{uuid.uuid4()}\n")
 
     def reboot(self):
         self.crash()

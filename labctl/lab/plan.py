@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Set
 from dataclasses import dataclass
 from enum import StrEnum
 from types import MappingProxyType
@@ -115,10 +115,11 @@ def plan(
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
     clusters = {node.name: roster for roster in observed.rosters(lab) for node in roster.lab.nodes}
+    outdated = {node.name for node in lab.nodes if not keep_nodes and _is_outdated(lab, node, observed)}
     for node in lab.nodes:
         roster = clusters.get(node.name)
-        setup = _cluster_setup(node, roster, observed, until)
-        if not keep_nodes and _is_outdated(lab, node, observed):
+        setup = _cluster_setup(node, roster, observed, until, outdated)
+        if node.name in outdated:
             actions += _recreation(node, changed.get(node.name, ()), setup)
         elif machine := _for_machine(node, observed, setup):
             actions += machine
@@ -212,19 +213,19 @@ def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> 
 
 
 def _cluster_setup(
-    node: NodeSpec, roster: Roster | None, observed: ObservedLab, until: Until
+    node: NodeSpec, roster: Roster | None, observed: ObservedLab, until: Until, outdated: Set[str]
 ) -> ClusterSetup:
     """A node joins the existing cluster if that lists it; if there is no cluster, all nodes form one.
 
     roster: the cluster that has the machine as a member. A cluster that a user has built is left as it is.
+    outdated: the machines that are recreated.
     """
     if until is Until.NODES or roster is None:
         return ClusterSetup.NONE
-    if roster.found:
+    remaining = {peer.name for peer in roster.lab.nodes if peer.name in observed.machines} - outdated
+    if roster.found and remaining:
         return ClusterSetup.JOIN
-    others = [
-        peer.name for peer in roster.lab.nodes if peer.name != node.name and peer.name in observed.machines
-    ]
+    others = remaining - {node.name}
     # Machines that are off may hold a configuration that we cannot see; they come up first.
     if any(observed.state(name) is not State.ON or observed.members[name].conf for name in others):
         return ClusterSetup.NONE

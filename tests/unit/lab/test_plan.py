@@ -146,6 +146,14 @@ def test_a_changed_description_makes_the_node_anew(lab: LabSpec) -> None:
     ]
 
 
+@pytest.mark.parametrize("state", [State.ON, State.OFF])
+def test_nodes_that_are_all_recreated_form_a_new_cluster(lab: LabSpec, state: State) -> None:
+    machines = {name: machine(lab, name, state, spec="other") for name in NAMES}
+    members = healthy(lab).members if state is State.ON else {}
+    actions = plan(lab, ObservedLab(image="i", bubble=True, machines=machines, members=members), Until.ALL)
+    assert [action.setup for action in actions if action.do is Do.CREATE_NODE] == [ClusterSetup.FIRST] * 4
+
+
 def test_a_machine_that_is_not_described_goes(lab: LabSpec) -> None:
     whole = healthy(lab)
     machines = {**whole.machines, "node9": ObservedMachine("node9", State.ON)}

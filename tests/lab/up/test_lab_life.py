@@ -64,7 +64,7 @@ class Life:
             directory / "course", start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
         )
         self.steps, self.seconds, self.failure = 0, {}, None
-        self.edition, self.ignored = (0, 0), set()
+        self.edition, self.created, self.ignored = (0, 0), {}, set()
         self.write_files()
         family = image.rpartition(":")[2]
         self.options = ("--file", directory / "lab.yaml", "--family", family)
@@ -125,34 +125,24 @@ class Life:
 
     def compare(self):
         """Keep the states that agree with the lab. There must be one."""
-        self.adopt_rescue()
+        self.adopt_rescue(self.follow_snapshots())
         self.drop_displaced_rescues()
         seen = self.observe()
         matching = {state for state in self.states if self.expected(state) == seen}
         assert matching, f"found    {seen}" + "".join(f"\nexpected {self.expected(s)}" for s in self.states)
         self.states = matching
 
-    def all_snapshots(self):
+    def follow_snapshots(self):
+        """Returns the new automatic ones, oldest first. `up` uses the name of a deleted one again."""
         listing = self.lab.list_snapshots()
         assert listing.damaged == []
-        return set(listing.names)
+        earlier, self.created = self.created, {entry.name: entry.created for entry in listing.snapshots}
+        new = {name for name, created in self.created.items() if earlier.get(name) != created}
+        self.ignored -= new
+        return sorted(filter(rescue_number, new), key=rescue_number)
 
-    def snapshots(self):
-        existing = self.all_snapshots()
-        self.ignored &= existing  # `up` uses the number of a deleted one again
-        return sorted(existing - self.ignored - OF_COURSE)
-
-    def drop_displaced_rescues(self):
-        """`up` may delete its snapshot if it has made three newer ones."""
-        numbers = sorted(filter(None, map(rescue_number, self.all_snapshots())))
-        if len(numbers) >= KEPT_RESCUES:
-            for number in range(1, numbers[0]):
-                self.apply(partial(model.delete_snapshot, name=f"{RESCUE}{number}"))
-
-    def adopt_rescue(self):
+    def adopt_rescue(self, new):
         """Add the snapshot that `up` made before it recreated nodes. After a kill, it may make a second."""
-        known = {name for state in self.states for name, _ in state.snapshots}
-        new = sorted(set(self.snapshots()) - known, key=rescue_number)
         rescuing = {state for state in self.states if state.rescued}
         assert rescuing or not new, f"unexpected snapshots: {new}"
         self.states -= rescuing
@@ -161,12 +151,19 @@ class Life:
             self.ignored.update(new[1:])
         assert self.states, "the nodes were recreated, and no snapshot has their old state"
 
+    def drop_displaced_rescues(self):
+        """`up` may delete its snapshot if it has made three newer ones."""
+        numbers = sorted(filter(None, map(rescue_number, self.created)))
+        if len(numbers) >= KEPT_RESCUES:
+            for number in range(1, numbers[0]):
+                self.apply(partial(model.delete_snapshot, name=f"{RESCUE}{number}"))
+
     def observe(self):
         with self.host.context.active():
             record = progress.load(self.lab.paths, STUDENT)
         seen = {
             "running": self.lab.running,
-            "snapshots": self.snapshots(),
+            "snapshots": sorted(self.created.keys() - self.ignored - OF_COURSE),
             "open": bool(record.active),
             "passed": bool(record.of(EXERCISE).passed),
         }

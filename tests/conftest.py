@@ -27,6 +27,8 @@ pytest.register_assert_rewrite("tests.rig")
 
 
 def pytest_configure(config):
+    # With Python 3.14, gc.freeze() below hides from Hypothesis that it holds its own random generator.
+    config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random`")
     config.option.lab_family = config.option.lab_family or os.environ.get("LABCTL_FAMILY")
 
 

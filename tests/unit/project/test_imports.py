@@ -80,7 +80,7 @@ EXEC = PARSER | {
     "api.terminal", "base.deadline", "base.files", "base.threads", "base.wait", "bubble", "bubble.apparmor",
     "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute",
     "guest", "guest.scripts", "host", "base.callers", "host.cgroups", "host.namespaces", "host.processes",
-    "host.wsl",
+    "host.wsl", "host.boot", "base.advice",
     "base.crashes", "cli.passed_command", "api.exam_rules", "base.times",
     "host.udev", "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
 }  # fmt: skip

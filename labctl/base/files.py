@@ -62,6 +62,20 @@ def _try_lock(path: Path, mode: int) -> int:
         os.close(file)  # the former holder has removed it: this is no longer the file of that name
 
 
+def is_open_in(path: Path, pid: int) -> bool:
+    """Whether a process has this file open.
+
+    A PID in a lock file is its holder's only if so: after a kill or a reboot, any process may have that PID.
+    """
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError, PermissionError):
+        wanted = path.stat()
+        for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+            with contextlib.suppress(OSError):  # closed meanwhile
+                if os.path.samestat(descriptor.stat(), wanted):
+                    return True
+    return False
+
+
 @contextlib.contextmanager
 def replacing(path: Path, *, mode: int = 0o644) -> Iterator[IO[bytes]]:
     """A new file to write to, which replaces path at the end of the block, or disappears if that fails.

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 import psutil
 
-from labctl.base import run
+from labctl.base import files, run
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
 from labctl.base.paths import class_flag
@@ -21,7 +21,6 @@ from labctl.base.revision import version_line
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
-from labctl.host import processes
 
 START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
@@ -123,7 +122,7 @@ def find(store: Store) -> Running | None:
     path = store.directory / "gateway.lock"
     with contextlib.suppress(FileNotFoundError, ValueError):  # the file is empty without a gateway
         found = Running.model_validate_json(path.read_bytes())
-        if processes.has_open(found.pid, path):
+        if files.is_open_in(path, found.pid):
             return found
     return None
 

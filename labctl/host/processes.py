@@ -69,20 +69,6 @@ def has_exited(pid: int) -> bool:
         return True
 
 
-def has_open(pid: int, path: Path) -> bool:
-    """Whether a process has this file open.
-
-    A PID in a lock file is its holder's only if so: after a kill or a reboot, any process may have that PID.
-    """
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError, PermissionError):
-        wanted = path.stat()
-        for descriptor in (PROC / f"{pid}/fd").iterdir():
-            with contextlib.suppress(OSError):  # closed meanwhile
-                if os.path.samestat(descriptor.stat(), wanted):
-                    return True
-    return False
-
-
 def cpu_seconds(pid: int) -> float:
     """The user and system CPU time of all threads of a running process."""
     utime, stime = _stat(pid)[11:13]

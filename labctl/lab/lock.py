@@ -15,7 +15,6 @@ from labctl.base import files
 from labctl.base.errors import Busy, TimedOut
 from labctl.base.paths import lock_file
 from labctl.base.text import ProgressCallback, Text
-from labctl.host import processes
 
 
 class Holder(NamedTuple):
@@ -65,7 +64,7 @@ def holder(lab: str) -> Holder | None:
     """Who holds the lab's lock. This does not try the lock, which would make another caller fail."""
     path = lock_file(lab)
     found = _recorded(path)
-    return found if found and processes.has_open(found.pid, path) else None
+    return found if found and files.is_open_in(path, found.pid) else None
 
 
 def _recorded(path: Path) -> Holder | None:

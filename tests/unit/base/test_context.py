@@ -1,5 +1,6 @@
 """A context belongs to one operation: it reaches that operation's threads and programs, and no others."""
 
+import shlex
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -141,7 +142,7 @@ def test_a_caller_without_root_gets_the_fix(call, monkeypatch):
     with raises_code("host.root_required") as caught:
         call()
     assert caught.value.commands == [["sudo", sys.executable, "my test.py"]]
-    assert f"sudo {sys.executable} 'my test.py'" in str(caught.value)
+    assert f"sudo {shlex.quote(sys.executable)} 'my test.py'" in str(caught.value)
 
 
 def test_the_command_line_names_itself_as_the_fix_without_root(monkeypatch, capsys):

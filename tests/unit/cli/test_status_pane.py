@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 import signal
 import sys
 from collections.abc import Callable, Iterator
@@ -38,8 +39,8 @@ class Screen:
     def __init__(self, folder: Path) -> None:
         self._tmux = ["tmux", "-S", str(folder / "tmux"), "-f", os.devnull]
         (folder / "editor.py").write_text(EDITOR)
-        self.editor = f"{sys.executable} {folder}/editor.py"
-        environment = f"PYTHONPATH={ROOT} PS1='$ ' HISTFILE="
+        self.editor = shlex.join([sys.executable, str(folder / "editor.py")])
+        environment = f"PYTHONPATH={shlex.quote(str(ROOT))} PS1='$ ' HISTFILE="
         self.tell("new-session", "-d", "-x", "80", "-y", "24", f"env {environment} bash --norc")
 
     def tell(self, *words: str) -> str:
@@ -67,7 +68,7 @@ class Screen:
 
     def run_above(self) -> None:
         """A shell above our rows."""
-        self.type(f"clear; {sys.executable} -m tests.rig.status_pane bash --norc")
+        self.type(f"clear; {shlex.quote(sys.executable)} -m tests.rig.status_pane bash --norc")
         self.until("our rows", lambda rows: rows[-ROWS:][0] == "[79x3]" and "$" in rows[:-ROWS])
 
     def is_as_before(self) -> None:

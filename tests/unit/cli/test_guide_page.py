@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import sys
 
 import pytest
@@ -27,7 +28,7 @@ def test_no_word_is_lost(day: str, lang: str) -> None:
 
 
 def on_a_terminal(*options: str, pager: str) -> list[str]:
-    command = " ".join([sys.executable, "-m", "labctl", "guide", "errata", *options])
+    command = shlex.join([sys.executable, "-m", "labctl", "guide", "errata", *options])
     shown = run(["script", "-qec", command, "/dev/null"], timeout=60, env={"COLUMNS": "70", "PAGER": pager})
     return without_colours(shown.stdout).replace("\r", "").splitlines()
 

@@ -91,7 +91,7 @@ def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fr
     output = None if fresh else _ask_monitor(node, request, timeout)
     if output is None:
         before, argv = time.time(), ["python3", "-I", "-S", "-c", scripts.source("probe.py")]
-        output = run_script(node, [*argv, json.dumps(request)], timeout)
+        output = run_script(node, argv, timeout, json.dumps(request))
     after = time.time()
     try:
         answer = json.loads(output)
@@ -134,9 +134,9 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
     try:
         answer = _exchange(directory / name, request, node.timeout_factor, Deadline(timeout, node))
     except (FileNotFoundError, ConnectionRefusedError):
-        argv = scripts.command(MONITOR, {"socket": f"/run/{name}", "request": request})
+        argv = scripts.command(MONITOR, {"socket": f"/run/{name}"})
         try:
-            return run_script(node, argv, timeout)
+            return run_script(node, argv, timeout, json.dumps(request))
         except _ProbeCrash as crash:
             answer = MONITOR_CRASHED + crash.details.splitlines()[-1]
     except OSError:

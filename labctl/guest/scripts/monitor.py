@@ -12,6 +12,7 @@ import errno
 import json
 import os
 import socket
+import sys
 
 from labctl.guest.scripts import probe
 from labctl.guest.scripts.changes import NodeChanges, systemd_version
@@ -171,7 +172,8 @@ def main(argument: Mapping[str, Any]) -> None:
     os.umask(0o077)
     os.chdir("/")
     monitor = NodeMonitor()
-    print(json.dumps(monitor.answer(argument["request"])), flush=True)
+    request = argument.get("request") or json.load(sys.stdin)  # as the probe gets it
+    print(json.dumps(monitor.answer(request)), flush=True)
     listener = listen(argument["socket"])
     if listener and not os.fork():
         os.setsid()

@@ -3,7 +3,8 @@
 labctl.nodes.probe_client passes this file to `python3 -I -S -c`, so its version is always that of labctl.
 It changes nothing; labctl.nodes.facts parses its output. monitor.py and stream.py call it repeatedly.
 
-Argument: a JSON document, see labctl.nodes.probe_client.BASIC_REQUEST. Output: a JSON document.
+Input: a JSON document, see labctl.nodes.probe_client.BASIC_REQUEST. It has the BMCs' password, so only a
+server of labctl 0.4.0 or older passes it as an argument. Output: a JSON document.
 """
 
 from __future__ import annotations
@@ -382,5 +383,8 @@ def listing(directory: str) -> list[str]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(collect(json.loads(sys.argv[1]), {})), flush=True)
+    print(
+        json.dumps(collect(json.loads(sys.argv[1] if len(sys.argv) > 1 else sys.stdin.read()), {})),
+        flush=True,
+    )
     os._exit(0)  # without waiting for threads that have no answer yet

@@ -47,7 +47,8 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
     if not written:
         read = _io(at_reader, _image(lab, check, names[reader.name]), [f"read {where}"])
     stranger = f"{writer.initiator}.stranger"
-    let_in = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"])
+    password = lab.storage.chap.password if lab.storage.chap else None
+    let_in = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"], password)
     return DataTestFacts(
         writer=writer.name,
         reader=reader.name,
@@ -81,16 +82,16 @@ def _image(lab: LabSpec, target: str, initiator: str) -> list[str]:
     }
     arguments = []
     if (chap := lab.storage.chap) and target == lab.storage.target:
-        arguments = ["--object", f"secret,id=chap,data={chap.password}"]
+        arguments = ["--object", "secret,id=chap,file=/dev/stdin"]  # the host's users can read arguments
         options |= {"file.user": chap.userid, "file.password-secret": "chap"}
     return [*arguments, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
 
 
-def _io(node: NodeAccess, image: Sequence[str], commands: Sequence[str]) -> str:
-    """Run qemu-io. Returns the error; empty on success."""
+def _io(node: NodeAccess, image: Sequence[str], commands: Sequence[str], password: str | None = None) -> str:
+    """Run qemu-io, with the CHAP password as its input. Returns the error; empty on success."""
     argv = ["qemu-io", *(word for command in commands for word in ("-c", command)), *image]
     try:
-        done = node.run(argv, timeout=STEP_SECONDS, check=False)
+        done = node.run(argv, timeout=STEP_SECONDS, check=False, stdin=password)
     except LabError as error:
         return error.message
     output = (done.stdout + done.stderr).strip()

@@ -135,7 +135,7 @@ def test_errors_of_the_engine_are_failures_too(lab: LabSpec) -> None:
 
 
 def requests_of(engine: FakeEngine) -> list[dict]:
-    return [json.loads(call.arguments[0][-1]) for call in engine.calls if call.method == "run"]
+    return [json.loads(call.arguments[1]) for call in engine.calls if call.method == "run"]
 
 
 def test_explaining_resources_contacts_no_disk_bmc_or_other_node(lab: LabSpec) -> None:

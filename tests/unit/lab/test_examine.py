@@ -29,9 +29,9 @@ def test_the_probe_does_not_wait_for_the_hosts_dns(monkeypatch, host_problem, st
 
     for node in NODES:
 
-        def probe(argv, _, node=node):
+        def probe(argv, stdin, node=node):
             probed.set()
-            outside = json.loads(argv[-1])["outside"] or None
+            outside = json.loads(stdin)["outside"] or None
             return RunResult(
                 argv, 0, json.dumps(recorded.document("healthy", node) | {"outside": outside}), ""
             )

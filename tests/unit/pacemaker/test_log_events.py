@@ -63,11 +63,11 @@ def tools(tmp_path):
     return tmp_path
 
 
-def output_of(argv, tools):
+def output_of(argv, tools, stdin=None):
     """The JSON lines of a guest script that has no programs but the stand-ins."""
     argv = [word.replace("/usr/sbin:/usr/bin:/sbin:/bin", str(tools)) for word in argv]
     argv[argv.index("python3")] = sys.executable
-    return [json.loads(line) for line in run(argv, timeout=120).stdout.splitlines()]
+    return [json.loads(line) for line in run(argv, timeout=120, stdin=stdin).stdout.splitlines()]
 
 
 @pytest.mark.parametrize(
@@ -117,7 +117,7 @@ def test_an_exercise_gets_the_events_of_the_probe_and_its_own_programs(tools):
 def test_the_probe_runs_the_commands_and_applies_the_markers_of_its_argument(tools):
     nothing_else = {"names": [], "ping": [], "disks": [], "bmcs": [], "since": 60, "pace": 10.0}
     argument = json.dumps({**BASIC_REQUEST, **request(LAB, LAB.nodes[0], []), **nothing_else})
-    [document] = output_of(["python3", "-IS", "-c", scripts.source("probe.py"), argument], tools)
+    [document] = output_of(["python3", "-IS", "-c", scripts.source("probe.py")], tools, argument)
     outputs = {name: done["out"] for name, done in document["commands"].items()}
     assert outputs["journal"].splitlines() == marked(EVENT_MARKERS)
     assert (outputs["crm_mon"], outputs["links"]) == ("crm_mon\n", "corosync-cfgtool\n")

@@ -170,7 +170,7 @@ def _programs() -> Iterator[RequirementFinding]:
     name = packages.manager()
     for need in packages.table():
         # labctl.host.vm_needs and labctl.nodes.storage.choose report vm and iscsi. The others are for tests.
-        if need.group in ("vm", "iscsi", "pasta", "upgrade", "faketime", "sudo"):
+        if need.group in ("vm", "iscsi", *packages.SINGLE_TEST_GROUPS):
             continue
         required = need.group == "up"
         found = next((path for path in map(packages.find_program, need.programs) if path), None)

@@ -66,12 +66,12 @@ class Laptop:
     def labctl(self, *words, check=True, **variables):
         return self.run(sys.executable, "-m", "labctl", *words, check=check, **variables)
 
-    def run(self, *words, check=True, **variables):
+    def run(self, *words, check=True, timeout=400, **variables):
         proxies = ("http_proxy", "https_proxy", "all_proxy", "no_proxy")
         unset = dict.fromkeys((*proxies, *map(str.upper, proxies), "SSL_CERT_FILE"), "")
         argv = [*self.enter, *self.prefix, *words]
         environment = {**unset, "LABCTL_NO_SERVER": "1", **self.variables, **variables}
-        return run(argv, timeout=400, check=check, env=environment)
+        return run(argv, timeout=timeout, check=check, env=environment)
 
     def serve(self, address):
         self._spawn(*self.enter, sys.executable, "-m", "tests.rig.laptop", address, self.directory)

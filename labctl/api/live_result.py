@@ -8,6 +8,7 @@ from pydantic import Field
 
 from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result
+from labctl.bubble.faults.base import BrokenPart
 from labctl.diagnose.checks.duplicates import Duplicate
 from labctl.diagnose.checks.failovers import Failover
 from labctl.lab.status_result import FailedAction, LabState
@@ -125,9 +126,10 @@ class LiveStorage(Result):
 
 
 class LiveFault(FaultInfo):
-    """`until` takes the place of `seconds_left`, which is always null."""
+    """`until` takes the place of `seconds_left`, which is always null. `breaks`: see FaultType."""
 
     until: float | None = None
+    breaks: BrokenPart | None = None
 
 
 class LiveState(Result):

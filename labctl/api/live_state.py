@@ -8,6 +8,7 @@ from typing import Literal
 
 from labctl.api import live_result as results
 from labctl.bubble.faults.record import ActiveFault
+from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.roster import Roster
@@ -237,4 +238,6 @@ def _storage(lab: LabSpec, seen: WatchedLab) -> results.LiveStorage:
 
 def _fault(active: ActiveFault) -> results.LiveFault:
     until = active.fault.seconds and active.since + active.fault.seconds
-    return results.LiveFault.of(active).model_copy(update={"seconds_left": None, "until": until})
+    kind = KINDS.get(active.fault.kind)
+    changes = {"seconds_left": None, "until": until, "breaks": kind.breaks if kind else None}
+    return results.LiveFault.of(active).model_copy(update=changes)

@@ -31,6 +31,7 @@ class PowerResult(Result):
 def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     """Switch a node "off" or "on", or "cycle" it, as its BMC would. Raises UsageError, ActionFailed."""
     from labctl.bubble.faults.record import active
+    from labctl.bubble.faults.registry import KINDS
 
     if action not in get_args(PowerAction):
         raise unknown(Text("power action"), action, get_args(PowerAction), code="power.unknown_action")
@@ -40,7 +41,8 @@ def power(lab: LabHandle, action: PowerAction, node: str) -> PowerResult:
     before = states(lab, [name]).get(name)
     if action != "off":
         for injected in active(lab.paths):
-            if injected.fault.kind == "power-off" and name in injected.fault.nodes:
+            kind = KINDS.get(injected.fault.kind)
+            if kind and kind.prevents_boot and name in injected.fault.nodes:
                 raise ActionFailed(
                     Text("{node} cannot boot while fault {fault} is active.", node=name, fault=injected.id),
                     fix=f"labctl fault heal {injected.id}{lab.flag}",

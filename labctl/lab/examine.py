@@ -13,6 +13,7 @@ from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble.faults import record
+from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks import lab_checks
 from labctl.diagnose.checks.causes import Injected
 from labctl.diagnose.checks.result import CheckResult, after_internal_failure
@@ -106,9 +107,14 @@ def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
     return why_no_outside() if active_tests else NOT_REQUESTED
 
 
+def _injected(active: record.ActiveFault) -> Injected:
+    kind = KINDS.get(active.fault.kind)  # a later labctl may have injected it
+    return Injected(active.id, kind.fails if kind else (), active.fault.nodes)
+
+
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
     lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
-    faults = [Injected(active.id, active.fault.kind, active.fault.nodes) for active in record.active(paths)]
+    faults = [_injected(active) for active in record.active(paths)]
     # The lab's daemon has the BMCs. It rewrites this file whenever it starts or gets new settings.
     surroundings = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:

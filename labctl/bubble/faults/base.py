@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
@@ -16,6 +16,13 @@ if TYPE_CHECKING:
     from labctl.bubble.power import PowerSupply
     from labctl.labfile.model import LabSpec, NodeSpec
     from labctl.nodes.storage.lio_daemon import LioKeeper
+
+DrillTarget = Literal["node", "split", "lab"]
+BrokenPart = Literal["links", "target", "disk"]
+
+# Ids of checks, for FaultType.fails.
+LINK_CHECKS = ("network.reachable", "corosync.members", "corosync.links")
+DISK_CHECKS = ("storage.target", "storage.session", "storage.disks", "storage.data")
 
 
 @dataclass(frozen=True)
@@ -60,13 +67,18 @@ class DaemonAccess:
 
 
 class FaultType(ABC):
-    """One kind of fault.
+    """One kind of fault. The class is its only declaration: everything else reads these attributes.
 
     description: one sentence for `fault list`.
     example: the arguments of a typical `labctl fault inject`.
     options: the fields of Fault that it accepts, besides kind and seconds.
     needs_running: its nodes must be powered on.
+    needs_disks: the lab must have shared disks.
     lasts: it stays active until it is healed. Otherwise it is a single event.
+    prevents_boot: its nodes cannot be powered on while it is active.
+    fails: the checks that it fails directly; their hint is then to heal it.
+    breaks: what the web page draws as broken: the nodes' links, the iSCSI target, or the fault's disk.
+    drill_target: what `drill random` applies it to; None if drills do not use it.
     """
 
     name: ClassVar[str]
@@ -74,7 +86,12 @@ class FaultType(ABC):
     example: ClassVar[str]
     options: ClassVar[frozenset[str]] = frozenset({"nodes"})
     needs_running: ClassVar[bool] = True
+    needs_disks: ClassVar[bool] = False
     lasts: ClassVar[bool] = True
+    prevents_boot: ClassVar[bool] = False
+    fails: ClassVar[tuple[str, ...]] = ()
+    breaks: ClassVar[BrokenPart | None] = None
+    drill_target: ClassVar[DrillTarget | None] = None
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:  # noqa: ARG002
         """Return why the fault is not supported on these running nodes, or None. Changes nothing."""

@@ -19,6 +19,7 @@ from labctl.bubble.faults.network import sides
 from labctl.bubble.faults.record import ActiveFault, Fault, active
 from labctl.bubble.faults.registry import kind_of
 from labctl.nodes.engine.base import State
+from labctl.nodes.storage.base import NONE
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
@@ -164,6 +165,12 @@ def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Faul
         raise UsageError(
             Text("Fault {kind} requires a node name.", kind=kind.name),
             code="fault.node_required",
+        )
+    if kind.needs_disks and lab.storage.driver == NONE:
+        raise UsageError(
+            Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
+            fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
+            code="fault.no_shared_disks",
         )
     if kind.needs_running:
         affected = [*nodes, *(lab.node(name) for side in sides(connection, fault) for name in side)]

@@ -28,6 +28,10 @@ class KillDaemon(FaultType):
     description = Text("Kill a process on the node (SIGKILL).")
     example = "kill-daemon node2 --daemon corosync"
     options = frozenset({"nodes", "daemon"})
+    fails = (
+        "daemons", "node.units", "time.source", "corosync.internal-only", "corosync.members",
+        "corosync.links", "dc", "nodes.online", "pcs.reach",
+    )  # fmt: skip
     signal_number = signal.SIGKILL
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
@@ -75,6 +79,7 @@ class HangDaemon(KillDaemon):
     name = "hang-daemon"
     description = Text("Suspend a process on the node (SIGSTOP).")
     example = "hang-daemon node2 --daemon corosync"
+    drill_target = "node"
     signal_number = signal.SIGSTOP
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:

@@ -7,17 +7,16 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from labctl.base.errors import UsageError, unknown
-from labctl.base.paths import lab_flag
+from labctl.base.errors import unknown
 from labctl.base.text import Text
 from labctl.bubble.faults import nft
-from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
-from labctl.bubble.faults.network import Cut
+from labctl.bubble.faults.base import DISK_CHECKS, DaemonAccess, FaultType, LabConnection
+from labctl.bubble.faults.network import FrameFilter
 from labctl.bubble.faults.nft import Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import File
 from labctl.nodes.engine.container import mac
-from labctl.nodes.storage.base import CONFIG, LIO, NONE, PROGRAM, TARGET
+from labctl.nodes.storage.base import CONFIG, LIO, PROGRAM, TARGET
 
 REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0
@@ -27,10 +26,12 @@ class DiskGone(FaultType):
     name = "disk-gone"
     description = Text("Make all I/O on one shared disk fail.")
     example = "disk-gone --disk sdb"
+    needs_disks = True
+    fails = DISK_CHECKS
+    breaks = "disk"
     options = frozenset({"disk"})
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        _require_target(connection)
         names = [disk.name for disk in connection.lab.storage.disks]
         if fault.disk not in names:
             raise unknown(Text("shared disk"), fault.disk, names, code="fault.unknown_disk")
@@ -47,15 +48,18 @@ class DiskGone(FaultType):
             lab.engine.node(TARGET).run([PROGRAM, "apply", CONFIG], timeout=SECONDS)
 
 
-class TargetGone(Cut):
+class TargetGone(FrameFilter):
     name = "target-gone"
     description = Text("Make the iSCSI target and all its disks unreachable.")
     example = "target-gone"
+    needs_disks = True
+    fails = DISK_CHECKS
+    breaks = "target"
+    drill_target = "lab"
     options = frozenset()
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
         """With the lio driver, the host keeps the containers' sessions, which bypass the lab's network."""
-        _require_target(connection)
         if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
             return {"sessions": True}
         address = (mac(TARGET, "eth0"),)
@@ -90,12 +94,3 @@ def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
         for acl in portals["node_acls"]:
             acl["mapped_luns"] = [lun for lun in acl["mapped_luns"] if lun["tpg_lun"] not in gone]
     return changed
-
-
-def _require_target(connection: LabConnection) -> None:
-    if connection.lab.storage.driver == NONE:
-        raise UsageError(
-            Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
-            fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
-            code="fault.no_shared_disks",
-        )

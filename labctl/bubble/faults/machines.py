@@ -1,14 +1,10 @@
-"""Faults of a whole machine: power-off, crash, freeze, bmc-gone."""
+"""Faults of a whole machine: power-off, crash, freeze."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 from labctl.base.text import Text
-from labctl.bubble.faults import nft
-from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection
-from labctl.bubble.faults.record import ActiveFault, Fault
+from labctl.bubble.faults.base import DaemonAccess, FaultType
+from labctl.bubble.faults.record import ActiveFault
 from labctl.nodes.engine.base import State
 
 
@@ -16,6 +12,9 @@ class PowerOff(FaultType):
     name = "power-off"
     description = Text("Cut the node's power and keep it off.")
     example = "power-off node2"
+    prevents_boot = True
+    fails = ("node.running",)
+    drill_target = "node"
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         self.resume(fault, lab)
@@ -36,6 +35,7 @@ class Crash(FaultType):
     name = "crash"
     description = Text("Crash the node; it then reboots.")
     example = "crash node2"
+    drill_target = "node"
     lasts = False
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
@@ -52,6 +52,8 @@ class Freeze(FaultType):
     name = "freeze"
     description = Text("Freeze the node; its power stays on.")
     example = "freeze node2"
+    fails = ("node.running",)
+    drill_target = "node"
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         return True
@@ -65,19 +67,3 @@ class Freeze(FaultType):
             machine = lab.engine.observe().get(node)
             if machine is not None and machine.state is State.FROZEN:  # it may have been fenced
                 lab.engine.thaw(node)
-
-
-class BmcGone(FaultType):
-    name = "bmc-gone"
-    description = Text("Make the node's BMC unreachable, so that fencing the node fails.")
-    example = "bmc-gone node2"
-    needs_running = False
-
-    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        return {"ports": [connection.lab.node(node).bmc_port for node in fault.nodes]}
-
-    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
-        nft.put(nft.closed_ports(fault.id, fault.plan["ports"]))
-
-    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
-        nft.remove("inet", fault.id)

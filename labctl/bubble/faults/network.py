@@ -8,12 +8,19 @@ from __future__ import annotations
 import socket
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.bubble.faults import amount, nft
-from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection, Unsupported
+from labctl.bubble.faults.base import (
+    DISK_CHECKS,
+    LINK_CHECKS,
+    DaemonAccess,
+    FaultType,
+    LabConnection,
+    Unsupported,
+)
 from labctl.bubble.faults.nft import Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.container import mac
@@ -35,11 +42,11 @@ NO_NETEM = Text("the kernel lacks netem, which is needed to delay packets")
 LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
 
 
-class Cut(FaultType):
-    name = "cut"
-    description = Text("Drop all traffic of a node, or between two groups of nodes.")
-    example = "cut --between node1,node2/node3"
+class FrameFilter(FaultType):
+    """The base of the kinds that drop frames on the lab's bridges."""
+
     options = LINK_OPTIONS
+    fails: ClassVar[tuple[str, ...]] = (*LINK_CHECKS, *DISK_CHECKS)
 
     def __init__(self) -> None:
         self._interfaces: dict[str, list[tuple[int, str]]] = {}  # as of each fault's last rule update
@@ -78,10 +85,19 @@ class Cut(FaultType):
         self._interfaces.pop(fault.id, None)
 
 
-class Loss(Cut):
+class Cut(FrameFilter):
+    name = "cut"
+    description = Text("Drop all traffic of a node, or between two groups of nodes.")
+    example = "cut --between node1,node2/node3"
+    breaks = "links"
+    drill_target = "split"
+
+
+class Loss(FrameFilter):
     name = "loss"
     description = Text("Drop a percentage of the packets.")
     example = "loss node2 --amount 20%"
+    drill_target = "node"
     options = LINK_OPTIONS | {"amount"}
 
     def action(self, fault: Fault) -> str:
@@ -89,10 +105,11 @@ class Loss(Cut):
         return f"numgen random mod 10000 < {max(1, round(percent * 100))} drop"
 
 
-class Rate(Cut):
+class Rate(FrameFilter):
     name = "rate"
     description = Text("Limit the bandwidth; excess packets are dropped.")
     example = "rate node2 --amount 1mbit"
+    drill_target = "node"
     options = LINK_OPTIONS | {"amount"}
 
     def action(self, fault: Fault) -> str:
@@ -105,6 +122,8 @@ class Delay(FaultType):
     name = "delay"
     description = Text("Delay the packets that the node sends.")
     example = "delay node2 --amount 100ms"
+    fails = FrameFilter.fails
+    drill_target = "node"
     options = frozenset({"nodes", "networks", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:

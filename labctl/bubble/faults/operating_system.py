@@ -33,6 +33,8 @@ class FullDisk(FaultType):
     name = "full-disk"
     description = Text("Fill the node's local disk.")
     example = "full-disk node2"
+    fails = ("disk.room",)
+    drill_target = "node"
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
         return {"machines": [name for name in fault.nodes if connection.lab.node(name).mode == "vm"]}
@@ -68,6 +70,7 @@ class Clock(FaultType):
     name = "clock"
     description = Text("Shift the node's clock.")
     example = "clock node2 --amount +5m"
+    fails = ("time.agree",)
     options = frozenset({"nodes", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:

@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from types import ModuleType
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text
+from labctl.bubble.faults import bmc, daemons, disks, machines, network, operating_system
 from labctl.bubble.faults.base import FaultType
-from labctl.bubble.faults.daemons import HangDaemon, KillDaemon
-from labctl.bubble.faults.disks import DiskGone, TargetGone
-from labctl.bubble.faults.machines import BmcGone, Crash, Freeze, PowerOff
-from labctl.bubble.faults.network import Cut, Delay, Loss, Rate
-from labctl.bubble.faults.operating_system import Clock, FullDisk
 
-ALL: tuple[FaultType, ...] = (
-    PowerOff(), Crash(), Freeze(), KillDaemon(), HangDaemon(), FullDisk(), Clock(),
-    Cut(), Loss(), Rate(), Delay(), DiskGone(), TargetGone(), BmcGone(),
-)  # fmt: skip
+# `fault list` shows the kinds in this order, and the sequence of `drill random --seed` depends on it.
+MODULES = (machines, daemons, operating_system, network, disks, bmc)
+
+
+def _declared_in(module: ModuleType) -> list[FaultType]:
+    """A kind is a subclass of FaultType with a name."""
+    kinds = []
+    for value in vars(module).values():
+        is_defined_here = isinstance(value, type) and value.__module__ == module.__name__
+        if is_defined_here and issubclass(value, FaultType) and "name" in vars(value):
+            kinds.append(value())
+    return kinds
+
+
+ALL: tuple[FaultType, ...] = tuple(kind for module in MODULES for kind in _declared_in(module))
 KINDS: Mapping[str, FaultType] = {kind.name: kind for kind in ALL}
 
 

@@ -29,30 +29,14 @@ ORDER = (
     "resources.moved", "resources.kernel", "resources.failed", "fencing.running", "fencing.unused",
     "fencing.levels", "resources.running", "pcs.hosts", "pcs.reach",
 )  # fmt: skip
-_OF_LINKS = ("network.reachable", "corosync.members", "corosync.links")
-_OF_DAEMONS = (
-    "daemons", "node.units", "time.source", "corosync.internal-only", "corosync.members", "corosync.links",
-    "dc", "nodes.online", "pcs.reach",
-)  # fmt: skip
-_OF_DISKS = ("storage.target", "storage.session", "storage.disks", "storage.data")
-# The checks that a kind of fault fails directly.
-FAILED_BY = {
-    **dict.fromkeys(("power-off", "freeze"), ("node.running",)),
-    **dict.fromkeys(("cut", "loss", "rate", "delay"), (*_OF_LINKS, *_OF_DISKS)),
-    **dict.fromkeys(("kill-daemon", "hang-daemon"), _OF_DAEMONS),
-    **dict.fromkeys(("disk-gone", "target-gone"), _OF_DISKS),
-    "bmc-gone": ("bmc.answers",),
-    "full-disk": ("disk.room",),
-    "clock": ("time.agree",),
-}
 
 
 @dataclass(frozen=True)
 class Injected:
-    """An active fault. nodes: empty if it concerns the whole lab."""
+    """An active fault. fails: the checks that it fails directly.  nodes: empty for the whole lab."""
 
     id: str
-    kind: str
+    fails: tuple[str, ...]
     nodes: tuple[str, ...]
 
 
@@ -111,6 +95,6 @@ def by_faults(result: CheckResult, faults: Iterable[Injected]) -> CheckResult:
     ids = [
         fault.id
         for fault in faults
-        if result.id in FAILED_BY.get(fault.kind, ()) and (not fault.nodes or concerned & {*fault.nodes})
+        if result.id in fault.fails and (not fault.nodes or concerned & {*fault.nodes})
     ]
     return replace(result, hint=f"labctl fault heal {' '.join(ids)}") if result.failed and ids else result

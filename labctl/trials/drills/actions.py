@@ -80,8 +80,8 @@ class ClusterActions:
         """Return the drill's fault kinds that this lab and its kernel support."""
         nodes = self.members.lab.nodes
         able = [name for name in FAULTS if KINDS[name].unsupported(self._connection, nodes) is None]
-        without = {"target-gone"} if self.members.lab.storage.driver == NONE else set()
-        return [name for name in able if name not in without]
+        has_disks = self.members.lab.storage.driver != NONE
+        return [name for name in able if has_disks or not KINDS[name].needs_disks]
 
     @contextlib.contextmanager
     def fault(self, fault: Fault) -> Iterator[None]:

@@ -12,7 +12,9 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Final
 
+from labctl.bubble.faults.base import DrillTarget
 from labctl.bubble.faults.daemons import DAEMONS
+from labctl.bubble.faults.registry import ALL, KINDS
 
 
 @dataclass(frozen=True)
@@ -101,24 +103,16 @@ def cts(nodes: Sequence[str], seed: int, first: int = 1) -> Iterator[DrillStep]:
 
 def step(number: int, test: str, choose: Choose, nodes: Sequence[str], seed: int) -> DrillStep:
     rng = random.Random(f"{seed}/{number}/{test}")  # noqa: S311
-    daemon = rng.choice(DAEMONS) if test in ("ComponentFail", "hang-daemon") else ""
+    needs_daemon = test == "ComponentFail" or (test in KINDS and "daemon" in KINDS[test].options)
+    daemon = rng.choice(DAEMONS) if needs_daemon else ""
     hit, others = choose(rng, nodes)
     return DrillStep(number, test, hit, others, daemon)
 
 
-# The fault kinds (labctl.faults) that `drill random` uses.
+_CHOOSERS: Final[Mapping[DrillTarget, Choose]] = {"node": one, "split": sides, "lab": none}
+# The fault kinds that `drill random` uses.
 FAULTS: Final[Mapping[str, Choose]] = {
-    "power-off": one,
-    "crash": one,
-    "freeze": one,
-    "hang-daemon": one,
-    "full-disk": one,
-    "cut": sides,
-    "loss": one,
-    "rate": one,
-    "delay": one,
-    "target-gone": none,
-    "bmc-gone": one,
+    kind.name: _CHOOSERS[kind.drill_target] for kind in ALL if kind.drill_target
 }
 
 

@@ -9,7 +9,7 @@ import pytest
 from labctl.api.result import Check
 from labctl.bubble.faults.registry import KINDS
 from labctl.cli import console
-from labctl.diagnose.checks.causes import FAILED_BY, ORDER, Injected
+from labctl.diagnose.checks.causes import ORDER, Injected
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.lab.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
@@ -107,7 +107,10 @@ def test_a_node_that_a_fault_keeps_off_is_one_cause_although_its_bmc_is_switched
     results = validate(
         LAB,
         table,
-        faults=[Injected("clock-node1", "clock", ("node1",)), Injected("f1", "power-off", ("node4",))],
+        faults=[
+            Injected("clock-node1", KINDS["clock"].fails, ("node1",)),
+            Injected("f1", KINDS["power-off"].fails, ("node4",)),
+        ],
     )
     assert [(result.id, result.hint) for result in results if result.failed and not result.cause] == [
         ("node.running", "labctl fault heal f1")
@@ -123,14 +126,14 @@ def test_a_bmc_that_is_gone_explains_its_fence_device():
 
     assert roots(edited(gone)).keys() == {("bmc.answers", "node1")}
     for nodes, healed in ((("node1",), True), (("node2",), False)):
-        [root] = roots(edited(gone), faults=[Injected("f", "bmc-gone", nodes)]).values()
+        [root] = roots(edited(gone), faults=[Injected("f", KINDS["bmc-gone"].fails, nodes)]).values()
         assert (root.hint == "labctl fault heal f") is healed
 
 
 def test_the_tables_name_existing_checks_and_every_lasting_fault():
     ids = {result.id for result in validate(LAB, recorded.facts("healthy"))} | {"qnetd.answers"}
-    assert {*ORDER, *(check for checks in FAILED_BY.values() for check in checks)} <= ids
-    assert FAILED_BY.keys() == {name for name, kind in KINDS.items() if kind.lasts}
+    assert {*ORDER, *(check for kind in KINDS.values() for check in kind.fails)} <= ids
+    assert all(bool(kind.fails) == kind.lasts for kind in KINDS.values())
 
 
 def test_up_advises_neither_itself_nor_what_it_has_tried():

@@ -206,7 +206,7 @@ function portOf(live, node, cluster, network) {
   const { name } = node;
   if (!(name in network.interfaces)) return null;
   if (node.power === "off" || node.power === "missing") return "off";
-  const cuts = live.faults.filter((fault) => fault.kind === "cut" && affects(fault, network));
+  const cuts = cutsOf(live, network);
   if (
     network.interfaces[name] === "down" ||
     cuts.some((fault) => !fault.between && fault.nodes.includes(name))
@@ -238,6 +238,8 @@ function portOf(live, node, cluster, network) {
 }
 
 const affects = (fault, network) => !fault.networks.length || fault.networks.includes(network.name);
+const cutsOf = (live, network) =>
+  live.faults.filter((fault) => fault.breaks === "links" && affects(fault, network));
 
 function busesOf(live) {
   return live.networks.map((network) => {
@@ -245,7 +247,7 @@ function busesOf(live) {
       .flatMap((cluster) => cluster.links)
       .find((candidate) => candidate.network === network.name);
     const kind = link ? "corosync" : network.name === "storage" ? "storage" : "plain";
-    const cut = live.faults.some((fault) => fault.kind === "cut" && fault.between && affects(fault, network));
+    const cut = cutsOf(live, network).some((fault) => fault.between);
     return {
       name: network.name,
       subnet: network.subnet,
@@ -260,10 +262,10 @@ function storageOf(live) {
   const { storage, faults } = live;
   // The early exercises start from a lab that has no target yet.
   if (!storage?.disks.length || storage.target === "missing") return null;
-  const reachable = storage.target === "on" && !faults.some((fault) => fault.kind === "target-gone");
+  const reachable = storage.target === "on" && !faults.some((fault) => fault.breaks === "target");
   const disks = storage.disks.map((disk) => ({
     ...disk,
-    gone: !reachable || faults.some((fault) => fault.kind === "disk-gone" && fault.disk === disk.name),
+    gone: !reachable || faults.some((fault) => fault.breaks === "disk" && fault.disk === disk.name),
     users: Object.keys(disk.mounts).filter((node) => disk.mounts[node].length),
   }));
   return { reachable, endangered: duplicatesOf(live).length > 0, disks };

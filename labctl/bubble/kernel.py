@@ -1,4 +1,4 @@
-"""The system calls that Python 3.11 does not offer: unshare(2), setns(2), prctl(2)."""
+"""The system calls that Python 3.11 does not offer: unshare(2), setns(2), prctl(2), ptrace(2)."""
 
 from __future__ import annotations
 
@@ -9,6 +9,11 @@ CLONE_NEWNS = 0x00020000  # mounts
 CLONE_NEWCGROUP = 0x02000000
 CLONE_NEWNET = 0x40000000
 PR_CAPBSET_DROP = 24
+# linux/ptrace.h, linux/wait.h
+PTRACE_CONT, PTRACE_DETACH, PTRACE_GETEVENTMSG, PTRACE_SEIZE = 7, 17, 0x4201, 0x4206
+PTRACE_EVENT_EXIT = 6
+PTRACE_O_TRACEEXIT = 1 << PTRACE_EVENT_EXIT
+WAIT_ALL = 0x40000000  # __WALL
 # linux/capability.h
 CAPABILITIES = {
     "SYS_MODULE": 16,
@@ -42,6 +47,18 @@ def drop_capabilities() -> None:
     """Take CAPABILITIES out of the bounding set: no descendant can have them again. Raises OSError."""
     for name, number in CAPABILITIES.items():
         _check(_libc.prctl(PR_CAPBSET_DROP, number, 0, 0, 0), f"dropping CAP_{name}")
+
+
+def ptrace(request: int, pid: int, data: int = 0) -> None:
+    """ptrace(2). Only the thread that has attached to a process can make further requests. Raises OSError."""
+    _check(_libc.ptrace(request, pid, None, ctypes.c_void_p(data)), "ptrace")
+
+
+def ptrace_event_message(pid: int) -> int:
+    """The value that belongs to a traced process's current event, e.g. its exit status. Raises OSError."""
+    message = ctypes.c_ulong()
+    ptrace(PTRACE_GETEVENTMSG, pid, ctypes.addressof(message))
+    return message.value
 
 
 def _check(answer: int, what: str) -> None:

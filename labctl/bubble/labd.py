@@ -27,10 +27,13 @@ from labctl.base.run import python_module
 from labctl.bubble import switch
 from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
+from labctl.bubble.faults.client import KINDS_OF_DAEMON
+from labctl.bubble.faults.registry import KINDS
 from labctl.bubble.faults.server import FaultServer
 from labctl.bubble.forward import start_forwarding
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
+from labctl.bubble.resets import ResetTracer
 from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.host.peers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
@@ -66,7 +69,8 @@ def main() -> int:
     # One supply for both: a start that a reboot has asked for must not survive a BMC's power-off.
     sever = partial(_cut_everywhere, engine) if settings.machines else cut
     supply = PowerSupply(settings, engine, keeper, sever)
-    threading.Thread(target=watch_resets, args=(containers, supply, stop), daemon=True).start()
+    tracer = ResetTracer(containers, supply, settings.addresses)
+    threading.Thread(target=watch_resets, args=(containers, supply, tracer, stop), daemon=True).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, supply, stop), daemon=True).start()
     threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
@@ -76,7 +80,8 @@ def main() -> int:
     peer_filter = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
-    files.write(paths.ready, json.dumps(ready | {"since": time.time_ns(), switch.CONFIRMS: True}))
+    abilities = {switch.CONFIRMS: True, KINDS_OF_DAEMON: list(KINDS)}
+    files.write(paths.ready, json.dumps(ready | abilities | {"since": time.time_ns()}))
     asyncio.run(serve_forwards(forwards, peer_filter))
     return 0
 
@@ -141,7 +146,9 @@ def serve_bmcs(paths: LabPaths, settings: BubbleSettings, supply: PowerSupply, s
     )
 
 
-def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Event) -> None:
+def watch_resets(
+    engine: PodmanEngine, supply: PowerSupply, tracer: ResetTracer, stop: threading.Event
+) -> None:
     """Start a node again that rebooted itself, as a real machine does, and an appliance that failed.
 
     reboot(2) in a PID namespace ends its init with SIGHUP for a restart and SIGINT for a
@@ -150,7 +157,7 @@ def watch_resets(engine: PodmanEngine, supply: PowerSupply, stop: threading.Even
     starts: dict[str, list[float]] = {}
     while not stop.is_set():
         try:
-            for name, code in exits(engine, stop):
+            for name, code in exits(engine, stop, tracer.follow):
                 log.info("%s went down with exit code %d", name, code)
                 if name in engine.appliances():
                     # One that was stopped ends with 0, and stays down.

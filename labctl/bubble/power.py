@@ -5,9 +5,10 @@ Runs in the lab's daemon (labctl.bubble.labd).
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from labctl.base.deadline import Deadline, host_seconds
@@ -83,6 +84,17 @@ class PowerSupply:
         self._engine.power_off(name)
         self._cut(self._addresses.get(name, ()))
         self._not_cut.discard(name)
+
+    @contextlib.contextmanager
+    def losing_power(self, name: str) -> Iterator[None]:
+        """For a block in which a node goes down by itself. As in power_off(), its disk I/O ends first."""
+        with self._lock:
+            is_switched_off = name in self._not_cut  # power_off() is at work
+            self._not_cut.add(name)
+        yield
+        if not is_switched_off:
+            self._cut(self._addresses.get(name, ()))
+            self._not_cut.discard(name)
 
     def power_on(self, name: str, *, by_bmc: bool = False) -> None:
         with self._lock:

@@ -120,6 +120,9 @@ class FakeEngine:
             if self._machine(name).state is State.FROZEN:
                 self._set(name, State.ON)
 
+    def set_carrier(self, name: str, network: str, *, present: bool) -> None:
+        self._call("set_carrier", name, network, present)
+
     def node(self, name: str) -> FakeNode:
         return FakeNode(self, name)
 

@@ -20,6 +20,7 @@ from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
 from labctl.faults import active
 from labctl.nodes.engine.base import State
+from labctl.nodes.engine.podman import PodmanEngine
 from tests.rig.driver import FQDN, Driver, labctl, refused
 
 BEHIND = ("systemd-run", "--quiet", "--collect", "sh", "-c")  # what follows runs on by itself
@@ -89,6 +90,38 @@ def test_a_node_without_a_network_is_alone_there(lab: Driver) -> None:
     assert not reaches(lab, "node3", "node1", "storage")
     assert reaches(lab, "node1", "node2", "storage")
     assert reaches(lab, "node1", "node3", "internal")
+
+
+def link_flags(lab: Driver, node: str, address: str) -> set[str]:
+    """The flags of the node's interface with this address; empty while the node boots."""
+    listed = lab.on(node, "ip", "-json", "address", "show", "to", address, check=False)
+    links = json.loads(listed.stdout) if listed.ok else []
+    return {flag for link in links for flag in link.get("flags", ())}
+
+
+def test_a_pulled_cable_has_no_carrier_even_after_a_power_cycle(lab: Driver) -> None:
+    def await_flag(flag: str) -> None:
+        wait_until(
+            flag, lambda: {"UP", flag} <= link_flags(lab, "node2", "192.168.100.120"), timeout=lab.timeout
+        )
+
+    name = inject(lab, "unplug", "node2", "--network", "storage")
+    await_flag("NO-CARRIER")
+    assert "LOWER_UP" in link_flags(lab, "node2", "192.168.90.120")
+    assert "LOWER_UP" in link_flags(lab, "node1", "192.168.100.110")
+    assert not reaches(lab, "node1", "node2", "storage")
+    assert reaches(lab, "node1", "node2", "internal")
+    failed = [check for check in lab.json("validate", check=False)["checks"] if check["status"] == "failed"]
+    assert {check["hint"] for check in failed if "caused_by" not in check} == {
+        f"labctl fault heal {name} --lab {lab.name}"
+    }
+    before = lab.started("node2")
+    lab("power", "cycle", "node2")
+    lab.await_restart("node2", before)
+    await_flag("NO-CARRIER")
+    fault(lab, "heal", name)
+    await_flag("LOWER_UP")
+    wait_until("node2 to answer", lambda: reaches(lab, "node1", "node2", "storage"), timeout=lab.timeout)
 
 
 def test_a_split_brain_ends_with_one_side(lab: Driver) -> None:
@@ -170,6 +203,79 @@ def test_a_node_crashes(lab: Driver) -> None:
     inject(lab, "crash", "node2")
     assert active(lab.paths) == ()
     lab.await_restart("node2", before)
+
+
+SERVER = """
+import socket, time
+connection, _ = socket.create_server(('', 5998)).accept()
+time.sleep(3600)
+"""
+CLIENT = """
+import socket
+connection = socket.create_connection(('192.168.90.120', 5998))
+print('connected', flush=True)
+try:
+    connection.recv(1)
+finally:
+    print('closed', flush=True)
+"""
+
+
+def end_node2(lab: Driver, way: str) -> None:
+    """Take node2 down in a way after which it boots again."""
+    # A container's FIFO, and not the path that it is mounted over: a mistake would reset the host.
+    trigger = "/run/sysrq-trigger" if isinstance(lab.engine, PodmanEngine) else "/proc/sysrq-trigger"
+    scripts = {"sysrq": f"echo b >{trigger}", "forced-reboot": "reboot -f", "shutdown": "systemctl reboot"}
+    if way in scripts:
+        lab.on("node2", *BEHIND, f"sleep 2; {scripts[way]}")
+    elif way == "fencing":
+        lab.on("node1", "stonith_admin", "--reboot", f"node2{FQDN}")
+    elif way == "crash":
+        inject(lab, "crash", "node2")
+    else:
+        lab("power", "cycle", "node2")
+
+
+def boot_id(lab: Driver, node: str) -> str:
+    """Empty while the node is off. A virtual machine that reboots keeps the value of Driver.started()."""
+    answer = lab.on(node, "cat", "/proc/sys/kernel/random/boot_id", check=False)
+    return answer.stdout if answer.ok else ""
+
+
+def heard_by_client(lab: Driver, way: str) -> list[str]:
+    """What an idle client on node1 has noticed of its connection to node2, by the time that node2 is back."""
+
+    def heard() -> list[str]:
+        return lab.on("node1", "cat", "/run/t-client", check=False).stdout.split()
+
+    lab.on("node2", *BEHIND, f"exec python3 -c {shlex.quote(SERVER)}")
+    wait_until(
+        "the server", lambda: lab.on("node2", "ss", "-Hltn", "sport = 5998").stdout, timeout=lab.timeout
+    )
+    client = f"exec python3 -c {shlex.quote(CLIENT)} >/run/t-client"
+    lab.on("node1", "systemd-run", "--quiet", "--collect", "--unit=t-client", "sh", "-c", client)
+    try:
+        wait_until("the connection", heard, timeout=lab.timeout)
+        first_boot = boot_id(lab, "node2")
+        end_node2(lab, way)
+        wait_until(
+            "the next boot", lambda: boot_id(lab, "node2") not in ("", first_boot), timeout=lab.timeout
+        )
+        lab.await_online(*nodes(lab))
+        return heard()
+    finally:
+        lab.on("node1", "sh", "-c", "systemctl stop t-client; rm -f /run/t-client")
+
+
+@pytest.mark.parametrize("way", ["power", "fencing", "crash", "sysrq", "forced-reboot"])
+def test_a_node_that_loses_power_closes_no_connection(lab: Driver, way: str) -> None:
+    assert heard_by_client(lab, way) == ["connected"]
+    job = read(lab, "sdb")
+    wait_until("its login", lambda: lab.on("node2", "sh", "-c", job, check=False).ok, timeout=lab.timeout)
+
+
+def test_a_shutdown_closes_the_connections(lab: Driver) -> None:
+    assert heard_by_client(lab, "shutdown") == ["connected", "closed"]
 
 
 @pytest.mark.parametrize("is_dc", [False, True], ids=["member", "dc"])

@@ -30,6 +30,12 @@ LOCK_SECONDS = 200.0
 RECORD_SECONDS = 3.0  # for the daemon to record a requested fault
 HEAL_SECONDS = 240.0  # for a fenced node to boot
 HEAL_PENDING = "fault.heal_pending"
+KINDS_OF_DAEMON = "fault_kinds"  # a key of ready.json
+# The daemons of labctl 0.4.0 and earlier do not write that key, and crash on any other kind.
+KINDS_OF_0_4 = (
+    "power-off", "crash", "freeze", "kill-daemon", "hang-daemon", "full-disk", "clock",
+    "cut", "loss", "rate", "delay", "disk-gone", "target-gone", "bmc-gone",
+)  # fmt: skip
 OPTIONS = {  # field of Fault: option of `labctl fault inject`
     "nodes": "NODE",
     "between": "--between",
@@ -64,6 +70,7 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         error.fix = error.fix or connection.command(f"inject {kind.example}")
         raise
     _require_no_conflict(connection, kind, fault)
+    _require_daemon_support(connection.paths, kind)
     paths, timeout_factor = connection.paths, connection.engine.timeout_factor
     earlier = {current.id for current in active(paths)}
     try:
@@ -208,6 +215,18 @@ def _require_no_conflict(connection: LabConnection, kind: FaultType, fault: Faul
                 fix=connection.command(f"heal {other.id}"),
                 code="fault.already_active",
             )
+
+
+def _require_daemon_support(paths: LabPaths, kind: FaultType) -> None:
+    """A running lab keeps the daemon of the labctl that started it. Raises ActionFailed."""
+    ready = files.read_object(paths.ready)
+    if ready and kind.name not in ready.get(KINDS_OF_DAEMON, KINDS_OF_0_4):
+        flag = lab_flag(paths.lab)
+        raise ActionFailed(
+            Text("An earlier labctl without the fault {kind} started this lab.", kind=kind.name),
+            fix=f"labctl down --keep{flag} && labctl up{flag}",
+            code="fault.daemon_outdated",
+        )
 
 
 def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float) -> tuple[ActiveFault, ...]:

@@ -1,4 +1,4 @@
-"""Network faults: cut, loss, rate, delay.
+"""Network faults: cut, unplug, loss, rate, delay.
 
 All except delay are applied outside the nodes and leave the nodes' firewalls unchanged.
 """
@@ -91,6 +91,53 @@ class Cut(FrameFilter):
     example = "cut --between node1,node2/node3"
     breaks = "links"
     drill_target = "split"
+
+
+class Unplug(FrameFilter):
+    """A node that boots has a carrier until maintain() runs; the rules keep it isolated meanwhile."""
+
+    name = "unplug"
+    description = Text("Pull the node's network cables, so that its interfaces lose their carrier.")
+    example = "unplug node2 --network default"
+    options = frozenset({"nodes", "networks"})
+    fails = ("network.addresses", *FrameFilter.fails)
+    breaks = "links"
+
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
+        if connection.paths.libvirt_uri_file.exists() and any(node.mode == "vm" for node in nodes):
+            return connection.needs_vm(Text("the lab uses --libvirt-uri"))
+        return None
+
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
+        cables = [
+            (node, interface.network)
+            for node in fault.nodes
+            for interface in _interfaces(connection, fault, node)
+        ]
+        return {**super().plan(connection, fault), "cables": cables}
+
+    def conflicts(self, fault: Fault, other: Fault) -> bool:
+        """Two faults cannot share a cable, because healing the first would plug it in."""
+        share_node = bool(set(fault.nodes) & set(other.nodes))
+        if not fault.networks or not other.networks:
+            return share_node
+        return share_node and bool(set(fault.networks) & set(other.networks))
+
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        super().inject(fault, lab)
+        self._set_carriers(fault, lab, present=False)
+
+    def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        super().maintain(fault, lab)
+        self._set_carriers(fault, lab, present=False)
+
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        super().heal(fault, lab)  # first, so that the node's first packets on the link arrive
+        self._set_carriers(fault, lab, present=True)
+
+    def _set_carriers(self, fault: ActiveFault, lab: DaemonAccess, *, present: bool) -> None:
+        for node, network in fault.plan["cables"]:
+            lab.engine.set_carrier(node, network, present=present)
 
 
 class Loss(FrameFilter):

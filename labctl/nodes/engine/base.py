@@ -181,7 +181,7 @@ class Engine(Protocol):
         ...
 
     def power_off(self, name: str) -> None:
-        """Cut the power: every process of the node is gone when this returns, frozen or not."""
+        """Cut the power: the node sends nothing more, and its processes are gone, frozen or not."""
         ...
 
     def power_on(self, name: str) -> None:
@@ -194,6 +194,10 @@ class Engine(Protocol):
 
     def thaw(self, name: str) -> None:
         """Let a frozen node continue."""
+        ...
+
+    def set_carrier(self, name: str, network: str, *, present: bool) -> None:
+        """Pull or plug in a node's cable to a network, until it loses power. No error when it is off."""
         ...
 
     def node(self, name: str) -> NodeAccess:

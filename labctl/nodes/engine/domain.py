@@ -199,6 +199,24 @@ def _add_nic(devices: ET.Element, machine: str, nic: DomainNic) -> None:
     _add(interface, "driver", name="qemu")  # the host may lack vhost_net
 
 
+def relinked(document: str, network: str, state: str) -> list[str]:
+    """The XML of a domain's interfaces in a network with this link state, for those that have another.
+
+    https://libvirt.org/formatdomain.html#modifying-virtual-link-state
+    """
+    changed = []
+    for interface in ET.fromstring(document).iterfind("devices/interface"):  # noqa: S314 (libvirt's own)
+        if interface.find(f"source[@bridge='{bridge_name(network)}']") is None:
+            continue
+        link = interface.find("link")
+        if link is None:
+            link = _add(interface, "link", state="up")
+        if link.get("state") != state:
+            link.set("state", state)
+            changed.append(ET.tostring(interface, encoding="unicode"))
+    return changed
+
+
 def port_name(machine: str, nic: DomainNic) -> str:
     """The name of a VM's interface on the bridge, at most 15 characters.
 

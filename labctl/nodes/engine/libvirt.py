@@ -192,6 +192,14 @@ class LibvirtEngine(LibvirtConnection):
         if was_full:
             self._require_running(found, name)
 
+    def set_carrier(self, name: str, network: str, *, present: bool) -> None:
+        found = self._found(name)
+        if found is None or self._state_of(found) is State.OFF:
+            return
+        with self._errors(Text("libvirt failed to change a link of {node}.", node=name)):
+            for interface in domain.relinked(found.XMLDesc(), network, "up" if present else "down"):
+                found.updateDeviceFlags(interface, binding().VIR_DOMAIN_AFFECT_LIVE)
+
     def keep_memory(self, name: str, file: Path) -> None:
         """Save a paused machine's memory and device state to a file. It stays paused.
 

@@ -64,6 +64,9 @@ class MixedEngine:
     def thaw(self, name: str) -> None:
         self._of(name).thaw(name)
 
+    def set_carrier(self, name: str, network: str, *, present: bool) -> None:
+        self._of(name).set_carrier(name, network, present=present)
+
     def node(self, name: str) -> NodeAccess:
         return self._of(name).node(name)
 

@@ -13,7 +13,7 @@ import os
 import re
 import signal
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -38,6 +38,7 @@ from labctl.nodes.engine.podman_exec import (
     draining_input,
     not_started,
 )
+from labctl.nodes.engine.running_container import INSIDE, RunningContainer
 
 if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
@@ -178,34 +179,22 @@ class PodmanEngine:
     def is_on(self, name: str) -> bool:
         return self._state(name) in STATES
 
-    def power_off(self, name: str) -> None:
+    def running_container(self, name: str) -> RunningContainer | None:
+        """The current boot of a container, frozen or not; None if it is off."""
         document = self._inspect(name)
         if document is None or document["State"]["Status"] not in STATES:
+            return None
+        proc = self._proc()
+        return RunningContainer.of(document, proc.parent if proc else INSIDE)
+
+    def power_off(self, name: str) -> None:
+        running = self.running_container(name)
+        if running is None:
             return
-        with _mounts_kept(document["Id"], int(document["State"]["Pid"])):
-            if not self._kill_cgroup(document["Id"]):
+        with running.mounts_kept():
+            if not running.cut_power():
                 self._kill_init(name)
             self._wait_off(name)
-
-    def _kill_cgroup(self, container_id: str) -> bool:
-        """Kill all processes at once, so that none reports the end of another to the cluster.
-
-        cgroup.kill signals one process after another, so they are frozen first. False before Linux 5.14,
-        which lacks that file (admin-guide/cgroup-v2.rst).
-        """
-        root = proc.parent if (proc := self._proc()) else Path("/")  # of the bubble
-        cgroup = _cgroup(container_id, root)
-        if not (cgroup / "cgroup.kill").exists():
-            return False
-        try:
-            (cgroup / "cgroup.freeze").write_text("1")
-            (cgroup / "cgroup.kill").write_text("1")
-        except OSError:
-            return False
-        finally:
-            with contextlib.suppress(OSError):  # podman may have removed it already
-                (cgroup / "cgroup.freeze").write_text("0")
-        return True
 
     def _kill_init(self, name: str) -> None:
         """SIGKILL to the node's PID 1: the kernel then ends its whole PID namespace, frozen or not."""
@@ -244,6 +233,10 @@ class PodmanEngine:
 
     def thaw(self, name: str) -> None:
         self._api.call("POST", f"/containers/{name}/unpause")
+
+    def set_carrier(self, name: str, network: str, *, present: bool) -> None:
+        if running := self.running_container(name):
+            running.set_carrier(container.bridge_name(network), present=present)
 
     # -- inside ---------------------------------------------------------------------------
 
@@ -376,22 +369,3 @@ class PodmanEngine:
     def _state(self, name: str) -> str:
         document = self._inspect(name)
         return str(document["State"]["Status"]) if document else "missing"
-
-
-def _cgroup(container_id: str, root: Path = Path("/")) -> Path:
-    """The directory of a container's cgroup. root: the bubble's root directory."""
-    return root / f"sys/fs/cgroup/libpod_parent/libpod-{container_id}"
-
-
-@contextlib.contextmanager
-def _mounts_kept(container_id: str, pid: int) -> Iterator[None]:
-    """Keep a container's mount namespace until the block ends, so that none of its processes unmounts it.
-
-    A process that exits releases its namespaces before its files (task work in do_exit() runs last in, first
-    out). If the last one is the FUSE server of a shared disk, unmounting the disk waits for it forever.
-    """
-    with contextlib.ExitStack() as held:
-        if _cgroup(container_id).exists():  # outside the bubble, the pid is that of another process
-            with contextlib.suppress(OSError):
-                held.callback(os.close, os.open(f"/proc/{pid}/ns/mnt", os.O_RDONLY))
-        yield

@@ -10,14 +10,15 @@ from typing import Any
 
 import pytest
 
+from labctl.base import files
 from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.wait import wait_until
 from labctl.faults import active
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
-from tests.rig.fault_contract import fault, inject, tables
+from tests.rig.fault_contract import fault, heard_by_client, inject, tables
 
-pytestmark = pytest.mark.minutes(7)
+pytestmark = pytest.mark.minutes(11)
 
 
 def test_a_clock_of_its_own_has_only_a_machine(lab: Driver) -> None:
@@ -53,6 +54,22 @@ def test_the_labs_daemon_is_killed(lab: Driver) -> None:
     assert tables(lab)
     wait_until("its end", lambda: not active(lab.paths), timeout=TIMEOUT)
     assert tables(lab) == []
+
+
+def test_a_restarted_daemon_still_silences_a_forced_reboot(lab: Driver) -> None:
+    def since() -> object:
+        return files.read_object(lab.paths.ready).get("since")
+
+    before = since()
+    lab.inside("kill", "-9", str(daemon_of(lab)))
+    wait_until("the next daemon", lambda: since() not in (None, before), timeout=TIMEOUT)
+    assert heard_by_client(lab, "forced-reboot") == ["connected"]
+
+
+def test_a_traced_init_survives_signals_and_its_own_exec(lab: Driver) -> None:
+    lab.on("node2", "sh", "-c", "kill -STOP 1; kill -PIPE 1")
+    lab.on("node2", "systemctl", "daemon-reexec")
+    assert heard_by_client(lab, "forced-reboot") == ["connected"]
 
 
 def test_nobody_has_to_look_for_the_cause(lab: Driver) -> None:

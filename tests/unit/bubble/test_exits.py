@@ -13,7 +13,7 @@ def event(name, status="died", **more):
     return json.dumps({"Name": name, "Status": status, **more}).encode() + b"\n"
 
 
-def followed(log, *steps, engine=None):
+def followed(log, *steps, engine=None, on_start=lambda name: None):
     """The exits seen if one step happens in each pause. A step is bytes to append, or a function."""
     remaining = list(steps)
 
@@ -24,7 +24,7 @@ def followed(log, *steps, engine=None):
         step() if callable(step) else log.write_bytes(log.read_bytes() + step)
         return False
 
-    return list(exits(engine or FakeEngine(), SimpleNamespace(wait=wait), log))
+    return list(exits(engine or FakeEngine(), SimpleNamespace(wait=wait), on_start, log))
 
 
 @pytest.fixture
@@ -37,6 +37,13 @@ def log(tmp_path):
 def test_only_new_exits_of_containers_count(log):
     lines = event("node1", "exec_died") + event("node2", ContainerExitCode=129) + event("target")
     assert followed(log, lines) == [("node2", 129), ("target", 0)]
+
+
+def test_running_containers_are_reported_and_then_those_that_start(log):
+    started = []
+    lines = event("node2", "init") + event("node2", "start") + event("node2", "exec")
+    assert followed(log, lines, engine=FakeEngine(on=["node1"]), on_start=started.append) == []
+    assert started == ["node1", "node2"]
 
 
 def test_a_line_counts_when_it_is_complete(log):

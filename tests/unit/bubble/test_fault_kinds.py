@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 
 from labctl import faults
-from labctl.base.errors import HOST_LACKS, USAGE, ActionFailed, LabError
+from labctl.base.errors import FAILED, HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
@@ -19,7 +19,7 @@ from labctl.bubble.faults.base import DaemonAccess, LabConnection
 from labctl.bubble.faults.disks import without
 from labctl.bubble.faults.network import flows
 from labctl.bubble.faults.record import ActiveFault, Fault, save
-from labctl.bubble.faults.registry import ALL
+from labctl.bubble.faults.registry import ALL, kind_of
 from labctl.bubble.faults.server import FaultServer
 from labctl.labfile.load import load_lab
 from labctl.nodes.engine.container import mac
@@ -67,6 +67,29 @@ def refused(connection: LabConnection, fault: Fault, code: int = USAGE) -> LabEr
 
 
 # -- what is refused -----------------------------------------------------------------------------
+
+
+def test_a_kind_that_the_running_daemon_lacks_is_refused(connection: LabConnection) -> None:
+    connection.paths.ready.write_text('{"forwards": [], "confirms_power": true}')  # as labctl 0.4.0 writes it
+    assert refused(connection, Fault("unplug", ("node1",)), FAILED).code == "fault.daemon_outdated"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "networks", "conflicts"),
+    [
+        (("node1",), (), True),
+        (("node1", "node2"), ("default", "storage"), True),
+        (("node1",), ("internal",), False),
+        (("node2",), (), False),
+    ],
+)
+def test_two_faults_cannot_pull_the_same_cable(nodes, networks, conflicts) -> None:
+    first, second = (
+        Fault("unplug", ("node1",), networks=("storage",)),
+        Fault("unplug", nodes, networks=networks),
+    )
+    kind = kind_of("unplug")
+    assert kind.conflicts(first, second) == kind.conflicts(second, first) == conflicts
 
 
 @pytest.mark.parametrize(

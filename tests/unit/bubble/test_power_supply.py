@@ -80,6 +80,19 @@ def test_power_is_reported_on_until_the_disk_disconnect_is_confirmed(
     assert not supply.is_on("node1")
 
 
+def test_a_node_that_crashes_is_off_only_after_the_disk_disconnect(
+    supply: PowerSupply, engine: FakeEngine, target: Target
+) -> None:
+    with supply.losing_power("node1"):
+        engine.power_off("node1")
+        assert supply.is_on("node1")
+    assert (supply.is_on("node1"), target.asked) == (False, [ADDRESSES["node1"]])
+    target.confirms = False
+    with pytest.raises(ActionFailed), supply.losing_power("node2"):
+        engine.power_off("node2")
+    assert supply.is_on("node2")
+
+
 def test_a_node_that_was_switched_on_again_goes_off_as_any_other(
     supply: PowerSupply, engine: FakeEngine, target: Target
 ) -> None:

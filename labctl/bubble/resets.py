@@ -1,0 +1,102 @@
+"""Makes a container node that resets itself as silent as one that loses power (ADR 86).
+
+SysRq, `reboot -f` and Pacemaker's panic call reboot(2), which kills the node's init. The kernel then kills
+all other processes (pid_namespaces(7)) and closes their connections. A traced init stops between these two
+steps (PTRACE_O_TRACEEXIT in ptrace(2)), so the node can be disconnected first.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import select
+import signal
+import threading
+from collections.abc import Collection
+
+from labctl.base.errors import LabError
+from labctl.bubble import kernel
+from labctl.bubble.power import PowerSupply
+from labctl.nodes.engine.podman import PodmanEngine
+from labctl.nodes.engine.running_container import RunningContainer
+
+log = logging.getLogger("labctl.power")
+
+EXIT_SECONDS = 20.0
+
+
+class ResetTracer:
+    """Traces each node's init in a thread of its own. If the daemon ends, the kernel lets the inits go."""
+
+    def __init__(self, engine: PodmanEngine, supply: PowerSupply, nodes: Collection[str]) -> None:
+        self._engine = engine
+        self._supply = supply
+        self._nodes = nodes
+        self._traced: set[RunningContainer] = set()
+        self._lock = threading.Lock()
+
+    def follow(self, name: str) -> None:
+        """Trace a container until it exits, unless it is no node, is off, or is traced already."""
+        if name in self._nodes:
+            threading.Thread(target=self._follow, args=(name,), daemon=True).start()
+
+    def _follow(self, name: str) -> None:
+        try:
+            container = self._engine.running_container(name)
+        except LabError as error:
+            log.warning("%s will close its connections if it resets itself: %s", name, error)
+            return
+        with self._lock:
+            if container is None or container in self._traced:
+                return
+            self._traced.add(container)
+        try:
+            if await_kill(container.pid):
+                self._cut_power(name, container)
+        except ProcessLookupError:  # it has exited meanwhile
+            pass
+        except OSError as error:
+            log.warning("%s will close its connections if it resets itself: %s", name, error)
+        except LabError as error:
+            log.warning("%s may still have writes pending: %s", name, error)
+        finally:
+            self._traced.discard(container)
+
+    def _cut_power(self, name: str, container: RunningContainer) -> None:
+        with contextlib.ExitStack() as descriptors, container.mounts_kept():
+            init = os.pidfd_open(container.pid)
+            descriptors.callback(os.close, init)
+            with self._supply.losing_power(name):
+                container.cut_power()
+                kernel.ptrace(kernel.PTRACE_DETACH, container.pid)
+            exited = select.poll()
+            exited.register(init, select.POLLIN)
+            exited.poll(EXIT_SECONDS * 1000)
+
+
+def await_kill(pid: int) -> bool:
+    """Trace the init of a PID namespace until it ends. Raises OSError.
+
+    True if another process has killed it; it is then held until this thread detaches or ends. In an orderly
+    shutdown it exits, or calls reboot(2) itself, and is not held.
+    """
+    kernel.ptrace(kernel.PTRACE_SEIZE, pid, kernel.PTRACE_O_TRACEEXIT)
+    while True:
+        _, status = os.waitpid(pid, kernel.WAIT_ALL)
+        if not os.WIFSTOPPED(status):
+            return False
+        event, number = status >> 16, os.WSTOPSIG(status)
+        if event == kernel.PTRACE_EVENT_EXIT and _is_killed(pid):
+            return True
+        # The kernel shields an init from the SIGSTOP of its own namespace only while it is not traced.
+        is_delivered = not event and number != signal.SIGSTOP
+        with contextlib.suppress(ProcessLookupError):  # killed while stopped: the next wait reports it
+            kernel.ptrace(kernel.PTRACE_CONT, pid, number if is_delivered else 0)
+
+
+def _is_killed(pid: int) -> bool:
+    try:
+        return os.WIFSIGNALED(kernel.ptrace_event_message(pid))
+    except ProcessLookupError:
+        return False

@@ -1,0 +1,114 @@
+"""What podman cannot do to a running container: cut its power, and unplug its cables.
+
+Nothing here calls podman, which holds a container's lock while it waits for the container to exit.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import logging
+import os
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Self
+
+from labctl.base.errors import LabError
+from labctl.base.run import run
+
+log = logging.getLogger(__name__)
+
+IP_SECONDS = 10.0
+INSIDE = Path("/")
+
+
+@dataclass(frozen=True)
+class RunningContainer:
+    """One boot of a container.
+
+    pid: of its init, in the bubble.  netns: the name of its network namespace, as in ip-netns(8).
+    root: the bubble's root directory, as this process sees it.
+    """
+
+    id: str
+    pid: int
+    netns: str
+    root: Path
+
+    @classmethod
+    def of(cls, inspected: Mapping[str, Any], root: Path) -> Self:
+        """inspected: the document of podman-container-inspect(1)."""
+        netns = Path(inspected["NetworkSettings"]["SandboxKey"]).name
+        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root)
+
+    @property
+    def _cgroup(self) -> Path:
+        return self.root / f"sys/fs/cgroup/libpod_parent/libpod-{self.id}"
+
+    def cut_power(self) -> bool:
+        """Disconnect the container, then kill all its processes at once. False if they are still alive.
+
+        The kernel closes a killed process's connections, which a server without power cannot do. The
+        processes are frozen first, so that none notices the lost links or the end of another.
+        Linux before 5.14 lacks cgroup.kill (admin-guide/cgroup-v2.rst).
+        """
+        if not (self._cgroup / "cgroup.kill").exists():
+            if self._cgroup.exists():  # otherwise root is not the bubble's
+                self._disconnect()
+            return False
+        try:
+            (self._cgroup / "cgroup.freeze").write_text("1")
+            self._disconnect()
+            (self._cgroup / "cgroup.kill").write_text("1")
+        except OSError:
+            return False
+        finally:
+            with contextlib.suppress(OSError):  # podman may have removed it already
+                (self._cgroup / "cgroup.freeze").write_text("0")
+        return True
+
+    def _disconnect(self) -> None:
+        """Take the ports off their bridges, so that set_carrier() cannot bring them up again."""
+        try:
+            if commands := [f"link set {port} down nomaster\n" for port in self._ports()]:
+                self._ip("-force", "-batch", "-", stdin="".join(commands))
+        except LabError as error:  # fencing must succeed all the same
+            log.warning("cannot disconnect container %.12s before killing it: %s", self.id, error)
+
+    def set_carrier(self, bridge: str, *, present: bool) -> None:
+        """A veth interface has a carrier while its peer is up (veth(4))."""
+        for port, link in self._ports().items():
+            if link["master"] == bridge and ("UP" in link["flags"]) != present:
+                self._ip("link", "set", port, "up" if present else "down")
+
+    def _ports(self) -> dict[str, dict[str, Any]]:
+        """The bridges' ports that lead to the container, whatever it has done to its own interfaces."""
+        # The kernel assigns the ids of the peers' namespaces when it lists the links.
+        links = json.loads(self._ip("-json", "link", "show", "type", "veth"))
+        namespaces = json.loads(self._ip("-json", "netns", "list-id"))
+        ids = [namespace["nsid"] for namespace in namespaces if namespace.get("name") == self.netns]
+        return {
+            link["ifname"]: link for link in links if "master" in link and link.get("link_netnsid") in ids
+        }
+
+    def _ip(self, *arguments: str, stdin: str = "") -> str:
+        namespaces = self.root / "proc/1/ns"
+        enter = ["nsenter", f"--net={namespaces}/net", f"--mount={namespaces}/mnt", "--"]
+        argv = [*(() if self.root == INSIDE else enter), "ip", *arguments]
+        return run(argv, stdin=stdin, timeout=IP_SECONDS).stdout
+
+    @contextlib.contextmanager
+    def mounts_kept(self) -> Iterator[None]:
+        """Keep the mount namespace until the block ends, so that none of its processes unmounts it.
+
+        A process that exits releases its namespaces before its files (task work in do_exit() runs last in,
+        first out). If the last one is the FUSE server of a shared disk, unmounting the disk waits for it
+        forever.
+        """
+        with contextlib.ExitStack() as descriptors:
+            if self._cgroup.exists():  # otherwise root is not the bubble's, and the pid is another process's
+                with contextlib.suppress(OSError):
+                    namespace = os.open(self.root / f"proc/{self.pid}/ns/mnt", os.O_RDONLY)
+                    descriptors.callback(os.close, namespace)
+            yield

@@ -18,7 +18,7 @@ fi
 has() {
   for node in "$@"; do
     sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
-      -o ConnectTimeout={pace.grace} root@$node ip -4 -oneline address show | grep -q ' {vip.web}/' && return
+      -o ConnectTimeout={pace.grace} -o ServerAliveInterval={pace.watchdog} root@$node ip -4 -oneline address show | grep -q ' {vip.web}/' && return
   done
   return 1
 }

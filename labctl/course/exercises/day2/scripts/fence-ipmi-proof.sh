@@ -1,5 +1,5 @@
 victim={node3.hostname}
-there() { sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} "root@$victim" "$@"; }
+there() { sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -o ConnectTimeout={pace.grace} -o ServerAliveInterval={pace.watchdog} "root@$victim" "$@"; }
 before=$(date +%s)
 cibadmin --create --scope constraints --xml-text "<rsc_location id='labctl-proof-there' rsc-pattern='^labctl-proof$' node='$victim' score='1000'/>" &&
 cibadmin --create --scope resources --xml-text '<primitive id="labctl-proof" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="labctl-proof-meta"><nvpair id="labctl-proof-stay" name="resource-stickiness" value="INFINITY"/></meta_attributes></primitive>' &&

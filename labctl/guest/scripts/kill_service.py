@@ -1,26 +1,30 @@
-"""Kills what a cluster resource runs in this machine, as a crash would.  Prints the names.
+"""Kills processes of the resource under test in this machine, and prints their names.
 
-argv: a pattern for the NAME=VALUE that marks a process's environment, a number of seconds, and "age" or
-"wait". Processes that end by themselves are not the service, e.g. the ARP announcements of IPaddr2. "wait"
-gives all of them these seconds to exit, and "age" only until they are that old.
+argv: a selection, and a number of seconds for short-lived processes to exit. Those are not the service, e.g.
+the ARP announcements of IPaddr2.
 
-Agents get their resource's id in the environment, and what they start inherits it.
-https://github.com/ClusterLabs/OCF-spec/blob/master/ra/1.1/resource-agent-api.md
+    main    the service's main process alone; waits only until a process is that old
+    all     all processes of the service
+    calls   the direct calls of the agent that are still running (run_agent.py)
+
+A daemon may leave its parent, its session and its cgroup (`su -`), and overwrite its environment (nginx). So
+wrap_agent.sh and run_agent.py mark the agent in its coredump_filter, which fork and exec preserve (core(5)).
+The mark is the bit for shared DAX pages without that for private ones. It has no effect on a node.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
-import re
 import signal
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
 EXECUTORS = frozenset({"pacemaker-execd", "lrmd"})  # an action that is under way is below it
+DAX_BITS, MARK = 0x180, 0x100
 
 
 class Process(NamedTuple):
@@ -31,39 +35,67 @@ class Process(NamedTuple):
     marked: bool
 
 
-def processes(pattern: str) -> Iterator[Process]:
+def is_of_service(directory: Path) -> bool:
+    try:
+        return int((directory / "coredump_filter").read_text(), 16) & DAX_BITS == MARK
+    except (FileNotFoundError, ValueError):  # a kernel without core dumps, or a kernel thread
+        return False
+
+
+def is_of_call(directory: Path) -> bool:
+    return any(
+        entry.startswith(b"AGENT_PLAN=") for entry in (directory / "environ").read_bytes().split(b"\0")
+    )
+
+
+def processes(is_marked: Callable[[Path], bool]) -> Iterator[Process]:
     """All but zombies, from proc(5)."""
-    mark = re.compile(pattern.encode())
     now = time.clock_gettime(time.CLOCK_BOOTTIME)
     for directory in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):  # it has ended
             before, _, after = (directory / "stat").read_text(errors="replace").rpartition(")")
             fields = after.split()
             if fields[0] != "Z":
-                marked = any(map(mark.fullmatch, (directory / "environ").read_bytes().split(b"\0")))
                 age = now - int(fields[19]) / os.sysconf("SC_CLK_TCK")
-                yield Process(int(directory.name), int(fields[1]), before.partition("(")[2], age, marked)
+                name = before.partition("(")[2]
+                yield Process(int(directory.name), int(fields[1]), name, age, is_marked(directory))
 
 
-def service(pattern: str) -> list[Process]:
-    """The marked processes and their descendants, which may have overwritten their environment."""
-    known = {process.pid: process for process in processes(pattern)}
+def lineage(process: Process, known: dict[int, Process]) -> list[Process]:
+    """A process and its known ancestors, the oldest last."""
+    line = [process]
+    while line[-1].parent in known and len(line) <= len(known):
+        line.append(known[line[-1].parent])
+    return line
+
+
+def find(is_marked: Callable[[Path], bool]) -> list[Process]:
+    """The marked processes and their descendants, except for Pacemaker's current actions."""
+    known = {process.pid: process for process in processes(is_marked)}
     found = []
     for process in known.values():
-        line = [process]
-        while line[-1].parent in known and len(line) <= len(known):
-            line.append(known[line[-1].parent])
-        if any(process.marked for process in line) and not any(process.name in EXECUTORS for process in line):
+        line = lineage(process, known)
+        if any(member.marked for member in line) and not any(member.name in EXECUTORS for member in line):
             found.append(process)
     return found
 
 
-def main(pattern: str, seconds: float, rule: str) -> None:
+def main_process(service: list[Process]) -> Process:
+    """The top of the largest process tree; of equal trees, the oldest."""
+    known = {process.pid: process for process in service}
+    tops = [lineage(process, known)[-1] for process in service]
+    return max(tops, key=lambda top: (tops.count(top), top.age, -top.pid))
+
+
+def main(selection: str, seconds: float) -> None:
     deadline = time.monotonic() + seconds
-    while (found := service(pattern)) and time.monotonic() < deadline:
-        if rule == "age" and any(process.age >= seconds for process in found):
+    is_marked = is_of_call if selection == "calls" else is_of_service
+    while (found := find(is_marked)) and time.monotonic() < deadline:
+        if selection == "main" and any(process.age >= seconds for process in found):
             break
         time.sleep(0.2)
+    if selection == "main" and found:
+        found = [main_process(found)]
     for process in found:
         with contextlib.suppress(ProcessLookupError):
             os.kill(process.pid, signal.SIGKILL)
@@ -71,4 +103,4 @@ def main(pattern: str, seconds: float, rule: str) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], float(sys.argv[2]), sys.argv[3])
+    main(sys.argv[1], float(sys.argv[2]))

@@ -26,6 +26,7 @@ DEFAULTS = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 # With these, ocf_log would write to the cluster's log instead of stderr, which the test shows.
 WITHHELD = ("HA_LOGFACILITY", "HA_LOGFILE", "HA_DEBUGLOG", "NOTIFY_SOCKET")
 INTERVAL = "OCF_RESKEY_CRM_meta_interval"
+SERVICE_MARK = "0x133"  # kill_service.py
 FROM_OCF_TESTER = "OCF_TESTER_FAIL_HAVE_BINARY"
 
 
@@ -92,4 +93,6 @@ def main(plan: dict[str, Any], action: str) -> int:
 
 if __name__ == "__main__":
     os.umask(0o026)  # pacemakerd's
+    with contextlib.suppress(OSError):  # a kernel without core dumps
+        Path("/proc/self/coredump_filter").write_text(SERVICE_MARK)
     sys.exit(main(json.loads(os.environ["AGENT_PLAN"]), sys.argv[1]))

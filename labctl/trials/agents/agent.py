@@ -25,13 +25,13 @@ from labctl.trials.agents.environment import (
     parameter_variables,
 )
 from labctl.trials.agents.metadata import RUNS_PROMOTED, SUCCESS, MetaData
-from labctl.trials.agents.resource import ID, PROVIDER, RECORDING_PROVIDER, AgentTestRequest, ResourceSetup
+from labctl.trials.agents.resource import PROVIDER, WRAPPER_PROVIDER, AgentTestRequest, ResourceSetup
 from labctl.trials.agents.source import LINK_INSTALLED, installed_name, libraries
 
 DIRECTORY: Final = f"{ROOT}/resource.d/{PROVIDER}"
-RECORDING_DIRECTORY: Final = f"{ROOT}/resource.d/{RECORDING_PROVIDER}"
+WRAPPER_DIRECTORY: Final = f"{ROOT}/resource.d/{WRAPPER_PROVIDER}"
 TOOLS: Final = f"{ROOT}/lib/labctl"
-DIRECTORIES: Final = (DIRECTORY, RECORDING_DIRECTORY, TOOLS)
+DIRECTORIES: Final = (DIRECTORY, WRAPPER_DIRECTORY, TOOLS)
 RUNNER: Final = f"{TOOLS}/run-agent"
 NOTIFICATIONS: Final = f"{TOOLS}/notifications"
 STOP_PLAN: Final = f"{TOOLS}/stop.json"  # for the next test, if labctl is killed
@@ -72,7 +72,7 @@ class AgentUnderTest:
         copies = {} if installed else libraries(self.path) | {self.name: self.path.read_bytes()}
         programs = {
             **{f"{DIRECTORY}/{name}": content for name, content in copies.items()},
-            f"{RECORDING_DIRECTORY}/{self.name}": scripts.source("record_notifications.sh").encode(),
+            f"{WRAPPER_DIRECTORY}/{self.name}": scripts.source("wrap_agent.sh").encode(),
             RUNNER: scripts.source("run_agent.py").encode(),
             # For ocf-tester, whose DTD rejects OCF 1.1. The step agent.meta-data validates the metadata.
             f"{TOOLS}/xmllint": b"#!/bin/sh\ncat >/dev/null\n",
@@ -152,20 +152,25 @@ class AgentUnderTest:
             self.call(host, "demote", instance=instance, notify=notify)
         return self.call(host, "stop", instance=instance, notify=notify)
 
-    def kill(self, host: AgentTestNode, spare_helpers: Literal["age", "wait"] | None = None) -> list[str]:
-        """Kill the resource's processes and return their names.
+    def kill_main(self, host: AgentTestNode) -> list[str]:
+        """Kill the service's main process alone, as a crash would. Return its name, if there is one."""
+        return self._kill(host, "main", scaled(HELPER_SECONDS, self.engine))
 
-        spare_helpers: how short-lived processes get the time to exit (guest/scripts/kill_service.py).
+    def kill_all(self, host: AgentTestNode, *, spare_helpers: bool = False) -> list[str]:
+        """Kill the service's processes and return their names.
+
+        spare_helpers: first give short-lived processes the time to exit.
         """
-        seconds = scaled(HELPER_SECONDS, self.engine) if spare_helpers else 0
-        return self._kill(host, rf"OCF_RESOURCE_INSTANCE={ID}(:\d+)?", seconds, spare_helpers or "wait")
+        return self._kill(host, "all", scaled(HELPER_SECONDS, self.engine) if spare_helpers else 0)
 
     def abort_calls(self, host: AgentTestNode) -> None:
         """End direct calls that have outlived their caller. They could start the resource again."""
-        self._kill(host, "AGENT_PLAN=.*", 0, "wait")
+        self._kill(host, "calls", 0)
 
-    def _kill(self, host: AgentTestNode, pattern: str, seconds: float, rule: str) -> list[str]:
-        argv = ["python3", "-IS", "-c", scripts.source("kill_service.py"), pattern, str(seconds), rule]
+    def _kill(
+        self, host: AgentTestNode, selection: Literal["main", "all", "calls"], seconds: float
+    ) -> list[str]:
+        argv = ["python3", "-IS", "-c", scripts.source("kill_service.py"), selection, str(seconds)]
         killed = self.engine.node(host.name).run(argv, timeout=HELPER_SECONDS + GRACE)
         return sorted(set(killed.stdout.splitlines()))
 

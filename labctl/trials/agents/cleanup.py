@@ -39,7 +39,7 @@ def clear_interrupted(cluster: AgentTestCluster) -> None:
         stopped = cluster.stop()
         for host in cluster.hosts:
             _undo_direct_start(cluster.agent, host)
-            cluster.agent.kill(host)
+            cluster.agent.kill_all(host)
         cluster.delete(stopped)
         _remove_traces(cluster)
 
@@ -66,7 +66,7 @@ def clear(
     problems: list[tuple[AgentTestNode, str]] = []
     for host in filter(agent.started.__contains__, cluster.hosts):
         _stop(agent, host)
-        if killed := agent.kill(host):
+        if killed := agent.kill_all(host):
             notes.append(Text("killed {names} on {node}", names=", ".join(killed), node=host.name))
         if host in crashed:
             notes.append(Text("the instance on {node} still needs a repair", node=host.name))

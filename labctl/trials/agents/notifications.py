@@ -1,4 +1,4 @@
-"""The results of a clone's notifications, from the logs of guest/scripts/record_notifications.sh."""
+"""The results of a clone's notifications, from the logs of guest/scripts/wrap_agent.sh."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ ID: Final = "labctl-agent-test"
 CLONE_ID: Final = f"{ID}-clone"
 BAN_ID: Final = f"{ID}-ban"
 PROVIDER: Final = "labctl"
-RECORDING_PROVIDER: Final = "labctl-notify"  # guest/scripts/record_notifications.sh
+WRAPPER_PROVIDER: Final = "labctl-wrapper"  # guest/scripts/wrap_agent.sh
 MONITOR_SECONDS, PROMOTED_MONITOR_SECONDS = 2, 3  # the intervals must differ
 
 Mode = Literal["primitive", "clone", "promotable"]
@@ -191,7 +191,6 @@ def resource_xml(
     configuration: ResourceSetup, agent: str, parameters: Mapping[str, str], metadata: MetaData
 ) -> ET.Element:
     """The primitive or clone, with the timeouts that the metadata recommends."""
-    provider = RECORDING_PROVIDER if configuration.notifies else PROVIDER
     monitors = [{"interval": f"{MONITOR_SECONDS}s"}]
     if configuration.mode == "promotable":
         monitors[0]["role"] = "Unpromoted"
@@ -206,7 +205,7 @@ def resource_xml(
         operations.append(
             {**values, "id": f"{ID}-{name}-{values['interval']}", "name": name, "timeout": timeout}
         )
-    top = resource = primitive(ID, ResourceAgent("ocf", provider, agent), parameters, operations)
+    top = resource = primitive(ID, ResourceAgent("ocf", WRAPPER_PROVIDER, agent), parameters, operations)
     if configuration.mode != "primitive":
         top = ET.Element("clone", id=CLONE_ID)
         top.append(resource)

@@ -202,7 +202,7 @@ def _monitor_and_stop(agent: AgentUnderTest, host: AgentTestNode) -> None:
             code=after.rc,
         )
         raise ActionFailed(text, details=output(after))
-    if left := agent.kill(host, "wait"):
+    if left := agent.kill_all(host, spare_helpers=True):
         raise ActionFailed(Text("stop left processes running: {names}", names=", ".join(left)))
 
 

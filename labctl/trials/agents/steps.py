@@ -21,23 +21,24 @@ from labctl.trials.agents import notifications
 from labctl.trials.agents.agent import AgentUnderTest, output
 from labctl.trials.agents.cluster import FENCING_SECONDS, AgentTestCluster
 from labctl.trials.agents.environment import PROBE, AgentTestNode
-from labctl.trials.agents.metadata import NOT_RUNNING, RUNS_PROMOTED, RUNS_UNPROMOTED
+from labctl.trials.agents.metadata import NOT_RUNNING, RUNS, RUNS_PROMOTED, RUNS_UNPROMOTED
 from labctl.trials.agents.notifications import Notification
 from labctl.trials.agents.observation import AgentResourceState, is_promoted
 from labctl.trials.agents.resource import Mode
 from labctl.trials.agents.standalone import ConfigurationRefused, describe_refusal, mode_name, validate
 
 NOTICE_SECONDS: Final = 15.0  # several monitor intervals; the monitor's timeout is added
+MOST_WRAPPERS: Final = 3  # that are killed one by one, before all remaining processes
 
 Outcome = tuple[str | None, str]  # a lab node and the success message
 
 
 class Skipped(Exception):
-    """A step does not apply."""
+    """A step does not apply, or only in part."""
 
-    def __init__(self, reason: str) -> None:
+    def __init__(self, reason: str, node: str | None = None) -> None:
         super().__init__(reason)
-        self.reason = reason
+        self.reason, self.node = reason, node
 
 
 @dataclass
@@ -85,16 +86,43 @@ class AgentTestSteps:
         return self.fail(self._least_important())
 
     def fail(self, instance: Resource) -> Outcome:
-        """Make an instance fail, and wait for its recovery."""
+        """Crash an instance, and wait for its recovery. One without a process is only stopped."""
         host = self.cluster.host(instance.nodes[0])
+        name = instance.id if self.agent.configuration.is_unique else ""
+        self.notified += notifications.collect(self.agent)
+        with self.unmonitored():
+            killed = ", ".join(self._crash(host, name))
+            if not killed:
+                self.agent.stop(host, instance=name, notify=False)
+        self._await_recovery(killed)
+        if not killed:
+            reason = Text(
+                "crash recovery was not judged, because no process of the service was found; the cluster"
+                " detected a stop from outside, and restarted the resource"
+            )
+            raise Skipped(reason, host.name)
+        return host.name, Text(
+            "killed {processes}; the cluster detected the failure and restarted the resource",
+            processes=killed,
+        )
+
+    def _crash(self, host: AgentTestNode, instance: str) -> list[str]:
+        """Kill the main process, and return the names of the killed processes.
+
+        If the service still runs, that was a wrapper such as mysqld_safe, and the next process is killed.
+        """
+        killed: list[str] = []
+        for _ in range(MOST_WRAPPERS + 1):
+            victims = self.agent.kill_main(host)
+            killed += victims
+            if not victims or self.agent.call(host, "monitor", instance=instance).rc not in RUNS:
+                return killed
+        return killed + self.agent.kill_all(host)
+
+    def _await_recovery(self, killed: str) -> None:
         # Pacemaker demotes and stops a failed instance. It ignores a failed demote, and fences after a stop.
         tolerated = ("monitor", "demote")
-        self.notified += notifications.collect(self.agent)
-        killed = self.agent.kill(host, "age")
-        if not killed:
-            with self.unmonitored():
-                name = instance.id if self.agent.configuration.is_unique else ""
-                self.agent.stop(host, instance=name, notify=False)
+        is_detected = False
         try:
             self.cluster.wait(
                 Text("the cluster to detect the failure"),
@@ -102,23 +130,19 @@ class AgentTestSteps:
                 timeout=NOTICE_SECONDS + self.agent.metadata.timeout("monitor"),
                 tolerated=tolerated,
             )
-        except TimedOut as error:
+            is_detected = True
+            self.cluster.settle(tolerated=tolerated)
+        except ActionFailed as error:
             if not killed:
                 raise
-            text = Text("monitor reports no failure after {names} was killed", names=", ".join(killed))
-            raise ActionFailed(text) from error
-        self.cluster.settle(tolerated=tolerated)
+            if isinstance(error, TimedOut) and not is_detected:
+                text = Text("monitor reports no failure after {names} was killed", names=killed)
+                raise ActionFailed(text) from error
+            text = Text("no recovery after {names} was killed: {reason}", names=killed, reason=error.message)
+            raise ActionFailed(text, details=error.details) from error
         self.cluster.forget_failures()
         self.cluster.settle()
         notifications.collect(self.agent)  # a failed instance need not handle them
-        if killed:
-            return host.name, Text(
-                "killed {processes}; the cluster detected the failure and restarted the resource",
-                processes=", ".join(killed),
-            )
-        return host.name, Text(
-            "the resource was stopped outside the cluster; the cluster detected the failure and restarted it"
-        )
 
     def move(self) -> Outcome:
         host = self.cluster.host(self._least_important().nodes[0])

@@ -109,7 +109,7 @@ class AgentTest:
             internal_failures.check()
             self.results.append(passed(name, *step()))
         except Skipped as skip:
-            self.results.append(skipped(name, None, skip.reason))
+            self.results.append(skipped(name, skip.node, skip.reason))
         except LabError as error:
             hint = error.fix or "labctl logs --unit pacemaker"
             message = Joined("\n", filter(None, (error.message, error.details, note())))

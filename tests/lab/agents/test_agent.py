@@ -76,6 +76,15 @@ ANY_MODE = having(CLONE_ONLY, "")
 NO_ROLES = having('<action name="promote" timeout="24s"/>\n<action name="demote" timeout="25s"/>', "")
 NO_SCORE = having("; score 5; }", "; }")
 KILL = 'if runs; then kill "$(cat "$pidfile")"; fi'
+SLEEP = 'setsid sleep "$OCF_RESKEY_seconds" >/dev/null 2>&1 </dev/null &\n        echo $! >"$pidfile"'
+# A daemon without the agent's environment, whose worker inherits a lock, as nginx's inherit its port.
+WITH_WORKER = having(
+    SLEEP,
+    """exec 9>/run/sleeper-lock; flock -w 2 9 || exit 1
+        env -i setsid sh -c 'sleep 86400 & wait' >/dev/null 2>&1 </dev/null &
+        echo $! >"$pidfile\"""",
+)
+STOPS_RUNNING_GROUP = having(KILL, 'if runs; then pkill -s "$(cat "$pidfile")"; fi')
 NOTIFICATION = '"$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation"'
 
 # defect: (agent, edits, the steps that must fail, a value that the first one's message must name)
@@ -133,6 +142,13 @@ DEFECTS: dict[str, tuple[str, list[Edit], list[str], str]] = {
         ["failure"],
         "sleep",
     ),
+    "stop-leaves-a-worker": ("sleeper", [WITH_WORKER], ["actions"], "sleep"),
+    "stop-leaves-the-workers-of-a-crash": (
+        "sleeper",
+        [WITH_WORKER, STOPS_RUNNING_GROUP],
+        ["failure"],
+        "start",
+    ),
     "second-stop-fails": ("sleeper", [on("stop", "runs || exit 1")], ["ocf-tester", "failure"], "rc=1"),
     "no-promotion-score": ("replica", [NO_SCORE], ["promote"], "crm_attribute"),
     "promote-does-nothing": ("replica", [on("promote", "exit 0")], ["promote"], "8"),
@@ -181,6 +197,24 @@ def test_a_good_primitive_passes(lab, write, tmp_path):
     assert [case.get("name") for case in cases] == [f"agent.{step}" for step in report.checks]
 
 
+def test_a_service_behind_a_login_and_a_wrapper_is_crashed_and_its_neighbor_is_not(lab, write):
+    """`su -` resets the environment, and may move the service to another cgroup."""
+    wrapped = having(
+        SLEEP,
+        """su - -c "setsid sh -c 'sleep 86400 & echo \\$! >$pidfile; wait' >/dev/null 2>&1 </dev/null &"
+        until runs; do sleep 0.1; done""",
+    )
+    neighbor = (
+        "systemctl is-active -q sleeper-neighbor || systemd-run -q --collect -u sleeper-neighbor sleep 900"
+    )
+    report = run_test(lab, write("sleeper", wrapped, on("start", neighbor)))
+    assert (report.having("failed"), report.checks["failure"]["status"]) == ([], "passed")
+    assert "sh, sleep" in report.message("failure")
+    lab.on(report.checks["failure"]["node"], "sh", "-c", "! journalctl -u sleeper-neighbor | grep status=9")
+    for node in NODES:
+        lab.on(node, "systemctl", "stop", "sleeper-neighbor", check=False)
+
+
 def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
     """It prefers node1, so the promoted role returns there whenever it may."""
     prefers_node1 = having("score 5;", "case $(uname -n) in node1*) score 1000 ;; *) score 5 ;; esac;")
@@ -189,7 +223,7 @@ def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
     assert (report.modes, report.having("failed"), report.having("skipped")) == (
         ["promotable"],
         [],
-        ["clone"],
+        ["failure", "clone", "recover"],
     )
     for when in ("pre", "post"):
         for operation in ("start", "stop", "promote", "demote"):
@@ -204,7 +238,7 @@ def test_clone_options(lab, write):
     assert (report.modes, report.having("failed"), report.having("skipped")) == (
         ["promotable"],
         [],
-        ["clone"],
+        ["failure", "clone", "recover"],
     )
 
 
@@ -217,7 +251,7 @@ def test_an_agent_with_notifications_is_also_cloned(lab, write):
     finally:
         lab.on("node1", "sh", "-c", settings, "sh", "true", "unstandby")
     assert (report.modes, report.having("failed")) == (["primitive", "clone"], [])
-    assert report.having("skipped") == ["promote", "demote", "recover", "fencing"]
+    assert report.having("skipped") == ["failure", "promote", "demote", "recover", "fencing"]
     assert "node1" not in {check["node"] for check in report.checks.values()}
 
 

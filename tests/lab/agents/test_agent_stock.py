@@ -10,6 +10,7 @@ from tests.rig.driver import FQDN
 pytestmark = pytest.mark.minutes(9)
 
 PRIMITIVE_SKIPS = ["clone", "promote", "demote", "recover", "notify"]
+NO_PROCESS_SKIPS = ["failure", *PRIMITIVE_SKIPS]
 DATA_DIRECTORY = 'rm -rf "$1"; install -d -m 700 -o postgres -g postgres "$1"'
 POSTGRES_BIN = "dirname $(ls /usr/lib/postgresql/*/bin/pg_ctl /usr/bin/pg_ctl 2>/dev/null | head -n 1)"
 
@@ -35,34 +36,52 @@ def check(lab, tmp_path, name, *words, modes=("primitive",), skipped=PRIMITIVE_S
 
 
 def test_dummy_with_live_migration(lab, tmp_path):
-    check(lab, tmp_path, "pacemaker/Dummy", "--meta", "allow-migrate=true")
+    check(lab, tmp_path, "pacemaker/Dummy", "--meta", "allow-migrate=true", skipped=NO_PROCESS_SKIPS)
 
 
 def test_stateful(lab, tmp_path):
-    check(lab, tmp_path, "pacemaker/Stateful", modes=("primitive", "promotable"), skipped=["clone"])
+    skipped = ["failure", "clone", "recover"]
+    check(lab, tmp_path, "pacemaker/Stateful", modes=("primitive", "promotable"), skipped=skipped)
 
 
 def test_ping(lab, tmp_path):
     parameters = {"host_list": "127.0.0.1", "attempts": 1, "dampen": 0}
-    check(lab, tmp_path, "pacemaker/ping", "--as", "clone", modes=("clone",), **parameters)
+    check(
+        lab,
+        tmp_path,
+        "pacemaker/ping",
+        "--as",
+        "clone",
+        modes=("clone",),
+        skipped=NO_PROCESS_SKIPS,
+        **parameters,
+    )
 
 
 def test_ipaddr2(lab, tmp_path):
     node_address = lab.json("inventory")["_meta"]["hostvars"]["node1"]["labctl_addresses"]["default"]
     address = node_address.rpartition(".")[0] + ".240"
-    check(lab, tmp_path, "heartbeat/IPaddr2", ip=address, cidr_netmask=24)
+    check(lab, tmp_path, "heartbeat/IPaddr2", skipped=NO_PROCESS_SKIPS, ip=address, cidr_netmask=24)
     assert not any(address in lab.on(node, "ip", "address").stdout for node in NODES)
 
 
 def test_filesystem(lab, tmp_path):
     everywhere(lab, "mkdir -p /mnt/agent")
-    check(lab, tmp_path, "heartbeat/Filesystem", device="agent", directory="/mnt/agent", fstype="tmpfs")
+    parameters = {"device": "agent", "directory": "/mnt/agent", "fstype": "tmpfs"}
+    check(lab, tmp_path, "heartbeat/Filesystem", skipped=NO_PROCESS_SKIPS, **parameters)
     everywhere(lab, "! mountpoint -q /mnt/agent")
 
 
 def test_symlink(lab, tmp_path):
     """Its state survives a loss of power."""
-    check(lab, tmp_path, "heartbeat/symlink", link="/srv/agent-link", target="/etc/hosts")
+    check(
+        lab,
+        tmp_path,
+        "heartbeat/symlink",
+        skipped=NO_PROCESS_SKIPS,
+        link="/srv/agent-link",
+        target="/etc/hosts",
+    )
     everywhere(lab, "test ! -L /srv/agent-link")
 
 

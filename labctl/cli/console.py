@@ -130,6 +130,19 @@ def labelled(label: str, text: str, *, style: str = "") -> None:
     _out().print(_styled((label, style), (_beside(_out(), label, text), "")))
 
 
+def definitions(rows: Sequence[tuple[str, str]], *, style: str = "") -> None:
+    """Labels in this style, and their texts in one column. They also wrap in a pipe, e.g. for a pager.
+
+    A label that would leave too little room gets a line of its own.
+    """
+    width = _out().width
+    column = max((cell_len(label) for label, _ in rows if cell_len(label) <= width * 0.4), default=6)
+    for label, text in rows:
+        padding = " " * (column - cell_len(label)) if cell_len(label) <= column else "\n" + " " * column
+        paragraphs = [fold(paragraph, width, column, column) for paragraph in text.split("\n")]
+        _out().print(_styled((label, style), (padding + f"\n{' ' * column}".join(paragraphs), "")))
+
+
 def script(label: str, commands: str, *, style: str = "") -> None:
     """Shell commands after a prompt. On a terminal, long lines are continued with backslashes."""
     _out().print(_styled((label + _script(_out(), label, commands), style)))

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Sequence
-from inspect import cleandoc
 from typing import Any
 
 import typer
-from typer.core import TyperArgument, TyperCommand, TyperGroup, TyperOption
+from typer.core import TyperArgument, TyperCommand, TyperGroup
 
 from labctl.base.text import Text, invoked_program
 from labctl.cli import console
@@ -106,10 +104,12 @@ class Command(TyperCommand):
             arguments = ["[-- ARGUMENT…]"]
         return console.translate(Text("Usage: ")) + " ".join([ctx.command_path, "[OPTIONS]", *arguments])
 
-    def format_help(self, ctx: Any, formatter: Any) -> None:
-        _prepare(self, ctx)
-        super().format_help(ctx, formatter)
+    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ARG002 (prints directly)
+        from labctl.cli import help_page
+
+        help_page.print_command(self, ctx)
         if examples := getattr(self.callback, "examples", ()):
+            console.line("")
             console.line(Text(" Examples:"))
             for example in examples:
                 console.line(f"   {console.command(example)}")
@@ -125,19 +125,16 @@ class Group(TyperGroup):
     def get_usage(self, ctx: Any) -> str:
         return super().get_usage(ctx).replace("Usage: ", console.translate(Text("Usage: ")), 1)
 
-    def format_help(self, ctx: Any, formatter: Any) -> None:
-        _prepare(self, ctx)
-        for command in self.commands.values():
-            command.help = _translated(command.help)
+    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ARG002 (prints directly)
+        from labctl.cli import help_page
+
         if ctx.parent is None:
             _print_first_steps()
-            listed: dict[str, Any] = {}
-            for heading, names in sections().items():
-                for name in filter(self.commands.__contains__, names):
-                    listed[name] = self.commands[name]
-                    listed[name].rich_help_panel = console.translate(heading)
-            self.commands = {**listed, **self.commands}
-        super().format_help(ctx, formatter)
+        help_page.print_command(self, ctx)
+        if ctx.parent is None:
+            help_page.print_commands(self.commands, sections())
+        else:
+            help_page.print_commands(self.commands, {Text("Commands"): self.list_commands(ctx)})
 
 
 def argument_usage(argument: TyperArgument) -> str:
@@ -155,53 +152,3 @@ def _print_first_steps() -> None:
     console.line(Text(" Where to start:"))
     for command, purpose in steps.items():
         console.labelled(f"   {command:{width}}   ", purpose)
-
-
-def _prepare(command: Any, ctx: Any) -> None:
-    """Translate a command's help, and replace the Python types that typer would show."""
-    _translate_headings()
-    command.help = _translated(command.help)
-    parameters = command.get_params(ctx)
-    for parameter in parameters:
-        parameter.help = _translated(parameter.help)
-        if isinstance(parameter.show_default, str):
-            parameter.show_default = _translated(parameter.show_default)
-        value = ""
-        if isinstance(parameter, TyperOption) and not parameter.is_flag:
-            value = _value_name(parameter, ctx)
-        parameter.display_type_rich = lambda ctx, value=value: value  # noqa: ARG005 (passed by keyword)
-        parameter._get_number_range_help_str = lambda: None
-    command.get_params = lambda _: parameters  # typer may create a new --help at each call
-
-
-def _value_name(option: TyperOption, ctx: Any) -> str:
-    """Choices go into the help text: they would make the column of values too wide."""
-    shown = option.display_type(ctx).strip("<>")
-    if "|" in shown and "|" not in (option.metavar or ""):
-        choices = console.translate(Text("One of: {choices}.", choices=shown.replace("|", ", ")))
-        option.help = f"{option.help or ''} {choices}"
-    if option.metavar:
-        return option.metavar
-    return "N" if shown.startswith(("int", "float")) else option.opts[0].rpartition("-")[2].upper()
-
-
-def _translated(text: str | None) -> str:
-    """`./lab messages` collects help texts from the commands, so they need no Text.
-
-    Paragraphs are joined into single lines, because typer would keep the docstring's line breaks.
-    """
-    translated = console.language().translate(cleandoc(text)) if text else ""
-    return re.sub(r"(?<=\S)\n(?=\S)", " ", translated)
-
-
-def _translate_headings() -> None:
-    from typer import rich_utils
-
-    import labctl.cli.streams  # noqa: F401 (fixes the width of Hangul in tables)
-
-    rich_utils.ARGUMENTS_PANEL_TITLE = console.translate(Text("Arguments"))
-    rich_utils.OPTIONS_PANEL_TITLE = console.translate(Text("Options"))
-    rich_utils.COMMANDS_PANEL_TITLE = console.translate(Text("Commands"))
-    rich_utils.DEFAULT_STRING = console.translate(Text("[default: {}]"))
-    rich_utils.ENVVAR_STRING = console.translate(Text("[env var: {}]"))
-    rich_utils.REQUIRED_LONG_STRING = console.translate(Text("[required]"))

@@ -7,6 +7,7 @@ import shlex
 
 import pytest
 import typer.main
+from typer.core import TyperOption
 
 from labctl.base.commands import COMMAND_MODULES
 from labctl.base.errors import OK, USAGE
@@ -60,6 +61,16 @@ def test_help_shows_no_python_types(name, capsys):
     shown = capsys.readouterr().out
     assert "--help" in shown
     assert re.findall(r"<(?:bool|str|int|float|list|Path)[^>]*>|x>=", shown) == []
+
+
+@pytest.mark.parametrize("name", ["", *COMMANDS])
+def test_help_names_every_option_and_subcommand(name, capsys):
+    command = COMMANDS[name] if name else ROOT
+    run([*name.split(), "--help"])
+    words = set(capsys.readouterr().out.replace(",", " ").split())
+    options = [option for option in command.params if isinstance(option, TyperOption) and not option.hidden]
+    assert {flag for option in options for flag in (*option.opts, *option.secondary_opts)} <= words
+    assert set(getattr(command, "commands", ())) <= words
 
 
 @pytest.mark.parametrize("name", ["up", "down", "status", "why", "exec", "wait resource", "fault inject"])

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import re
 import sys
 
 import pytest
-from rich.text import Text
+from rich.cells import cell_len
+from rich.console import Console
 
 from labctl.base.run import run
+from labctl.cli import console, streams
 from labctl.cli.console import fold
-from labctl.cli.streams import OUT
 
 WORK = """
 import sys, time
@@ -59,8 +61,16 @@ def test_lines_break_between_words_and_never_within_a_command() -> None:
     assert fold("노드에서 실행합니다", 16).splitlines() == ["노드에서", "실행합니다"]
 
 
-def test_a_full_line_of_hangul_keeps_its_last_syllable() -> None:
-    """As in the tables of --help, which cut what is too wide."""
-    for width in range(12, 40):
-        lines = Text("입문 과정의 다음 실습. 쓰지 않으면 목록.").wrap(OUT, width, overflow="ellipsis")
-        assert [line.plain for line in lines if "…" in line.plain] == []
+@pytest.mark.parametrize("layout", ["table", "definitions"])
+def test_a_full_line_of_hangul_keeps_its_last_syllable(layout, monkeypatch, capsys) -> None:
+    """rich counts characters instead of columns when it trims a line."""
+    text = "입문 과정의 다음 실습. 쓰지 않으면 목록."
+    for width in range(20, 50):
+        monkeypatch.setattr(streams, "OUT", Console(width=width, force_terminal=True, color_system=None))
+        if layout == "table":
+            console.table(["id", "text"], [["a", text]], title=text)
+        else:
+            console.definitions([("a ", text), ("a label that is too long ", text)])
+        output = capsys.readouterr().out
+        assert re.findall("[가-힣]", output) == re.findall("[가-힣]", text * 2)
+        assert max(map(cell_len, output.splitlines())) <= width

@@ -68,6 +68,19 @@ def test_kvm_or_emulation(kind: str, type_: str, cpu: str) -> None:
     assert found.findtext("features/tcg/tb-cache") == (None if kind == "kvm" else "256")
 
 
+def test_only_the_link_of_one_network_changes_and_only_once() -> None:
+    machine = document(domain.of_node(LAB, NODE1, "an-image", Path("/vms/node1")))
+    assert domain.relinked(domain.text(machine), "storage", "up") == []
+    [changed] = domain.relinked(domain.text(machine), "storage", "down")
+    interface = ET.fromstring(changed)
+    assert domain.part(interface, "mac").get("address") == mac("node1", "eth2")
+    assert domain.part(interface, "link").get("state") == "down"
+    unplugged = f"<domain><devices>{changed}</devices></domain>"
+    assert domain.relinked(unplugged, "storage", "down") == []
+    [restored] = domain.relinked(unplugged, "storage", "up")
+    assert [link.get("state") for link in ET.fromstring(restored).iterfind("link")] == ["up"]
+
+
 def test_a_snapshot_of_memory_takes_no_disk_along() -> None:
     machine = domain.document(domain.of_node(LAB, NODE1, "an-image", Path("/vms/node1")), HARDWARE)
     found = ET.fromstring(domain.memory_only(domain.text(machine), "/kept/node1"))

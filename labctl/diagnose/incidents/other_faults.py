@@ -8,7 +8,7 @@ from collections.abc import Hashable, Sequence
 from labctl.diagnose.incidents.aftermath import Aftermath
 from labctl.diagnose.incidents.draft import IncidentDraft, IncidentStep
 from labctl.diagnose.incidents.failures import has_failed_probe, operation_key
-from labctl.diagnose.incidents.index import RecordIndex, node_of, reports
+from labctl.diagnose.incidents.index import RecordIndex, node_of, reports, resource_of
 from labctl.diagnose.incidents.losses import DETECTION_SECONDS, QUORUM_SECONDS
 from labctl.diagnose.incidents.plans import find_plans
 from labctl.diagnose.incidents.reasons import ReasonFinder, SymptomRecord, root_cause_order, symptom_key
@@ -197,16 +197,31 @@ def _superseded_actions(index: RecordIndex) -> set[LogRecord]:
 
 def fault_ranks(faults: Sequence[Sequence[LogRecord]]) -> list[int]:
     """Give each fault its rank: 1 for the most basic one, and of equal ones for the first."""
-    depths = [_fault_depth(repeats[0].event) for repeats in faults]
+    first_records = [repeats[0] for repeats in faults]
+    bans = [record for record in first_records if fault_code(record.event) in BANS]
+    depths = [_fault_depth(record, bans) for record in first_records]
     most_basic_first = sorted(range(len(faults)), key=lambda position: depths[position])
     return [most_basic_first.index(position) + 1 for position in range(len(faults))]
 
 
-def _fault_depth(event: events.LoggedEvent) -> tuple[int, int, bool]:
+def _fault_depth(record: LogRecord, bans: Sequence[LogRecord]) -> tuple[int, int, bool]:
     """Give the key that sorts the more basic faults first. Other events are rated as a comparable symptom."""
+    event = record.event
     if isinstance(event, events.Symptom):
         return root_cause_order(event)
+    is_old_failure = isinstance(event, events.OperationFailed) and event.source in ("scheduler", "status")
+    if is_old_failure and bans and not any(_may_cause_ban(record, ban) for ban in bans):
+        return root_cause_order(events.Symptom("operation-timeout"))  # a ban that still holds matters more
     return root_cause_order(events.Symptom(AS_DEEP_AS.get(fault_code(event), "kernel-trace")))
+
+
+def _may_cause_ban(failure: LogRecord, ban: LogRecord) -> bool:
+    """Whether a failure is of the banned resource, and is fatal or on the node of the ban."""
+    if resource_of(failure) != resource_of(ban):
+        return False
+    if fault_code(ban.event) == "fatal-failure":
+        return reports(failure, events.OperationFailed) and "not configured" in failure.event.result.lower()
+    return node_of(failure) == node_of(ban)
 
 
 def _unlisted_requests(

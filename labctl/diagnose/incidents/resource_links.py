@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from typing import NamedTuple
 
 from labctl.diagnose.incidents.draft import (
     CauseLink,
@@ -27,6 +28,13 @@ MOST_RECENT = 8  # plans of an incident that an idle DC can have completed
 SuccessRecord = EventRecord[events.OperationSucceeded]
 
 
+class PlannedStart(NamedTuple):
+    """Where the scheduler has planned a start or promotion, and when."""
+
+    node: str
+    at: float
+
+
 class ResourceLinker:
     """Adds what happens to resources to the incidents, in the order of time.
 
@@ -47,7 +55,7 @@ class ResourceLinker:
         self._pending_causes: dict[str, CauseLink] = {}
         self._completed_causes: dict[str, CauseLink] = {}  # the same for the last completed transition
         self._completed_at = 0.0
-        self._unlogged_starts: dict[Role, str] = {}  # planned on these nodes, which have no log
+        self._planned_starts: dict[Role, PlannedStart] = {}  # those whose result has not been logged
         self._failed_unfencing: IncidentStep | None = None  # the last failed one
 
     def _link_to_recovery(self, resource: str, at: float, *, was_running: bool = False) -> CauseLink | None:
@@ -100,8 +108,8 @@ class ResourceLinker:
         self._nodes[resource].crash = step  # a remote node has the name of its connection
         self._pending_causes[resource] = CauseLink(step, "resource")
         # After this failure, a start that was planned earlier must not be assumed to have succeeded.
-        self._unlogged_starts.pop((resource, STARTED), None)
-        self._unlogged_starts.pop((resource, PROMOTED), None)
+        self._planned_starts.pop((resource, STARTED), None)
+        self._planned_starts.pop((resource, PROMOTED), None)
         if operation == "start":
             self._tracker.start_failed(resource)
         if failure.source == "status":
@@ -131,7 +139,7 @@ class ResourceLinker:
         # The planned start or promotion is logged after all, and need not be inferred.
         if is_start_or_promotion:
             role = PROMOTED if event.is_promoted else STARTED
-            self._unlogged_starts.pop((resource, role), None)
+            self._planned_starts.pop((resource, role), None)
         if event.is_promoted:
             promotion_outage = self._tracker.mark_active((resource, PROMOTED), event.node, at)
             outage = outage or promotion_outage
@@ -279,15 +287,28 @@ class ResourceLinker:
                 self._tracker.mark_inactive(ended_role, action.node, at, link.cause)
 
         # A start that no log will show is inferred later, from the DC's monitor request or its idle state.
-        starts_or_promotes = action.verb not in ("Stop", "Demote") and not action.is_blocked
-        if starts_or_promotes and not self._index.covers(action.destination, at):
-            self._unlogged_starts[promoted if action.verb == "Promote" else started] = action.destination
-        elif action.verb == "Stop" and self._unlogged_starts.get(started) == action.node:
-            del self._unlogged_starts[started]  # this plan replaces the one with the start
+        if action.verb not in ("Stop", "Demote") and not action.is_blocked:
+            role = promoted if action.verb == "Promote" else started
+            self._planned_starts[role] = PlannedStart(action.destination, at)
+        elif action.verb == "Stop" and self._is_planned(started, action.node):
+            del self._planned_starts[started]  # this plan replaces the one with the start
+
+    def _is_planned(self, role: Role, node: str) -> bool:
+        """Whether a start or promotion on this node is planned, and its result has not been logged."""
+        return role in self._planned_starts and self._planned_starts[role].node == node
+
+    def _is_outside_log(self, start: PlannedStart, until: float) -> bool:
+        """Whether a node's log lacks any of the time from the plan of a start until a later moment."""
+        if not self._index.covers(start.node, start.at):
+            return True
+        # The log of a node also ends if the node is lost, and then it starts nothing.
+        return not self._index.covers(start.node, until) and not self._nodes[start.node].link_to_absence(
+            until
+        )
 
     def _is_stop_logged(self, action: events.ActionPlanned, at: float) -> bool:
         """Whether the logs would show a planned stop: in its node's log, or confirmed by the DC."""
-        if self._index.has_cluster_log(action.node, at):
+        if self._index.covers(action.node, at):
             return True
         for record in self._index.between(at, at + RECOVERY_SECONDS, events.OperationConfirmed):
             event = record.event
@@ -298,14 +319,15 @@ class ResourceLinker:
     def on_monitor_request(self, record: LogRecord) -> None:
         """End an outage whose planned start no log has: the DC asks for a monitor only after that start."""
         role, node = (resource_of(record), STARTED), node_of(record)
-        if self._unlogged_starts.get(role) == node:
-            del self._unlogged_starts[role]
+        if self._is_planned(role, node) and self._is_outside_log(self._planned_starts[role], record.at):
+            del self._planned_starts[role]
             self._tracker.mark_active(role, node, record.at, is_exact=False)
 
     def on_end_of_logs(self) -> None:
         """Mark the outages as uncertain whose planned start would be in a log that is missing."""
-        for role in self._unlogged_starts:
-            if outage := self._tracker.open_outages.get(role):
+        for role, start in self._planned_starts.items():
+            outage = self._tracker.open_outages.get(role)
+            if outage and self._is_outside_log(start, self._index.logs.records[-1].at):
                 outage.is_exact = False
 
     def on_idle(self, record: LogRecord) -> None:
@@ -325,9 +347,10 @@ class ResourceLinker:
                     self._pending_causes[resource] = link
 
         # The transition is complete, so its starts have happened by now at the latest.
-        for role, node in self._unlogged_starts.items():
-            self._tracker.mark_active(role, node, record.at, is_exact=False)
-        self._unlogged_starts.clear()
+        for role, start in self._planned_starts.items():
+            if self._is_outside_log(start, record.at):
+                self._tracker.mark_active(role, start.node, record.at, is_exact=False)
+        self._planned_starts.clear()
 
 
 def _has_planned_after(dc: str, step: IncidentStep) -> bool:

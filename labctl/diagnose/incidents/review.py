@@ -42,6 +42,12 @@ from labctl.pacemaker.logs.records import (
 
 MOST_INCIDENTS, MOST_CONFIRMED = 500, 20  # the newest
 MOST_WORST, MOST_FAULTS, MOST_WARNINGS = 10, 200, 30
+NAMING_A_DEVICE = (
+    events.FenceDeviceNamed,
+    events.FenceDeviceActed,
+    events.FenceDeviceFailed,
+    events.FenceDelayed,
+)
 
 
 @dataclass(frozen=True)
@@ -190,9 +196,11 @@ def _read(source: LogSource) -> ParsedLog:
 
 def _fence_devices(configuration: CibConfiguration, index: RecordIndex) -> set[str]:
     """Collect the names of the fence devices, from the CIB and from the fencer's messages."""
-    devices = {record.event.device for record in index.all(events.FenceDeviceAdded)}
-    devices.update(device.get("id", "") for device in configuration.fence_devices())
-    return devices
+    devices = {device.get("id", "") for device in configuration.fence_devices()}
+    for record in index.logs.records:
+        if isinstance(record.event, NAMING_A_DEVICE):
+            devices.add(record.event.device.partition(":")[0])  # without the number of a clone's instance
+    return devices - {""}
 
 
 def _clones(configuration: CibConfiguration) -> set[str]:

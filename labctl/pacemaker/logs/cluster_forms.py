@@ -101,12 +101,16 @@ def _of_fence_result(match: re.Match[str]) -> LoggedEvent | None:
     return events.FenceResult(match["target"], match["by"], match["action"], _client(match["client"]), error)
 
 
-def _of_device(match: re.Match[str]) -> LoggedEvent | None:
-    """Read the fencer's message about one device's attempt. None for a successful unfencing."""
+def _of_device(match: re.Match[str]) -> LoggedEvent:
+    """Read the fencer's message about one device's attempt."""
     action, target, device, outcome = match.groups()
     if re.match("returned:? 0", outcome):
-        return None if action == "on" else events.FenceDeviceActed(target, device)
+        return events.FenceDeviceNamed(device) if action == "on" else events.FenceDeviceActed(target, device)
     return events.FenceDeviceFailed(target, action, device, outcome)
+
+
+def _of_device_name(match: re.Match[str]) -> LoggedEvent:
+    return events.FenceDeviceNamed(match[1])
 
 
 def _of_decision(match: re.Match[str]) -> LoggedEvent:
@@ -307,18 +311,28 @@ CLUSTER_FORMS: dict[str, tuple[MessageForm, ...]] = {
         ),
         MessageForm(
             ("Delaying ",),
-            r"Delaying .* targeting (\S+) .*for (\d{1,9})s",
-            lambda match: events.FenceDelayed(match[1], int(match[2])),
+            r"Delaying .* targeting (\S+) (?:(?:using|on) (\S+) )?.*for (\d{1,9})s",
+            lambda match: events.FenceDelayed(match[1], int(match[3]), match[2] or ""),
         ),
         MessageForm(
             ("Delaying ",),
-            r"Delaying \w+ on \S+ for (\d{1,9})ms",
-            lambda match: events.FenceDelayed("", int(match[1]) // 1000),
+            r"Delaying \w+ on (\S+) for (\d{1,9})ms",
+            lambda match: events.FenceDelayed("", int(match[2]) // 1000, match[1]),
+        ),
+        MessageForm(("Added '",), r"Added '([^\s':]+)\S* to (?:the )?device list", _of_device_name),
+        MessageForm(
+            (" eligible to fence ", " can fence ", " can not fence "),
+            r"([^\s:]+)\S* (?:is (?:not )?eligible to|can(?: not)?) fence ",
+            _of_device_name,
+            is_inner=True,
         ),
         MessageForm(
-            ("Added '",),
-            r"Added '([^\s':]+)\S* to (?:the )?device list",
-            lambda match: events.FenceDeviceAdded(match[1]),
+            ("Requesting that ",),
+            r"Requesting that \S+ perform .* (?:using|with) '?([^\s':]+)",
+            _of_device_name,
+        ),
+        MessageForm(
+            ("Operation '",), r"Operation '\w+' \[\d+\] (?:using |for device ')([^\s':]+)", _of_device_name
         ),
     ),
     "pacemaker-attrd": (

@@ -279,6 +279,7 @@ class FenceRequested(FencingEvent):
 @dataclass(frozen=True)
 class FenceDelayed(FencingEvent):
     seconds: int
+    device: str = ""
 
 
 @dataclass(frozen=True)
@@ -317,7 +318,9 @@ class FencingOutlived(LoggedEvent):
 
 
 @dataclass(frozen=True)
-class FenceDeviceAdded(LoggedEvent):
+class FenceDeviceNamed(LoggedEvent):
+    """A message of the fencer that matters only because it shows that a resource is a fence device."""
+
     device: str
 
 

@@ -47,7 +47,7 @@ STAMPS = (
 )
 HAS_TIME = re.compile(r":\d\d:\d\d|\d{9}\.")
 STATED_TIMES = (
-    re.compile(rf".*\w{{3}} +{_MONTH_DAY} {_CLOCK} {_YEAR}"),
+    re.compile(rf"(?:.*\w{{3}} +)?{_MONTH_DAY} {_CLOCK} {_YEAR}"),  # the scheduler may omit the weekday
     re.compile(rf".*{_DATE} {_CLOCK} ?(?P<zone>{_OFFSET})"),
 )
 _SEVERITY = r"(?i:debug|info|notice|warn|warning|err|error|crit|critical|emerg|alert|fatal|panic|log|failed)"

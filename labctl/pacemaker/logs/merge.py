@@ -15,12 +15,15 @@ from labctl.pacemaker.logs.events import (
     LoggedEvent,
     OperationConfirmed,
     OperationEvent,
+    OperationFailed,
     OperationSucceeded,
     Symptom,
 )
+from labctl.pacemaker.logs.lines import DAY, stated_time
 from labctl.pacemaker.logs.node_names import name_nodes
 from labctl.pacemaker.logs.records import MAX_RECORDS, MAX_SYMPTOMS, LogRecord, ParsedLog
 from labctl.pacemaker.logs.warning_store import MAX_BYTES
+from labctl.pacemaker.logs.years import add_years, years_until
 from labctl.pacemaker.logs.zones import HOUR, InputTime, find_summer_time_end, settle_zones
 
 _TIME = attrgetter("at")
@@ -94,19 +97,34 @@ def _all_records(files: Iterable[ParsedLog]) -> list[LogRecord]:
 
 
 def _settle_years(files: Sequence[ParsedLog], written: float | None) -> None:
-    """Give the logs whose year is uncertain that of other logs, or of the CIB's time `written`."""
+    """Give the logs whose year is uncertain that of other logs, the CIB's time `written`, or a message."""
     # A time of 0 means none. `undated` has the records whose line states no year.
     timed = [log for log in files if log.records and log.records[-1].at]
     known_times = [log.records[-1].at for log in timed if not log.undated]
     if not known_times and written:
         known_times = [written]
-    if not known_times:  # the last resort: logs whose last line fits their file's date
+    if not known_times:  # logs whose last line fits their file's date
         known_times = [log.records[-1].at for log in timed if log.is_dated]
+    if not known_times:
+        known_times = _times_by_stated_years(timed)
     if not known_times:
         return
     for log in files:
         if log.undated and not log.is_dated:
             log.move_near(max(known_times))
+
+
+def _times_by_stated_years(files: Sequence[ParsedLog]) -> list[float]:
+    """Date the scheduler's messages that state when an operation has failed: within a year after that."""
+    times = []
+    for record in _all_records(files):
+        if not isinstance(record.event, OperationFailed):
+            continue
+        failed = stated_time(record.event.local_time)
+        if failed and failed.has_year:
+            at = add_years(record.at, years_until(record.at, failed.clock))
+            times.append(at if at >= failed.clock - DAY else add_years(at, 1))
+    return times
 
 
 def _content_order(log: ParsedLog) -> tuple[str, float, int, bytes]:

@@ -56,6 +56,60 @@ def test_the_dc_tells_when_a_resource_has_started_elsewhere(answer, earlier, sig
     assert [outage.seconds for outage in incident.downtime] == [3]
 
 
+@pytest.mark.parametrize("sign", ["c: Initiating monitor operation db_monitor_10000 on b", IDLE])
+def test_a_log_that_ends_before_the_start_does_not_hide_it(answer, sign):
+    excerpt = [(-60, "b", member("a")), (1, "b", result("probe", "web", "b", "not running"))]
+    [incident] = answer(excerpt[0], FAILED, excerpt[1], (20, "a", sign)).incidents
+    assert [outage.seconds for outage in incident.downtime] == [20]
+
+
+def test_no_start_is_assumed_that_a_complete_log_lacks(answer):
+    overview = answer((-60, "b", member("a")), FAILED, (20, "a", IDLE), (90, "b", member("a")))
+    assert [outage.seconds for outage in overview.incidents[0].downtime] == [None]
+
+
+def test_no_start_is_assumed_on_a_node_that_is_lost(answer):
+    excerpt = [(-60, "b", member("a")), FAILED, (1, "b", result("probe", "web", "b", "not running"))]
+    overview = answer(*excerpt, (8, "a", lost("b")), (12, "a", fenced("b", "a")), (20, "a", IDLE))
+    assert [outage.seconds for incident in overview.incidents for outage in incident.downtime] == [None]
+
+
+@pytest.mark.parametrize(
+    "mention",
+    [
+        "bmc is eligible to fence (reboot) b: static-list",
+        "bmc is not eligible to fence (reboot) a: static-list",
+        "bmc can fence (reboot) b (aka. '2'): static-list",
+        "bmc:0 can not fence a: static-list",
+        "Requesting that a perform 'reboot' action targeting b using bmc",
+        "Requesting that 'a' perform op 'b reboot' with 'bmc' for crmd.810 (72s)",
+        "Delaying 'reboot' action targeting b using bmc for 5s",
+        "Operation 'reboot' [44] targeting b using bmc returned 0",
+        "Operation 'on' [44] targeting b using bmc returned 0",
+        "Operation 'monitor' [44] using bmc returned 1",
+    ],
+)
+def test_any_line_of_the_fencer_shows_that_a_resource_is_a_fence_device(answer, mention):
+    plan = ("s: Actions: Move bmc ( b -> a )", "s: Actions: Move db ( b -> a )", transition(1))
+    overview = answer((0, "a", lost("b")), (1, "a", to_fence("b", "gone"), *plan), (2, "a", f"f: {mention}"))
+    assert [outage.resource for incident in overview.incidents for outage in incident.downtime] == ["db"]
+
+
+@pytest.mark.parametrize(
+    ("failed", "main"),
+    [
+        ("web on a", "migration-threshold"),
+        ("db on a", "migration-threshold"),
+        ("db on b", "operation-failed"),
+    ],
+)
+def test_an_old_failure_is_the_main_fault_only_if_it_explains_the_ban(answer, failed, main):
+    old = f"s: Unexpected result (error) was recorded for monitor of {failed} at Jan  2 03:04:05 2021"
+    ban = "s: db cannot run on b due to reaching migration threshold (clean up resource to allow again)"
+    faults = answer((0, "a", old, ban, transition(1))).other_faults
+    assert (len(faults), min(faults, key=lambda fault: fault.rank).code) == (2, main)
+
+
 def test_a_start_in_two_logs_is_listed_once(answer):
     [incident] = answer(FAILED, (3, "b", result("start", "db", "b")), (20, "a", CONFIRMED)).incidents
     assert [(step.kind, step.time[17:19]) for step in incident.consequences] == [("started", "03")]

@@ -1,6 +1,7 @@
 """Excerpts that lack the usual lines."""
 
 import io
+import time
 
 import pytest
 
@@ -39,3 +40,21 @@ def test_system_faults_are_stated(program, message, code):
 @pytest.mark.parametrize("message", ["Oops: 0002 [#3] SMP", "BUG: kernel NULL pointer dereference"])
 def test_a_kernel_crash_is_a_warning(message):
     assert is_warning(message)
+
+
+@pytest.mark.parametrize(
+    ("failed", "modified", "year"),
+    [
+        ("Jun  9 08:00:00 2021", 1.7e9, 2021),
+        ("Wed Jan  6 08:00:00 2021", 1.7e9, 2021),
+        ("Nov 30 08:00:00 2021", 1.7e9, 2022),
+        ("Jun  9 08:00:00 2021", 1686300000, 2023),  # the file's date fits the line
+    ],
+)
+def test_the_time_of_a_failure_gives_a_log_its_year(failed, modified, year):
+    text = (
+        "Jun  9 08:10:00 oak pacemaker-schedulerd[9]: warning: Unexpected result (error) was recorded for "
+        f"monitor of db on elm at {failed}\n"
+    )
+    log = read_log(LogSource("log", "", modified, lambda: io.BytesIO(text.encode())))
+    assert time.gmtime(merge_logs([log]).records[0].at).tm_year == year

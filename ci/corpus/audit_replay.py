@@ -109,7 +109,10 @@ def replay(seed: int, number: int, scenarios: int, family: str, name: str) -> It
             for index in range(scenarios):
                 before = twin.restore()
                 audit = lab.audit(kinds=[kinds[index % len(kinds)]])
-                choices = sorted(audit.scenarios, key=lambda scenario: scenario.key)
+                from_here = [
+                    scenario for scenario in audit.scenarios if not scenario.failures[0].failover_node
+                ]
+                choices = sorted(from_here, key=lambda scenario: scenario.key)
                 weights = [
                     max(WEIGHTS.get(service.outcome, 1) for service in scenario.services)
                     for scenario in choices

@@ -220,7 +220,7 @@ def _audit(
         for cluster in sources:
             context.say(Text("reading {path}", path=cluster.name))
             runs.append(AuditRun(prepare(cluster, cluster.cib), scheduler))
-        plans = [planned_scenarios(run.baseline, options, is_old=run is not runs[-1]) for run in runs]
+        plans = [planned_scenarios(run, options, is_old=run is not runs[-1]) for run in runs]
         began = time.monotonic()
         interrupted = _is_interrupted(partial(_examine, context, runs, plans))
         seconds_per_scenario = (time.monotonic() - began) / max(1, sum(map(len, plans)))

@@ -12,7 +12,15 @@ from labctl.base import output_file
 from labctl.base.errors import UsageError, unknown
 from labctl.base.text import Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import KINDS, Failures, InjectedFailure, pairs, single_failures
+from labctl.diagnose.audit.failures import (
+    KINDS,
+    MEMBERSHIP_KINDS,
+    Failures,
+    InjectedFailure,
+    pairs,
+    single_failures,
+)
+from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cibfile import unpack
 
 MOST_SCENARIOS = 5000
@@ -67,11 +75,12 @@ def check_options(options: AuditOptions, *cluster_files: File | None) -> None:
     )
 
 
-def planned_scenarios(baseline: Baseline, options: AuditOptions, *, is_old: bool) -> list[Failures]:
+def planned_scenarios(run: AuditRun, options: AuditOptions, *, is_old: bool) -> list[Failures]:
     """Return the scenarios that --kind, --resource and --depth select. Raises UsageError.
 
     is_old: this is the cluster of --against, which need not have the named resources.
     """
+    baseline = run.baseline
     resources = baseline.cluster.elements
     for name in options.get("resources", ()):
         if name not in resources and not is_old:
@@ -90,6 +99,8 @@ def planned_scenarios(baseline: Baseline, options: AuditOptions, *, is_old: bool
             code="audit.too_many_scenarios",
         )
     scenarios: list[Failures] = [(failure,) for failure in singles]
+    if any(failure.kind in MEMBERSHIP_KINDS for failure in singles):
+        scenarios += [(later,) for later in run.failover_failures if later.without_failover in singles]
     if with_pairs:
         scenarios += pairs(singles)
     return scenarios

@@ -21,6 +21,7 @@ class AuditFailure(Result):
     kind: FailureKind
     target: str = Field(description="A node, resource or device; of a split, its nodes with commas.")
     nodes: list[str] = Field(description="The nodes that fail or are cut off, or where the operation fails.")
+    failover_node: str | None = optional(description="An earlier failover has moved the services there.")
 
 
 class AuditCause(Result):
@@ -63,7 +64,10 @@ class ServiceSummary(Result):
 
 
 class AuditScenario(Result):
-    """A pair of failures lists only the services that survive each of the two alone."""
+    """A pair of failures lists only the services that survive each of the two alone.
+
+    A failure after a failover lists only those to which it does more harm than without the failover.
+    """
 
     key: str = Field(description="Its name in waivers, e.g. node:node2.")
     description: Message

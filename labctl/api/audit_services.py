@@ -41,7 +41,12 @@ def scenario_result(baseline: Baseline, scenario: ScenarioVerdict) -> AuditScena
         key=scenario.key,
         description=advice.description(baseline, scenario.failures),
         failures=[
-            AuditFailure(kind=failure.kind, target=failure.target, nodes=list(failure.nodes))
+            AuditFailure(
+                kind=failure.kind,
+                target=failure.target,
+                nodes=list(failure.nodes),
+                failover_node=failure.failover_node or None,
+            )
             for failure in scenario.failures
         ],
         services=[_prediction(baseline, verdict) for verdict in scenario.services],
@@ -79,7 +84,7 @@ class ServiceVerdicts:
         self._by_service: dict[str, list[Weakness]] = {}
         for weakness in scenario_weaknesses(singles, run.auxiliary):
             self._by_service.setdefault(weakness.subject, []).append(weakness)
-        self._tried_all_failures = all((failure,) in run.verdicts for failure in single_failures(baseline))
+        self._tried_all_failures = _has_tried_all_failures(run)
         # The crash of a resource without a monitor is not among the failures that the audit tries.
         self._unmonitored = {
             baseline.cluster.top(weakness.subject) for weakness in weaknesses if weakness.id == NO_MONITOR
@@ -101,12 +106,21 @@ class ServiceVerdicts:
             return _not_judged(service.id)
         is_whole = self._tried_all_failures and service.id not in self._unmonitored
         verdict, message = _worst_outcome(weaknesses, is_whole=is_whole)
-        if rejections and verdict not in ("at-risk", "down"):
+        may_not_work = bool(rejections) or self._defects.may_lack_a_part(service.id)
+        if may_not_work and verdict not in ("at-risk", "down"):
             verdict, message = "uncertain", Text("may not work as configured")
+        elif verdict == "survives" and self._may_rely_on_bad_fencing(service):
+            verdict, message = "uncertain", Text("can run on a node whose fencing may fail")
         failover, outage = self._failover(service)
         return ServiceSummary(
             id=service.id, verdict=verdict, message=message, failover=failover, outage=outage
         )
+
+    def _may_rely_on_bad_fencing(self, service: AuditedService) -> bool:
+        """Tell whether a rule rejects the fencing of any node from which a service is not banned."""
+        baseline = self._run.baseline
+        allowed_nodes = baseline.cluster.nodes.keys() - baseline.banned_nodes([service.id, *service.parts])
+        return bool(self._defects.of_fencing(allowed_nodes))
 
     def _failover(self, service: AuditedService) -> tuple[str, OutageRange | None]:
         """Describe what happens if the one node of a service, or of its primary, loses power."""
@@ -125,6 +139,13 @@ class ServiceVerdicts:
             outcome=_outcome_in_words(baseline, verdict),
         )
         return sentence, _outage(verdict.outage)
+
+
+def _has_tried_all_failures(run: AuditRun) -> bool:
+    """Tell whether each single failure has a verdict, also those after a failover."""
+    if not all((failure,) in run.verdicts for failure in single_failures(run.baseline)):
+        return False
+    return all((failure,) in run.verdicts for failure in run.failover_failures)
 
 
 def _stopped_summary(stopped: StoppedService, *, runs_in_part: bool) -> ServiceSummary:
@@ -158,8 +179,10 @@ def _worst_outcome(weaknesses: Sequence[Weakness], *, is_whole: bool) -> tuple[O
         return "auxiliary", Text("can stay down, but only supports another service")
     survives = Text("survives every single failure") if is_whole else Text("survives the examined failures")
     if EVEN_SPLIT in ids:
-        return "survives", Text("{verdict}, except an even split", verdict=survives)
-    return "survives", survives
+        survives = Text("{verdict}, except an even split", verdict=survives)
+    return "survives", Text(
+        "{verdict} (parameters and undeclared dependencies not checked)", verdict=survives
+    )
 
 
 def _outcome_in_words(baseline: Baseline, verdict: ServiceVerdict) -> str:

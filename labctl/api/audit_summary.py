@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from xml.etree import ElementTree as ET
 
 from labctl.api.audit_result import Audit, AuditFinding, FindingFailure, ServiceSummary
@@ -22,7 +22,7 @@ from labctl.diagnose.audit.proofs import FixProof
 from labctl.diagnose.audit.reproduce import FaultLab
 from labctl.diagnose.audit.rules.stopped import STOPPED
 from labctl.diagnose.audit.run import AuditRun
-from labctl.diagnose.audit.verdicts import ScenarioVerdict
+from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict
 from labctl.diagnose.audit.waivers import Waiver
 from labctl.diagnose.audit.weaknesses import Weakness, weaknesses
 from labctl.diagnose.checks.result import in_node
@@ -116,12 +116,14 @@ class AuditSummary:
 
     def _listed_scenarios(self) -> list[ScenarioVerdict]:
         """Return the scenarios of the result, the worst first; with --against, only the changed ones."""
-        # A pair without services adds nothing to its two failures.
-        scenarios = [
-            scenario
-            for scenario in self._services.scenarios.values()
-            if scenario.services or not scenario.is_pair
-        ]
+        scenarios = []
+        for scenario in self._services.scenarios.values():
+            if scenario.is_after_failover:
+                harmed = tuple(verdict for verdict in scenario.services if verdict.outcome not in SURVIVED)
+                if harmed:
+                    scenarios.append(replace(scenario, services=harmed))
+            elif scenario.services or not scenario.is_pair:  # else it adds nothing to its two failures
+                scenarios.append(scenario)
         if self._against:
             changed_keys = {weakness.failure for _, weakness in self._reported}
             scenarios = [scenario for scenario in scenarios if scenario.key in changed_keys]
@@ -275,6 +277,7 @@ def _worst_first(scenario: ScenarioVerdict) -> tuple[int, ...]:
         not is_harmful,
         scenario.is_pair,
         is_harmful and scenario.is_even_split,
+        scenario.is_after_failover,
         -counts["at-risk"],
         -counts["down"],
         -counts["uncertain"],

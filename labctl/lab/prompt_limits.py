@@ -12,7 +12,7 @@ from labctl.labfile.kernel_features import FEATURES, vm_command
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.other_lab import name_next_to
 from labctl.nodes.cluster.cib import fence_options
-from labctl.pacemaker.fence_methods import INSUFFICIENT_AGENTS, UNFENCING_AGENTS
+from labctl.pacemaker.fence_methods import INSUFFICIENT_AGENTS, TEST_AGENTS, UNFENCING_AGENTS
 
 # The command of pcs or crmsh that creates a resource, up to its agent.
 CREATE = "((resource|stonith) +create|primitive) +(-[^ ]+ +)*[^ ]+ +"
@@ -124,7 +124,8 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     in_kernel = [agent for feature in FEATURES for agent in feature.agents]
     # libvirt's default network has its hypervisor at the BMCs' address, so the agent matters, too.
     ipmi = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
-    known = "|".join([*INSUFFICIENT_AGENTS, *in_kernel, ipmi])
+    supplements = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
+    known = "|".join([*supplements, *in_kernel, ipmi])
     options = fence_options(lab, node)
     yield Rule(
         "always",

@@ -10,10 +10,11 @@ from typing import Literal
 
 from labctl.pacemaker.cib.elements import FENCE_AGENT
 
-FenceMethod = Literal["power", "fabric", "sbd", "watchdog", "kdump", "none", "manual", "in-band"]
+FenceMethod = Literal["power", "fabric", "sbd", "watchdog", "kdump", "none", "manual", "in-band", "test"]
 """fabric: cuts a node off, and leaves it running.  none: reports success, and switches nothing.
 
 manual: waits for an operator.  in-band: asks the node itself to reboot.
+test: stands in for a power switch, and only pretends to use one.
 """
 
 KDUMP_SECONDS = 60.0  # the default of its parameter `timeout`
@@ -29,12 +30,14 @@ _AGENTS: dict[FenceMethod, tuple[str, ...]] = {
     "none": ("compute", "evacuate", "heuristics_ping"),
     "manual": ("manual", "meatware"),
     "in-band": ("ssh", "suicide"),
+    "test": ("dummy", "null", "true"),
 }
 # Every start waits for their unfencing (`automatic` in their meta-data).
 UNFENCING_AGENTS = ("fence_scsi", "fence_mpath")
 # These cannot fence a node that does not respond.
-INSUFFICIENT: tuple[FenceMethod, ...] = ("kdump", "none", "manual", "in-band")
+INSUFFICIENT: tuple[FenceMethod, ...] = ("kdump", "none", "manual", "in-band", "test")
 INSUFFICIENT_AGENTS = tuple(f"fence_{name}" for method in INSUFFICIENT for name in _AGENTS[method])
+TEST_AGENTS = tuple(f"fence_{name}" for name in _AGENTS["test"])
 
 
 def fence_method(agent: str, parameters: Mapping[str, str]) -> FenceMethod:
@@ -44,4 +47,6 @@ def fence_method(agent: str, parameters: Mapping[str, str]) -> FenceMethod:
     name = agent.rpartition("/")[2].removeprefix("fence_")
     if name.startswith("heuristics_"):
         return "none"
+    if name.startswith("dummy_"):  # the variants in Pacemaker's own tests
+        return "test"
     return next((method for method, names in _AGENTS.items() if name in names), "power")

@@ -29,6 +29,7 @@ class FenceAttempt:
     """succeeds: None if that is unknown.  obstacle: why it may fail, as a clause.
 
     earliest, latest: when the device acts, in seconds after the request.  deadline: when it has ended.
+    is_pretended: a test agent reports success, so the fencer tries nothing else.
     """
 
     succeeds: bool | None
@@ -36,6 +37,7 @@ class FenceAttempt:
     earliest: float = 0.0
     latest: float = 0.0
     deadline: float = 0.0
+    is_pretended: bool = False
 
     def after(self, first: FenceAttempt) -> FenceAttempt:
         return replace(
@@ -124,6 +126,8 @@ class FencerModel:
         if has_fallback:
             unknown = Text("the watchdog may not replace a fence device that has failed")
             attempts.append(FenceAttempt(None, unknown))
+        if not levels and (pretended := [attempt for attempt in attempts if attempt.is_pretended]):
+            attempts = pretended  # without levels, the fencer may try that device first
         if not levels and (working := [attempt for attempt in attempts if attempt.succeeds]):
             return _in_any_order(working, [attempt for attempt in attempts if not attempt.succeeds])
         return _first_success(attempts, self._nodes.get(target, target))
@@ -146,7 +150,12 @@ class FencerModel:
             if attempt.succeeds is False:
                 return attempt.after(total)
             total = total.after(attempt) if attempt.succeeds else attempt.after(total)
-        if all(self._methods.get(name) == "none" for name in devices):
+        methods = {self._methods.get(name) for name in devices}
+        if "test" in methods and methods <= {"test", "none"}:
+            tester = next(name for name in devices if self._methods[name] == "test")
+            text = Text("{device} has a test agent, which reports success and fences nothing", device=tester)
+            return replace(total, succeeds=None, obstacle=text, is_pretended=True)
+        if methods <= {"none"}:
             return replace(total, succeeds=None, obstacle=Text("a heuristics agent alone fences nothing"))
         return total
 
@@ -238,6 +247,10 @@ def _first_success(levels: Sequence[FenceAttempt], node: str) -> FenceAttempt:
         total = level.after(total)
         if level.succeeds:
             return total
+        if level.is_pretended:
+            return replace(
+                total, obstacle=Text("{node} is never fenced ({reason})", node=node, reason=level.obstacle)
+            )
     obstacles = Joined("; ", dict.fromkeys(level.obstacle for level in levels))
     if any(level.succeeds is None for level in levels):
         text = Text("the fencing of {node} may fail ({reason})", node=node, reason=obstacles)

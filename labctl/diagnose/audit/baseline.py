@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
@@ -85,6 +86,30 @@ class Baseline:
         if not self.has_status:
             self.agents.preset_bundles(self.cib)
             self._grant_tickets()
+        yield from self._come_to_rest()
+        self.cib = self._without_probes()
+
+    def branch(self) -> Baseline:
+        """Copy a prepared baseline, so that fail_over_to() can change the copy."""
+        other = copy.copy(self)
+        other.cib = self.cib.copy()
+        other.side = replace(self.new_side(other.cib), dead=set(self.side.dead), is_baseline=False)
+        vars(other).pop("suspects", None)  # they include the results of rules on node attributes
+        return other
+
+    def fail_over_to(self, node: str) -> Steps[None]:
+        """Put all other cluster nodes in standby, and let them return. Raises ActionFailed."""
+        previous = {other: self.cib.attribute(other, "standby") for other in sorted(self.members - {node})}
+        for other in previous:
+            self.cib.set_attribute(other, "standby", "on")
+        yield from settle(self.side)
+        for other, value in previous.items():
+            self.cib.set_attribute(other, "standby", value)
+        yield from self._come_to_rest()
+        self._drop_needless_probes()
+
+    def _come_to_rest(self) -> Steps[None]:
+        """Carry out the scheduler's actions, and adopt the resulting state. Raises ActionFailed."""
         yield from settle(self.side)
         if self.side.last_transition is None and self.side.members:
             raise ActionFailed(
@@ -93,7 +118,6 @@ class Baseline:
         view = self.side.last_transition.view if self.side.last_transition else self.cluster.view
         self.cluster = ExplainedCluster(self.cib.element(), view)
         self.services = [service for name in self.tops if (service := self._running_service(name))]
-        self.cib = self._without_probes()
 
     def new_side(self, cib: SimulatedCib) -> ClusterSide:
         """Create a side that has all online cluster nodes, can fence any node, and never loses quorum."""
@@ -137,7 +161,7 @@ class Baseline:
 
         Most of a status says where resources do not run, and takes most of the scheduler's time.
         """
-        self.cib.drop_probes({name for name in self.cluster.elements if not self._needs_probes(name)})
+        self._drop_needless_probes()
         cib = self.cib.element()
         configuration = CibConfiguration(cib)
         for pair in configuration.property_pairs("enable-startup-probes"):
@@ -151,6 +175,9 @@ class Baseline:
         )
         overriding_set.set("score", str(INFINITY))
         return SimulatedCib(cib)
+
+    def _drop_needless_probes(self) -> None:
+        self.cib.drop_probes({name for name in self.cluster.elements if not self._needs_probes(name)})
 
     def _needs_probes(self, name: str) -> bool:
         """Tell whether the probes of a resource matter: for a promotion, or for a start before fencing."""
@@ -274,7 +301,7 @@ def _seen_running(cluster: ExplainedCluster) -> set[str]:
 
 def _simulated_copy(cib: ET.Element) -> SimulatedCib:
     """Copy a CIB, with its digests and fail counts in the form that the simulation writes."""
-    copy = SimulatedCib(cib).element()
-    simplify_digests(copy)
-    count_failures_by_operation(copy)
-    return SimulatedCib(copy)
+    root = SimulatedCib(cib).element()
+    simplify_digests(root)
+    count_failures_by_operation(root)
+    return SimulatedCib(root)

@@ -49,6 +49,10 @@ class ClusterDefects:
         """Return the defects of a service, and of the resources without which it cannot run."""
         return self._by_service.get(service, [])
 
+    def may_lack_a_part(self, service: str) -> bool:
+        """Tell whether an address or storage that is tied to no service may belong to this one."""
+        return any(service in rejection.defect.likely_owners for rejection in self._rejections)
+
     def of_device(self, device: str) -> list[RuleRejection]:
         """Return the defects of a fence device, whether or not it is in use."""
         return [rejection for rejection in self._of_kind("fence-device") if rejection.defect.name == device]

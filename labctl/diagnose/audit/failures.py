@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import Literal, get_args
 
@@ -14,6 +14,7 @@ from labctl.pacemaker.cib.elements import score
 
 FailureKind = Literal["node", "split", "monitor", "start", "stop", "fence-device", "quorum-device"]
 KINDS: tuple[FailureKind, ...] = get_args(FailureKind)
+MEMBERSHIP_KINDS: tuple[FailureKind, ...] = ("node", "split")
 ALL_SPLITS = 6  # up to so many nodes; the number of splits doubles with each
 
 
@@ -24,6 +25,7 @@ class InjectedFailure:
     nodes: the one that fails, those that are cut off, or the one on which the operation fails.
     instance: for an operation, the resource's name in the history; otherwise empty.
     is_cloned: the target has further instances.
+    failover_node: an earlier failover has moved the services to this node; empty without one.
     """
 
     kind: FailureKind
@@ -31,6 +33,7 @@ class InjectedFailure:
     nodes: tuple[str, ...] = ()
     instance: str = ""
     is_cloned: bool = False
+    failover_node: str = ""
 
     @property
     def is_operation(self) -> bool:
@@ -38,8 +41,15 @@ class InjectedFailure:
         return bool(self.instance)
 
     @property
+    def without_failover(self) -> InjectedFailure:
+        """The same failure, with the services where they began."""
+        return replace(self, failover_node="")
+
+    @property
     def key(self) -> str:
         """Its name in waivers and reports, which does not depend on where a primitive runs."""
+        if self.failover_node:
+            return f"{self.without_failover.key}/failover:{self.failover_node}"
         if self.is_cloned:
             return f"{self.kind}:{self.target}@{self.nodes[0]}"
         return f"{self.kind}:{self.target}"
@@ -55,6 +65,12 @@ class InjectedFailure:
 
     def clause(self, baseline: Baseline) -> Text:
         """Describe the failure in words that can follow "If"."""
+        if self.failover_node:
+            return Text(
+                "{failure} after a failover to {node}",
+                failure=self.without_failover.clause(baseline),
+                node=baseline.cluster.short(self.failover_node),
+            )
         cuts_off_one_of_many = len(self.nodes) <= 1 and len(baseline.members) != 2
         if self.kind == "split" and not cuts_off_one_of_many:
             other_nodes = baseline.members - set(self.nodes)
@@ -92,6 +108,17 @@ def _short_names(baseline: Baseline, nodes: Iterable[str]) -> str:
 
 def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
     """Yield each failure that the cluster can have."""
+    yield from membership_failures(baseline)
+    yield from _operation_failures(baseline)
+    if baseline.fencer.setup.enabled:
+        for name in baseline.fencer.devices:
+            yield InjectedFailure("fence-device", name)
+    if baseline.quorum.has_device:
+        yield InjectedFailure("quorum-device", baseline.quorum.conf.value("quorum.device.net", "host"))
+
+
+def membership_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
+    """Yield the loss of each node, and the splits."""
     cluster = baseline.cluster
     for node in cluster.nodes.values():
         if node.online and node.name not in cluster.guests:  # a guest fails with its resource
@@ -99,12 +126,6 @@ def single_failures(baseline: Baseline) -> Iterator[InjectedFailure]:
     ordered_members = [node for node in cluster.nodes if node in baseline.members]
     for nodes in _splits(ordered_members):
         yield InjectedFailure("split", ",".join(nodes), nodes)
-    yield from _operation_failures(baseline)
-    if baseline.fencer.setup.enabled:
-        for name in baseline.fencer.devices:
-            yield InjectedFailure("fence-device", name)
-    if baseline.quorum.has_device:
-        yield InjectedFailure("quorum-device", baseline.quorum.conf.value("quorum.device.net", "host"))
 
 
 def pairs(singles: Sequence[InjectedFailure]) -> Iterator[Failures]:

@@ -109,8 +109,20 @@ class CauseGroup:
             )
         has_failure = first.verdict and any(cause.code == "failed" for cause in first.verdict.causes)
         if has_failure and not causes:  # the injected failure alone keeps the service down
+            if device := self._failed_device_in_group():
+                return Text("Take the fence device {device} out of the group.", device=device)
+            if all(failure.kind == "fence-device" for failure in self.example):
+                return Text("Check whether the service really has to depend on the fence device.")
             return Text("Unless an operator is meant to decide, change the operation's on-fail.")
         return advice.for_causes(causes)
+
+    def _failed_device_in_group(self) -> str:
+        """Return the fence device that fails in the first scenario, if it shares a group with its service."""
+        for failure in self.example:
+            is_device = failure.target in self.baseline.fencer.devices
+            if is_device and self.baseline.cluster.top(failure.target) == self.first.subject:
+                return failure.target
+        return ""
 
     @property
     def message(self) -> str:

@@ -109,11 +109,13 @@ class ProofScope:
             self._finding_scenarios += [scenario.failures for scenario in finding.scenarios]
         self._finding_keys = {failure.key for failure in chain.from_iterable(self._finding_scenarios)}
 
-    def scenarios(self, changed: Baseline) -> list[Failures]:
+    def scenarios(self, changed: AuditRun) -> list[Failures]:
         """Return every single failure whose outcome the changes can alter, and the findings' own pairs."""
         # A resource may run on another node after the changes, so failures are matched by their keys.
-        by_key = {failure.key: failure for failure in single_failures(changed)}
+        by_key = {failure.key: failure for failure in single_failures(changed.baseline)}
         scenarios: list[Failures] = [(failure,) for failure in by_key.values() if self._may_differ(failure)]
+        if self._footprint:
+            scenarios += [(failure,) for failure in changed.failover_failures]
         for failures in self._finding_scenarios:
             still_possible = tuple(by_key[failure.key] for failure in failures if failure.key in by_key)
             if len(still_possible) == 2:

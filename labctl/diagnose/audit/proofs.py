@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import BadFile
 from labctl.base.text import Joined, Measured, ProgressCallback, Text
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import single_failures
+from labctl.diagnose.audit.failures import MEMBERSHIP_KINDS, single_failures
 from labctl.diagnose.audit.findings import CauseGroup
 from labctl.diagnose.audit.footprint import EVERYTHING, ProofScope, changes_of, footprint, independent_batches
 from labctl.diagnose.audit.objections import objection, removes_protection
@@ -61,7 +61,7 @@ class FixProver:
         # The failure of a new monitor does not exist in the unchanged cluster, which is used for counting.
         count = sum(isinstance(change, AddMonitor) for change in changes_of(findings))
         for batch in independent_batches(baseline, findings):
-            scenarios = ProofScope(self._old, batch).scenarios(baseline)
+            scenarios = ProofScope(self._old, batch).scenarios(self._old)
             count += len(OutcomePlan(baseline, scenarios))
         return count
 
@@ -121,7 +121,7 @@ class FixProver:
             return FixProof(Text("Pacemaker rejects the changed CIB."))
         if removes_protection(old.baseline, new.baseline, changes_of(findings)):
             return FixProof(Text("It would remove a protection."))
-        scenarios = ProofScope(old, findings).scenarios(new.baseline)
+        scenarios = ProofScope(old, findings).scenarios(new)
         unexamined = [failures for failures in scenarios if failures not in new.verdicts]
         OutcomePlan(new.baseline, unexamined).examine(new)
         self._examine_counterparts(new)
@@ -147,9 +147,11 @@ class FixProver:
         harmful_keys = set()
         for scenario in new.verdicts.values():
             if any(verdict.outcome not in SURVIVED for verdict in scenario.services):
-                harmful_keys.add(scenario.key)
-        failures = single_failures(self._old.baseline)
-        self._old.complete([(failure,) for failure in failures if failure.key in harmful_keys])
+                harmful_keys.add(scenario.key_without_failover)
+        failures = [failure for failure in single_failures(self._old.baseline) if failure.key in harmful_keys]
+        if any(failure.kind in MEMBERSHIP_KINDS for failure in failures):
+            failures += [later for later in self._old.failover_failures if later.without_failover in failures]
+        self._old.complete([(failure,) for failure in failures])
 
 
 def _interrupted_services(old: Baseline, new: Baseline) -> tuple[str, ...]:

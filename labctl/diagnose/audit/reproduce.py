@@ -65,7 +65,17 @@ class FaultLab:
             )
         if lines:
             lines.append("labctl wait idle")
+        if node := failures[0].failover_node:
+            lines += self._fail_over_to(baseline, node)
         return lines
+
+    def _fail_over_to(self, baseline: Baseline, node: str) -> Iterator[str]:
+        """Yield the commands that put all other cluster nodes in standby, and let them return."""
+        for change in ("--update=on", "--delete"):
+            for other in sorted(baseline.members - {node}):
+                words = ("crm_attribute", f"--node={other}", "--lifetime=reboot", "--name=standby", change)
+                yield self._on_a_member(baseline, *words)
+            yield "labctl wait idle"
 
     def _lets_node_return(self, baseline: Baseline, failure: InjectedFailure) -> bool:
         """Tell whether a failure gets a node rebooted, which in the audit would stay off."""

@@ -13,12 +13,13 @@ from labctl.base.threads import ThreadPool
 from labctl.diagnose.audit.auxiliary import auxiliary_services
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.batches import BatchScheduler
-from labctl.diagnose.audit.failures import Failures, scenario_key
+from labctl.diagnose.audit.failovers import failover_placements, failures_after_failover
+from labctl.diagnose.audit.failures import Failures, InjectedFailure, scenario_key
 from labctl.diagnose.audit.influence import AgentInfluence
 from labctl.diagnose.audit.outcome import ScenarioJudge
 from labctl.diagnose.audit.scenario import PlayedScenario
 from labctl.diagnose.audit.stopped import StoppedService, stopped_services
-from labctl.diagnose.audit.verdicts import HARMFUL, ScenarioVerdict, ServiceVerdict
+from labctl.diagnose.audit.verdicts import HARM, HARMFUL, SURVIVED, ScenarioVerdict, ServiceVerdict
 
 BATCH_BYTES = 3_000_000
 MOST_IN_BATCH = 24
@@ -37,7 +38,7 @@ class AuditRun:
     ) -> None:
         self.baseline, self.scheduler = baseline, scheduler
         self.verdicts: dict[Failures, ScenarioVerdict] = {}
-        self._influence = AgentInfluence(baseline)
+        self._influences = {baseline: AgentInfluence(baseline)}
         self._original = original
         self._original_verdicts: dict[str, ScenarioVerdict] = {}
         if original:
@@ -59,17 +60,31 @@ class AuditRun:
         return auxiliary_services(self.baseline)
 
     @cached_property
+    def failover_failures(self) -> list[InjectedFailure]:
+        """The node losses and splits that are tried again after a failover. Raises LabError."""
+        return list(failures_after_failover(self._placements))
+
+    @cached_property
+    def _placements(self) -> dict[str, Baseline]:
+        """The state after a failover to each node that gains a service by it."""
+        placements = failover_placements(self.baseline, self.scheduler, self.batch_size)
+        self._influences.update({placement: AgentInfluence(placement) for placement in placements.values()})
+        return placements
+
+    @cached_property
     def batch_size(self) -> int:
         """The most scenarios for one command."""
         fitting_cibs = BATCH_BYTES // len(self.baseline.cib.text())
         return max(1, min(fitting_cibs, MOST_IN_BATCH))
 
     def examine(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
-        """Give each scenario a verdict. Pairs come last, because they need those of their two failures.
+        """Give each scenario a verdict. Raises LabError.
 
-        Raises LabError.
+        Those after a failover and pairs come last, because they are compared with the plain single failures.
         """
-        self._examine_in_parallel([failures for failures in scenarios if len(failures) == 1], say)
+        singles = [failures for failures in scenarios if len(failures) == 1]
+        self._examine_in_parallel([failures for failures in singles if not failures[0].failover_node], say)
+        self._examine_in_parallel([failures for failures in singles if failures[0].failover_node], say)
         self._examine_in_parallel([failures for failures in scenarios if len(failures) == 2], say)
 
     def complete(self, scenarios: Sequence[Failures]) -> None:
@@ -79,7 +94,7 @@ class AuditRun:
 
     def judge(self, played: PlayedScenario) -> ScenarioJudge:
         """Create the judge for a scenario of this cluster."""
-        return ScenarioJudge(played, self._influence, self.scheduler.runner)
+        return ScenarioJudge(played, self._influences[played.baseline], self.scheduler.runner)
 
     def down_before(self, failures: Failures) -> dict[str, ServiceVerdict]:
         """Return, by service, the verdicts `down` that a scenario had before the fix, and that can be reused.
@@ -118,12 +133,11 @@ class AuditRun:
         """Play some scenarios together, and store their verdicts. Return their number."""
         plays = []
         for failures in batch:
-            already_harmed = self._services_hit_by_either(failures, HARMFUL)
-            # A pair can show nothing new if its two failures, each alone, already harm all services.
-            if all(service.id in already_harmed for service in self.baseline.services):
+            if self._can_show_nothing_new(failures):
                 self.verdicts[failures] = ScenarioVerdict(failures, services=())
             else:
-                plays.append(PlayedScenario(self.baseline, failures))
+                node = failures[0].failover_node
+                plays.append(PlayedScenario(self._placements[node] if node else self.baseline, failures))
         self.scheduler.drive([played.play() for played in plays])
         for played in plays:
             self.verdicts[played.failures] = ScenarioVerdict(
@@ -135,8 +149,43 @@ class AuditRun:
             )
         return len(batch)
 
+    def _can_show_nothing_new(self, failures: Failures) -> bool:
+        """Tell whether all services are already harmed by either failure of a pair, or by an even split."""
+        already_harmed = self._services_hit_by_either(failures, HARMFUL)
+        before = self._before_failover(failures)
+        if before and before.is_even_split:  # no placement gives a half quorum
+            already_harmed = {verdict.service for verdict in before.services if verdict.outcome in HARMFUL}
+        return all(service.id in already_harmed for service in self.baseline.services)
+
+    def _before_failover(self, failures: Failures) -> ScenarioVerdict | None:
+        """For a failure after a failover, return its verdict without the failover, if that is known."""
+        failure = failures[0]
+        return self.verdicts.get((failure.without_failover,)) if failure.failover_node else None
+
+    def _verdicts_after_failover(self, played: PlayedScenario) -> tuple[ServiceVerdict, ...]:
+        """Judge the services after a failover, and leave out the harm that the failure does anyway."""
+        judge, earlier = self.judge(played), self.down_before(played.failures)
+        before = self._before_failover(played.failures)
+        known_harm = {
+            verdict.service: HARM[verdict.outcome] for verdict in (before.services if before else ())
+        }
+        lost_nodes = played.powered_off | played.fenced
+        verdicts = []
+        for service in played.baseline.services:
+            if service.id in lost_nodes or service not in self.baseline.services:
+                continue
+            verdict = judge.outcome(service)
+            limit = known_harm.get(service.id, 0)
+            if verdict.outcome == "down" and HARM["down"] > limit:  # only then are its causes needed
+                verdict = judge.verdict(service, earlier.get(service.id))
+            if verdict.outcome in SURVIVED or HARM[verdict.outcome] > limit:
+                verdicts.append(verdict)
+        return tuple(verdicts)
+
     def _service_verdicts(self, played: PlayedScenario) -> tuple[ServiceVerdict, ...]:
         """Judge the services in a scenario. For a pair, keep only what neither failure does alone."""
+        if played.failures[0].failover_node:
+            return self._verdicts_after_failover(played)
         judge, earlier = self.judge(played), self.down_before(played.failures)
         # The connection to a remote node stands for that node, and is no service once the node is gone.
         lost_nodes = played.powered_off | played.fenced

@@ -12,6 +12,7 @@ from labctl.diagnose.why.suspect import Suspect
 ServiceOutcome = Literal["at-risk", "down", "uncertain", "recovers", "unaffected"]
 HARMFUL = ("at-risk", "down")
 SURVIVED = ("recovers", "unaffected")
+HARM: dict[ServiceOutcome, int] = {"unaffected": 0, "recovers": 0, "uncertain": 1, "down": 2, "at-risk": 3}
 
 
 @dataclass(frozen=True)
@@ -46,6 +47,15 @@ class ScenarioVerdict:
     @property
     def key(self) -> str:
         return scenario_key(self.failures)
+
+    @property
+    def key_without_failover(self) -> str:
+        """The key that it shares with the same failures from other placements."""
+        return scenario_key(tuple(failure.without_failover for failure in self.failures))
+
+    @property
+    def is_after_failover(self) -> bool:
+        return any(failure.failover_node for failure in self.failures)
 
     @property
     def is_pair(self) -> bool:

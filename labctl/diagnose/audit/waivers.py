@@ -25,11 +25,15 @@ class Waiver(BaseModel):
     failure: str = "*"
 
     def covers(self, weakness: Weakness) -> bool:
-        """Tell whether a weakness has this waiver's id, and matches its patterns."""
+        """Tell whether a weakness has this waiver's id, and matches its patterns.
+
+        The key of a failure also stands for that failure after a failover.
+        """
+        keys = {weakness.failure, weakness.scenario.key_without_failover if weakness.scenario else ""}
         return (
             self.id == weakness.id
             and fnmatchcase(weakness.subject, self.subject)
-            and fnmatchcase(weakness.failure, self.failure)
+            and any(fnmatchcase(key, self.failure) for key in keys)
         )
 
 

@@ -10,6 +10,7 @@ from labctl.diagnose.audit.rules import (
     agents,
     clones,
     dependencies,
+    fence_targets,
     fencing,
     locations,
     monitors,
@@ -34,6 +35,7 @@ SEVERITIES = ("error", "warning", "info")
 CONSTRAINT_CAUSES = ("apart", "constraint", "with")
 RULES = [
     *fencing.RULES,
+    *fence_targets.RULES,
     *sbd.RULES,
     *quorum.RULES,
     *clones.RULES,
@@ -66,8 +68,8 @@ class Weakness:
 
     @property
     def key(self) -> tuple[str, str]:
-        """Identifies it across audits: its scenario or else its rule, and its subject."""
-        return self.failure or self.id, self.subject
+        """Identifies it across audits: its failures from any placement or else its rule, and its subject."""
+        return self.scenario.key_without_failover if self.scenario else self.id, self.subject
 
     @cached_property
     def failure(self) -> str:

@@ -99,7 +99,7 @@ def _behavior(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, 
     method = fence_method(agent, old)
     if method == "watchdog" and not watchdog:  # without a timeout, the others never stop waiting
         method = "manual"
-    if method != "power":
+    if method not in ("power", "test"):  # the twin of a test cluster gets real fencing
         new[METHOD] = method
     if method == "kdump":
         new[WAIT] = str(math.ceil((milliseconds(old.get("timeout", "")) or 0) / 1000 or KDUMP_SECONDS))

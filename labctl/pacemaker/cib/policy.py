@@ -19,6 +19,7 @@ from labctl.pacemaker.cib.rules import RuleContext
 
 # Fence agents that take their targets as a parameter of their own.
 TARGET_PARAMETERS = ("hostlist", "hostname", "nodename", "port", "plug")
+HOST_MAP_ENTRY = r"(?<![^\s;])([^\s;:=]+)[:=]((?:\\.|[^\s;])*)"
 
 
 @dataclass(frozen=True)
@@ -274,8 +275,17 @@ def _target(level: ET.Element) -> str:
 def fence_hosts(options: Mapping[str, str]) -> tuple[str, ...]:
     """pcmk_host_list, and the names of pcmk_host_map ("node1:1;node2:2"), pacemaker-fenced(7)."""
     listed = options.get("pcmk_host_list", "").replace(",", " ").replace(";", " ").split()
-    mapped = re.findall(r"(?<![^\s;])([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
+    mapped = [node for node, _ in re.findall(HOST_MAP_ENTRY, options.get("pcmk_host_map", ""))]
     return tuple(dict.fromkeys([*listed, *mapped]))
+
+
+def host_map(options: Mapping[str, str]) -> dict[str, str]:
+    """The plugs of pcmk_host_map by node, in lowercase. A backslash escapes a separator.
+
+    build_port_aliases() in Pacemaker's daemons/fenced/fenced_commands.c.
+    """
+    entries = re.findall(HOST_MAP_ENTRY, options.get("pcmk_host_map", ""))
+    return {node.lower(): plugs.replace("\\", "") for node, plugs in entries}
 
 
 def fence_targets(parameters: Mapping[str, str], nodes: Sequence[str]) -> list[str]:

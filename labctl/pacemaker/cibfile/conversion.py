@@ -24,7 +24,7 @@ START = (
 
 UNSUPPORTED = Text("This command cannot be applied to a file.")
 OTHER_FILE = Text("It reads another file. Use that file as the input, or insert its commands here.")
-WRAPPED = Text("It seems to continue on the next line, but has no backslash.")
+WRAPPED = Text("It seems to continue on the next line, but no backslash directly precedes that line.")
 FAILED_THEN = Text("not applied, because the session shows that it failed.")
 
 

@@ -515,7 +515,8 @@ def test_the_rules(audit, started):
             "fencing.unknown_device", "resource.no_monitor", "constraint.leftover", "resource.stopped",
             "node.unavailable", "constraint.missing",
         }),
-        (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link", "constraint.missing"}),
+        (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link"}),
+        (AuditedLab(3).remove_device("node3"), {"fencing.unfenceable"}),
         (watchdog(AuditedLab(2, two_node=1), "5s"), {"sbd.watchdog_timeout", "sbd.no_quorum"}),
         (AuditedLab(2, two_node=1, wait_for_all=0), {"fencing.no_delay", "quorum.two_node"}),
         (failed.set("vip", is_managed="false"), {"resource.failed", "resource.unmanaged"}),
@@ -580,7 +581,7 @@ def test_the_command_and_its_reports(family, tmp_path):
     finding = document["findings"][0]
     assert finding["reproduce"][-1] == "labctl fault inject power-off node2 --lab twin"
     cases = ET.parse(tmp_path / "audit.xml").findall(".//testcase[failure]")
-    assert [case.get("name") for case in cases] == [POWER]
+    assert [case.get("name") for case in cases] == [POWER, f"fencing.unfenceable:{NODE2}"]
     html = (tmp_path / "audit.html").read_text()
     assert (finding["message"] in html, "<i>" in html) == (True, False)
     text = labctl(*words, check=False)

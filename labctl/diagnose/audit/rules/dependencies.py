@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from labctl.base.text import Text, listed
-from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.base.text import Text
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.rules.loose_parts import late_storage, loose_parts
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
@@ -18,7 +19,7 @@ RULES = RuleList()
 
 @RULES.rule("constraint.missing", explained("Placing Resources Relative to other Resources"))
 def _missing(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the resources that are not tied to their storage, and the addresses without a service."""
+    """Report the resources that are not tied to their storage, and the parts without a service."""
     baseline = run.baseline
     reported = set()
     for breach in _untied_path_users(baseline):
@@ -27,10 +28,19 @@ def _missing(run: AuditRun) -> Iterator[RuleBreach]:
     for breach in _half_tied_services(baseline):
         if baseline.cluster.top(breach.subject) not in reported:  # a shared path is the better evidence
             yield breach
-    yield from _lone_addresses(baseline)
+    used_storage = _storage_with_known_users(baseline)
+    yield from loose_parts(run, used_storage)
+    yield from late_storage(baseline, used_storage)
 
 
-# -- storage ----------------------------------------------------------------------------------------
+def _storage_with_known_users(baseline: Baseline) -> set[str]:
+    """Return the primitives that provide a path which another resource is known to use."""
+    providers = _providers_by_prefix(baseline)
+    used: set[str] = set()
+    for user in baseline.agents.behaviors:
+        for prefix in _used_prefixes(baseline, user, providers):
+            used.update(providers[prefix])
+    return used
 
 
 def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
@@ -204,55 +214,3 @@ def _depends_on(baseline: Baseline, dependent: str, primary: str) -> bool:
     reach = Reach(baseline.cluster, baseline.cluster.members(dependent))
     reach.extend(baseline.links.primaries)
     return any(member in reach.steps for member in baseline.cluster.members(primary))
-
-
-# -- addresses --------------------------------------------------------------------------------------
-
-
-def _lone_addresses(baseline: Baseline) -> Iterator[RuleBreach]:
-    """Report the addresses that no colocation ties to a service, if there is a service without an address."""
-    addresses = {name for name, behavior in baseline.agents.behaviors.items() if behavior.is_address}
-    neighbors = {
-        service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
-    }
-    without_address = [
-        service
-        for service in baseline.services
-        if addresses.isdisjoint(neighbors[service]) and _may_have_clients(baseline, service)
-    ]
-    if not without_address:
-        return
-    for service in baseline.services:
-        # The neighbors include the service's own parts, so it consists of addresses as well.
-        is_lone_address = not service.is_cloned and neighbors[service] <= addresses
-        # constraint.role reports the address of a primary.
-        if is_lone_address and not started_before(baseline, service.id).promoted:
-            yield _lone_address(baseline, service, without_address)
-
-
-def _may_have_clients(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether a service is more than a measurement, or the connection to a remote node."""
-    is_measurement = any(baseline.agents.behavior(part).measures for part in service.parts)
-    return not is_measurement and not baseline.cluster.is_connection(service.id)
-
-
-def _lone_address(
-    baseline: Baseline, address: AuditedService, without_address: Sequence[AuditedService]
-) -> RuleBreach:
-    """Report a lone address with the services that it most likely belongs to.
-
-    It is only a note unless another constraint links it with one of them.
-    """
-    linked_primitives = baseline.linked([address.id])
-    linked = [service.id for service in without_address if linked_primitives.intersection(service.parts)]
-    promotable = [service.id for service in without_address if service.most_promoted]
-    likely_owners = linked or promotable or [service.id for service in without_address]
-    text = Text(
-        "No colocation ties the address {subjects} to a service, so it can be on a node without {names}.",
-        subjects=address.id,
-        names=listed(likely_owners, 3),
-    )
-    fix = Text("Colocate or group the address with its service.")
-    if linked:
-        return may_not_work(address.id, RuleBreach(address.id, text, fix))
-    return RuleBreach(address.id, text, fix, severity="info")

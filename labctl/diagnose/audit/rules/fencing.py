@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
-from labctl.base.text import Text, listed
+from labctl.base.text import Text
 from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.bmc import bmc_devices, depends_on_bmc, power_loss
@@ -13,12 +13,10 @@ from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, expla
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import SetDeviceOption, SetProperty
 from labctl.pacemaker.cib.elements import is_true
-from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts
 from labctl.pacemaker.fence_methods import WATCHDOG
 from labctl.pacemaker.fencer import seconds
 
 RULES = RuleList()
-ADDRESS_PARAMETERS = ("ip", "ipaddr", "ipport", "target", "systems_uri", "plug", "port")
 
 
 @RULES.rule("fencing.disabled", explained("Fencing"))
@@ -121,92 +119,6 @@ def _no_unfencing(run: AuditRun) -> Iterator[RuleBreach]:
             change = SetDeviceOption(name, "provides", "unfencing", is_meta=True)
             breach = RuleBreach(name, text, Text("Enable unfencing."), (change,))
             yield unreliable_device(run.baseline, name, breach)
-
-
-@RULES.rule("fencing.wrong_target", explained("Special Instance Attributes for Fencing Resources"))
-def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the devices that switch the same machine for different nodes."""
-    baseline = run.baseline
-    for device_by_node in _nodes_by_switched_machine(baseline).values():
-        if len(device_by_node) < 2:
-            continue
-        nodes = listed([baseline.cluster.short(node) for node in device_by_node])
-        is_error = _certainly_hits_wrong_node(baseline, device_by_node)
-        for name in dict.fromkeys(device_by_node.values()):
-            text = Text(
-                "Fencing with {subjects} switches the same machine for {nodes}, so it can hit"
-                " the wrong node.",
-                subjects=name,
-                nodes=nodes,
-            )
-            fix = Text("Give each node a device with its own address or plug.")
-            breach = RuleBreach(name, text, fix, severity="error" if is_error else "warning")
-            yield unreliable_device(baseline, name, breach, hits_other_nodes=True)
-
-
-def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, str]) -> bool:
-    """Tell whether the cluster really fences two of these nodes by switching one machine."""
-    fencer = baseline.fencer
-    if not fencer.setup.enabled:
-        return False
-    devices = set(device_by_node.values())
-    for name in devices:
-        # For other agents than those of fence-agents, `port` may be a TCP port.
-        has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
-        # A rule can give a device other parameters on each node.
-        parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[name])
-        has_rule = parameters.possible.keys() != parameters.keys()
-        # Without an address, a parameter that the audit does not compare may tell two devices apart.
-        may_differ = len(devices) > 1 and not _has_address(fencer.devices[name].options)
-        if not has_known_parameters or has_rule or may_differ:
-            return False
-    fenced_this_way = [
-        node
-        for node, name in device_by_node.items()
-        if node in fencer.nodes_relying_on(name, baseline.members)
-    ]
-    return len(fenced_this_way) > 1
-
-
-def _nodes_by_switched_machine(baseline: Baseline) -> dict[tuple[str, ...], dict[str, str]]:
-    """Return, for the address of each machine, the nodes for which it is switched, with their device."""
-    fencer = baseline.fencer
-    machines: dict[tuple[str, ...], dict[str, str]] = {}
-    for name, device in fencer.devices.items():
-        if not (_switches_one_machine(baseline, name) and fence_hosts(device.options)):
-            continue
-        address = (fencer.agents[name], *(device.options.get(key, "") for key in ADDRESS_PARAMETERS))
-        for node in baseline.cluster.nodes:
-            if node.lower() in fencer.targets[name]:
-                machines.setdefault(address, {})[node] = name
-    return machines
-
-
-def _switches_one_machine(baseline: Baseline, device: str) -> bool:
-    """Tell whether a device has a fixed plug or is a BMC, and so ignores which node is to be fenced."""
-    options = baseline.fencer.devices[device].options
-    # The fencer replaces the value "dynamic" with its target (make_args() in lib/fencing/st_actions.c).
-    plug = options.get("plug", options.get("port", "dynamic"))
-    return plug != "dynamic" or (device in bmc_devices(baseline) and _has_address(options))
-
-
-def _has_address(options: Mapping[str, str]) -> bool:
-    """Tell whether the parameters of a fence device have the address that it connects to."""
-    return "ip" in options or "ipaddr" in options
-
-
-@RULES.rule("fencing.no_host_list", explained("Default Check Type"))
-def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
-    """Report the BMC devices that do not say which node they belong to."""
-    for name in bmc_devices(run.baseline):
-        options = run.baseline.fencer.devices[name].options
-        has_plug = any(key in options for key in TARGET_PARAMETERS)
-        if not fence_hosts(options) and not has_plug:
-            text = Text(
-                "Without a list of hosts, the BMC of {subjects} may be used to fence any node.", subjects=name
-            )
-            fix = Text("Set pcmk_host_list to the name of the BMC's node.")
-            yield unreliable_device(run.baseline, name, RuleBreach(name, text, fix), hits_other_nodes=True)
 
 
 @RULES.rule("fencing.unknown_device", explained("Fencing Topologies"))

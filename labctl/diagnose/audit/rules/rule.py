@@ -23,6 +23,7 @@ class Defect:
     is_certain: it cannot work; otherwise it only may fail.
     nodes: those whose fencing relies on the device.
     hits_other_nodes: the device may switch off a node that was not to be fenced.
+    likely_owners: the services that may need the resource, although nothing ties them to it.
     """
 
     kind: Literal["resource", "fence-device", "quorum"]
@@ -30,6 +31,7 @@ class Defect:
     is_certain: bool = False
     nodes: frozenset[str] = frozenset()
     hits_other_nodes: bool = False
+    likely_owners: frozenset[str] = frozenset()
 
 
 class RuleBreach(NamedTuple):

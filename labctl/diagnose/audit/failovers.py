@@ -1,0 +1,57 @@
+"""The placements that failovers leave behind, and the failures that are tried again from them.
+
+A service stays where a failover has taken it, unless a preference brings it back. There is one placement for
+each node, so the verdicts do not depend on the node that the scheduler happens to choose first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from labctl.diagnose.audit.baseline import AuditedService, Baseline
+from labctl.diagnose.audit.batches import BatchScheduler
+from labctl.diagnose.audit.failures import InjectedFailure, membership_failures
+
+
+def failover_placements(
+    baseline: Baseline, scheduler: BatchScheduler, batch_size: int
+) -> dict[str, Baseline]:
+    """Return, by cluster node, the state after a failover to it, if that brings it a further service.
+
+    Raises LabError.
+    """
+    placements = {}
+    for node in baseline.cluster.nodes:
+        if node in baseline.members and _may_gain_a_service(baseline, node):
+            placements[node] = baseline.branch()
+    moves = [placement.fail_over_to(node) for node, placement in placements.items()]
+    for start in range(0, len(moves), batch_size):
+        scheduler.drive(moves[start : start + batch_size])
+    return {
+        node: placement
+        for node, placement in placements.items()
+        if any(_has_arrived(baseline, placement, service, node) for service in placement.services)
+    }
+
+
+def failures_after_failover(placements: Mapping[str, Baseline]) -> Iterator[InjectedFailure]:
+    """Yield, for the node of each placement, its loss of power, its isolation, and the splits in halves."""
+    for node, placement in placements.items():
+        for failure in membership_failures(placement):
+            is_half = len(failure.nodes) > 1 and 2 * len(failure.nodes) == len(placement.members)
+            if failure.nodes == (node,) or is_half:
+                yield replace(failure, failover_node=node)
+
+
+def _may_gain_a_service(baseline: Baseline, node: str) -> bool:
+    """Tell whether a node is available, and any service is not yet there."""
+    state = baseline.cluster.nodes[node]
+    if state.standby or state.maintenance:
+        return False
+    return any(node not in baseline.home(service) for service in baseline.services)
+
+
+def _has_arrived(before: Baseline, after: Baseline, service: AuditedService, node: str) -> bool:
+    """Tell whether a service runs on a node after the failover, but did not before."""
+    return service in before.services and node in after.home(service) and node not in before.home(service)

@@ -1,0 +1,154 @@
+"""Rules that each node has a fence device that works, and that switches no other node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from labctl.base.text import Text, listed
+from labctl.diagnose.audit import advice
+from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.bmc import bmc_devices
+from labctl.diagnose.audit.reasons import reason
+from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, RuleList, explained, unreliable_device
+from labctl.diagnose.audit.run import AuditRun
+from labctl.pacemaker.cib.policy import TARGET_PARAMETERS, fence_hosts, host_map
+from labctl.pacemaker.fencer import FenceAttempt
+
+RULES = RuleList()
+ADDRESS_PARAMETERS = ("ip", "ipaddr", "ipport", "target", "systems_uri")
+
+
+@RULES.rule("fencing.unfenceable", explained("Fencing"))
+def _unfenceable(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the nodes that the others cannot fence, whether or not a service runs there."""
+    baseline, fencer = run.baseline, run.baseline.fencer
+    # Without any device Pacemaker starts nothing, which resource.stopped reports.
+    if not (fencer.setup.enabled and (fencer.devices or fencer.setup.watchdog)):
+        return
+    cluster_nodes = {node.name for node in baseline.cluster.nodes.values() if not node.remote}
+    for node in fencer.fenceable_nodes:
+        others = cluster_nodes - {node}
+        if not others:
+            continue
+        attempt = fencer.attempt(node, others)
+        if not attempt.succeeds:
+            yield _unfenceable_node(baseline, node, attempt)
+
+
+def _unfenceable_node(baseline: Baseline, node: str, attempt: FenceAttempt) -> RuleBreach:
+    """Report that the fencing of a node fails, or may fail.
+
+    A lost remote node holds up only its own services, so it is an error only in their scenarios.
+    """
+    # With the codes that scenarios have for this, both become one finding.
+    cause = reason("unfenceable" if attempt.succeeds is False else "fencing", attempt.obstacle, node)
+    fix: str
+    if attempt.is_pretended:
+        fix = Text("Replace the test agent with a real fence device.")
+    else:
+        fix = advice.for_causes([cause])
+    is_certain = attempt.succeeds is False or attempt.is_pretended
+    return RuleBreach(
+        node,
+        Text("Every node needs working fencing, but {obstacle}.", obstacle=attempt.obstacle),
+        fix,
+        causes=(cause,),
+        severity="error" if is_certain and not baseline.is_remote_node(node) else "warning",
+        defect=Defect("fence-device", nodes=frozenset([node])),
+    )
+
+
+@RULES.rule("fencing.wrong_target", explained("Special Instance Attributes for Fencing Resources"))
+def _wrong_target(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the devices that switch the same machine for different nodes."""
+    baseline = run.baseline
+    for device_by_node in _nodes_sharing_a_machine(baseline):
+        nodes = listed([baseline.cluster.short(node) for node in device_by_node])
+        is_error = _certainly_hits_wrong_node(baseline, device_by_node)
+        for name in dict.fromkeys(device_by_node.values()):
+            text = Text(
+                "Fencing with {subjects} switches the same machine for {nodes}, so it can hit"
+                " the wrong node.",
+                subjects=name,
+                nodes=nodes,
+            )
+            fix = Text("Give each node a device with its own address or plug.")
+            breach = RuleBreach(name, text, fix, severity="error" if is_error else "warning")
+            yield unreliable_device(baseline, name, breach, hits_other_nodes=True)
+
+
+def _certainly_hits_wrong_node(baseline: Baseline, device_by_node: Mapping[str, str]) -> bool:
+    """Tell whether the cluster really fences two of these nodes by switching one machine."""
+    fencer = baseline.fencer
+    if not fencer.setup.enabled:
+        return False
+    devices = set(device_by_node.values())
+    for name in devices:
+        # For other agents than those of fence-agents, `port` may be a TCP port.
+        has_known_parameters = fencer.agents[name].startswith("fence_") or name in bmc_devices(baseline)
+        # A rule can give a device other parameters on each node.
+        parameters = baseline.cluster.configuration.parameters(baseline.cluster.elements[name])
+        has_rule = parameters.possible.keys() != parameters.keys()
+        # Without an address, a parameter that the audit does not compare may tell two devices apart.
+        may_differ = len(devices) > 1 and not _has_address(fencer.devices[name].options)
+        if not has_known_parameters or has_rule or may_differ:
+            return False
+    fenced_this_way = [
+        node
+        for node, name in device_by_node.items()
+        if node in fencer.nodes_relying_on(name, baseline.members)
+    ]
+    return len(fenced_this_way) > 1
+
+
+def _nodes_sharing_a_machine(baseline: Baseline) -> list[dict[str, str]]:
+    """Return each set of nodes for which the same machine is switched, with the device of each node."""
+    fencer = baseline.fencer
+    machines: dict[tuple[str, ...], dict[str, str]] = {}
+    for name, device in fencer.devices.items():
+        if not (fencer.is_sufficient(name) and fence_hosts(device.options)):
+            continue
+        address = (fencer.agents[name], *(device.options.get(key, "") for key in ADDRESS_PARAMETERS))
+        targets = [node for node in baseline.cluster.nodes if node.lower() in fencer.targets[name]]
+        for node in targets:
+            for plug in _plugs(baseline, name, node):
+                machines.setdefault((*address, plug), {})[node] = name
+    shared: list[dict[str, str]] = []
+    for device_by_node in machines.values():
+        if len(device_by_node) > 1 and device_by_node not in shared:  # they may share several plugs
+            shared.append(device_by_node)
+    return shared
+
+
+def _plugs(baseline: Baseline, device: str, node: str) -> list[str]:
+    """Return the plugs that a device switches to fence a node. A BMC has one, without a name.
+
+    Unless the device has a fixed plug, the fencer passes the node's entry in pcmk_host_map, or else its name
+    (make_args() in Pacemaker's lib/fencing/st_actions.c).
+    """
+    options = baseline.fencer.devices[device].options
+    plugs = options.get("plug", options.get("port", "dynamic"))
+    if plugs == "dynamic":
+        if device in bmc_devices(baseline) and _has_address(options):
+            return [""]
+        plugs = host_map(options).get(node.lower()) or node
+    return plugs.split(",")
+
+
+def _has_address(options: Mapping[str, str]) -> bool:
+    """Tell whether the parameters of a fence device have the address that it connects to."""
+    return "ip" in options or "ipaddr" in options
+
+
+@RULES.rule("fencing.no_host_list", explained("Default Check Type"))
+def _no_host_list(run: AuditRun) -> Iterator[RuleBreach]:
+    """Report the BMC devices that do not say which node they belong to."""
+    for name in bmc_devices(run.baseline):
+        options = run.baseline.fencer.devices[name].options
+        has_plug = any(key in options for key in TARGET_PARAMETERS)
+        if not fence_hosts(options) and not has_plug:
+            text = Text(
+                "Without a list of hosts, the BMC of {subjects} may be used to fence any node.", subjects=name
+            )
+            fix = Text("Set pcmk_host_list to the name of the BMC's node.")
+            yield unreliable_device(run.baseline, name, RuleBreach(name, text, fix), hits_other_nodes=True)

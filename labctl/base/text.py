@@ -186,6 +186,25 @@ def translate(value: Any, language: Language) -> Any:
     return value.translated(language) if isinstance(value, Text) else value
 
 
+def as_json(value: Any) -> Any:
+    """Convert a text to JSON with its templates, so that a later reader can use another language."""
+    if isinstance(value, Joined):
+        return {"between": value.between, "parts": [as_json(part) for part in value.parts], "end": value.end}
+    if type(value) is Text:
+        values = {name: as_json(inner) for name, inner in value.values.items()}
+        return {"template": value.template, "values": values}
+    return value if isinstance(value, int | float) else str(value)
+
+
+def from_json(value: Any) -> Any:
+    """The reverse of as_json()."""
+    if not isinstance(value, dict):
+        return value
+    if "parts" in value:
+        return Joined(value["between"], map(from_json, value["parts"]), value["end"])
+    return _made(value["template"], {name: from_json(inner) for name, inner in value["values"].items()})
+
+
 def recognised(words: str, templates: Iterable[str]) -> str:
     """A stored or third-party English string as a Text, if it matches one of the templates."""
     if isinstance(words, Text):

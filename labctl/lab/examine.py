@@ -19,6 +19,7 @@ from labctl.diagnose.checks.result import CheckResult, after_internal_failure
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.gather import gather, why_no_outside
 from labctl.lab import storage, verdicts
+from labctl.lab.diagnoses import diagnose_clusters
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, ObservedMachine
@@ -139,6 +140,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         storage=seen,
         faults=faults,
         tolerated_units=tolerated,
+        diagnoses=diagnose_clusters(engine, lab, facts, machines, fresh=active_tests),
     )
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
 

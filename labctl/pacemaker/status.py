@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from html import unescape
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.elements import PROMOTED, UNPROMOTED, score, xml_or_none
@@ -320,7 +321,7 @@ def _failure(item: ET.Element) -> ActionFailure:
         task=item.get("task", parts["task"] if parts else ""),
         node=item.get("node", ""),
         status=item.get("exitstatus", item.get("status", "")),
-        reason=item.get("exitreason", ""),
+        reason=unescape(item.get("exitreason", "")),  # failed_action_xml() escapes it twice
         at=_when(item.get("last-rc-change", "")),
         key=key,
     )

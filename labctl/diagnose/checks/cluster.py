@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
 from labctl.diagnose.checks.corosync import any_ring
-from labctl.diagnose.checks.placement import out_of_standby
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, failed, in_node, judged
 from labctl.diagnose.checks.roster import ClusterMember, Roster, rosters
 from labctl.labfile.model import LabSpec
@@ -162,7 +161,7 @@ def _not_online(
         return None
     text = Text("node {name} is {found} instead of online", name=entry.name, found=states)
     if node.online and not (node.unclean or node.pending):
-        undo = out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
+        undo = _out_of_standby(node) if node.standby else ("pcs", "node", "unmaintenance", entry.name)
         return CheckProblem(text, as_node), in_node(asked, *undo)
     if entry.kind == "member":
         return CheckProblem(text, as_node, down), "labctl up"
@@ -179,3 +178,8 @@ def _stale(asked: str, name: str) -> tuple[CheckProblem, str | Fix]:
     """Pacemaker keeps a node that was taken out of corosync.conf until crm_node(8) removes it."""
     text = Text("Pacemaker still lists {host}, which is not in corosync's nodelist", host=name)
     return CheckProblem(text, of_name("node", name)), in_node(asked, "crm_node", "--force", "--remove", name)
+
+
+def _out_of_standby(node: ClusterNode) -> tuple[str, ...]:
+    """The command that takes a node out of standby."""
+    return ("pcs", "resource", "cleanup") if node.failed_there else ("pcs", "node", "unstandby", node.name)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER, any_pacemaker
-from labctl.diagnose.checks.placement import BUSY, first, on_node
+from labctl.diagnose.checks.obstacles import BUSY
 from labctl.diagnose.checks.resource_state import names_of
 from labctl.diagnose.checks.result import (
     CheckProblem,
@@ -295,10 +295,8 @@ def _banned_everywhere(
     known = [node.name for node in answer.cluster.nodes if not node.remote]  # a remote node runs no device
     if not known or not {*known} <= {*device.banned}:
         return None
-    hosts = [host for host in known if host not in device.hosts]
-    reasons = [
-        reason for host in hosts for reason in on_node(answer.cluster, answer.configuration, found, host)
-    ]
-    remedy = first(reason for reason in reasons if reason.code in ("ban", "constraint"))
     text = Text("location constraints ban fence device {device} from every node", device=device.id)
-    return text, in_node(asked, *remedy.argv) if remedy else ""
+    for rule in answer.configuration.locations:
+        if rule.by_command and rule.resource in names_of(found) and rule.node not in device.hosts:
+            return text, in_node(asked, "pcs", "resource", "clear", rule.resource)
+    return text, f"labctl why {device.id}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Literal
@@ -25,6 +25,7 @@ from labctl.diagnose.checks import (
 )
 from labctl.diagnose.checks.bmc import bmc
 from labctl.diagnose.checks.daemons import daemons
+from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.labfile.model import LabSpec, NodeSpec
@@ -56,6 +57,7 @@ def validate(
     storage: StorageFacts | None = None,
     faults: Sequence[causes.Injected] = (),
     tolerated_units: Collection[str] = (),
+    diagnoses: Mapping[str, Diagnoses] = {},
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
@@ -64,9 +66,10 @@ def validate(
     storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
     no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
     tolerated_units: see labctl.diagnose.checks.nodes.units.
+    diagnoses: of labctl.lab.diagnoses; without them, a resource that does not run has no reason.
     """
     results = [
-        *_every(lab, facts, no_outside, tolerated_units, set_up=stage != "nodes"),
+        *_every(lab, facts, no_outside, tolerated_units, diagnoses, set_up=stage != "nodes"),
         *_storage(lab, facts, stage, storage),
     ]
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
@@ -81,7 +84,13 @@ def _addressed(result: CheckResult, lab: LabSpec) -> CheckResult:
 
 
 def _every(
-    lab: LabSpec, facts: Facts, no_outside: str, tolerated_units: Collection[str], *, set_up: bool
+    lab: LabSpec,
+    facts: Facts,
+    no_outside: str,
+    tolerated_units: Collection[str],
+    diagnoses: Mapping[str, Diagnoses],
+    *,
+    set_up: bool,
 ) -> list[CheckResult]:
     """set_up: the lab was brought up beyond bare nodes."""
     clusters = [roster for roster in rosters(lab, facts) if roster.found or set_up]
@@ -110,7 +119,7 @@ def _every(
                 results.append(skipped(name, node.name, _outside(lab, clusters, node)))
     for roster in clusters:
         name = roster.name if len(clusters) > 1 else ""
-        found = _of(lab, roster, facts, set_up=set_up)
+        found = _of(lab, roster, facts, diagnoses, set_up=set_up)
         results += [result if result.node else replace(result, cluster=name) for result in found]
     results += [
         skipped(name, node.name, _outside(lab, clusters, node))
@@ -142,7 +151,9 @@ def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     )
 
 
-def _of(lab: LabSpec, roster: Roster, facts: Facts, *, set_up: bool) -> list[CheckResult]:
+def _of(
+    lab: LabSpec, roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses], *, set_up: bool
+) -> list[CheckResult]:
     """The checks of one whole cluster."""
     fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
     return [
@@ -150,7 +161,7 @@ def _of(lab: LabSpec, roster: Roster, facts: Facts, *, set_up: bool) -> list[Che
         cluster.coordinator(roster, facts),
         cluster.online(roster, set_up=set_up),
         settings.properties(roster, facts),
-        *resources.every(roster, facts),
+        *resources.every(roster, facts, diagnoses),
         fencing.enabled(roster, facts),
         *(fencing.devices(roster, facts, entry) for entry in fenced),
         fencing.running(roster, facts),

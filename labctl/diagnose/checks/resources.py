@@ -2,29 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from labctl.base.host_names import short
-from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks import kernel, placement
-from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
+from labctl.base.text import Text
+from labctl.diagnose.checks import kernel
+from labctl.diagnose.checks.causes import of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.fencing import targets
-from labctl.diagnose.checks.placement import BUSY, PlacementReason, first, summarise
-from labctl.diagnose.checks.resource_state import (
-    is_held,
-    is_starting,
-    is_up,
-    names_of,
-    stopped,
-    unmanaged,
-    unpromoted,
-)
+from labctl.diagnose.checks.obstacles import Diagnoses
+from labctl.diagnose.checks.resources_running import NOTHING, running
 from labctl.diagnose.checks.result import (
     CheckProblem,
     CheckResult,
     Fix,
-    Part,
     in_node,
     in_order,
     judged,
@@ -33,11 +24,8 @@ from labctl.diagnose.checks.result import (
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.policy import ClusterPolicy
-from labctl.pacemaker.status import ClusterView, Resource
 
 OF_LAB = ("resources.kernel", "resources.failed", "resources.running", "resources.moved", "resources.boot")
-NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)
-OF_NODE_STATE = frozenset({"offline", "standby", "node-maintenance"})  # codes of PlacementReason
 # The units behind agents that do not name theirs: an agent's name → what Debian and RHEL call them.
 UNITS_OF = {
     "apache": ("apache2", "httpd"),
@@ -53,15 +41,15 @@ UNITS_OF = {
 }
 
 
-def every(roster: Roster, facts: Facts) -> list[CheckResult]:
-    """All resource checks, based on the reference node's facts."""
+def every(roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses]) -> list[CheckResult]:
+    """All resource checks, based on the reference node's facts. diagnoses: by reference node."""
     node = roster.reference
     if node is None or not isinstance(answer := facts.get(node), NodeFacts):
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [
         kernel.check(roster, answer),
         failed(roster, node, answer),
-        running(roster, node, answer),
+        running(roster, node, answer, diagnoses.get(node, {})),
         moved(node, answer),
         boot(roster, facts, answer),
     ]
@@ -117,89 +105,6 @@ def failed(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {wrong[0]}" if wrong else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
-
-
-def _explaining(roster: Roster, resource: Resource, reasons: Sequence[PlacementReason]) -> frozenset[Part]:
-    """The parts whose repair would remove one of these reasons, and so let the resource start."""
-    view = roster.view or NOTHING
-    barred = {reason.node for reason in reasons if reason.code not in OF_NODE_STATE}
-    parts = [of_name("node", reason.node) for reason in reasons if reason.node not in barred]
-    by_code = {
-        "quorum": [of_cluster(roster.name, "quorum")],
-        "maintenance": [of_cluster(roster.name, "maintenance")],
-        "lost": [of_name("node", name) for name in view.lost],
-        "busy": [of_name("node", name) for name in view.lost],
-        "ban": [of_name("constraint", name) for name in names_of(resource)],
-        **dict.fromkeys(("failed", "blocked"), (of_name("resource", resource.id),)),
-    }
-    parts += [part for reason in reasons for part in by_code.get(reason.code, ())]
-    parts += [of_cluster(roster.name, "unfencing"), of_name("kernel", resource.id)]
-    return of_name("node", resource.id).union(*parts)  # a connection has the name of its remote node
-
-
-def running(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
-    """resources.running: every enabled resource is running; otherwise the message gives the reason."""
-    view, config = answer.cluster or NOTHING, answer.configuration or ClusterPolicy()
-    problems: list[str | CheckProblem] = []
-    remedies: list[PlacementReason] = []
-    names: list[str] = []
-    idle = [
-        (resource, placement.why_stopped(view, config, resource))
-        for resource in stopped(view)
-        if not resource.disabled
-    ]
-    direct = frozenset[Part]().union(*(_explaining(roster, *pair) for pair in idle))
-    for resource, reasons in idle:
-        if any(reason.code == "ticket" for reason in reasons):
-            continue  # another site has it
-        remedies += reasons
-        names.append(resource.id)
-        values = {"resource": resource.id, "reason": summarise(reasons)}
-        text = (
-            Text("{resource} cannot start on another node: {reason}", **values)
-            if is_held(view, resource)
-            else Text("resource {resource} is stopped unexpectedly ({reason})", **values)
-            if reasons
-            else Text("resource {resource} is stopped unexpectedly", **values)
-        )
-        follows = any(reason.code in ("with", "after") and not reason.node for reason in reasons)
-        problems.append(
-            CheckProblem(text, after=direct if follows else _explaining(roster, resource, reasons))
-        )
-    for resource, reasons in placement.missing_instances(view, config):
-        remedies += reasons
-        names.append(resource.id)
-        values = {"resource": resource.id, "reason": summarise(reasons)}
-        text = Text("clone {resource} is not running on every node ({reason})", **values)
-        problems.append(CheckProblem(text, after=_explaining(roster, resource, reasons)))
-    for resource in unpromoted(view, config):
-        # Its agent says by attributes of the nodes which instance may be promoted.
-        remedies.append(PlacementReason("promotion", "", ("crm_mon", "-1A")))
-        problems.append(Text("{resource} is running, but is not promoted on any node", resource=resource.id))
-    for resource in unmanaged(view):
-        found = placement.anywhere(view, config, resource)
-        remedies += [reason for reason in found if reason.code == "unmanaged"]
-        names.append(resource.id)
-        problems.append(
-            Text(
-                "{resource} is running, but is unmanaged, so the cluster will not recover it",
-                resource=resource.id,
-            )
-        )
-    remedy = first(remedies)
-    hint: str | Fix = "labctl up"  # which brings nodes back
-    if remedy == BUSY:
-        hint = Fix(node, BUSY.argv)  # `up` may wait
-    elif remedy and remedy.argv:
-        hint = in_node(node, *remedy.argv)
-    elif names and (remedy is None or remedy.code not in ("offline", "lost", "quorum")):
-        hint = f"labctl why {names[0]}"
-    count = len({resource.id for resource in view.resources if is_up(resource) and not resource.fences})
-    good: str = Text("Running resources, not counting fence devices: {count}.", count=count)
-    if starting := sorted({resource.id for resource in view.resources if is_starting(resource)}):
-        good = Joined(" ", [good, Text("Still starting: {names}.", names=listed(starting))])
-    look = f"labctl why {names[0]}" if names else ""
-    return judged("resources.running", None, problems, good=good, hint=hint, look=look)
 
 
 def moved(node: str, answer: NodeFacts) -> CheckResult:

@@ -92,7 +92,7 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
     for path, causes in groupby(finding.causes, key=lambda cause: cause.path):
         new = [step for step in path if (step.link.id, step.dependent, step.primary) not in named]
         named.update((step.link.id, step.dependent, step.primary) for step in new)
-        yield from _path_lines(new)
+        yield from (AnswerLine(Joined("", [clause, "."])) for clause in path_clauses(new))
         yield from (
             reason(suspect.text, suspect.argv) for suspect in merged(cause.suspect for cause in causes)
         )
@@ -100,7 +100,8 @@ def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
         yield AnswerLine(Text("There may be more causes."))
 
 
-def _path_lines(path: Sequence[DependencyStep]) -> Iterator[AnswerLine]:
+def path_clauses(path: Sequence[DependencyStep]) -> list[str]:
+    """Describe the links on the way to a cause; of many, only the first and the last."""
     clauses: list[str] = []
     for (kind, _), same in groupby(path, key=lambda step: (step.link.kind, step.link.id)):
         steps = list(same)
@@ -111,7 +112,7 @@ def _path_lines(path: Sequence[DependencyStep]) -> Iterator[AnswerLine]:
     if len(clauses) > MOST_STEPS:
         left_out = Text("{count} more dependencies lead on from there", count=len(clauses) - MOST_STEPS + 2)
         clauses[MOST_STEPS - 3 : -1] = [left_out]
-    return (AnswerLine(Joined("", [clause, "."])) for clause in clauses)
+    return clauses
 
 
 def merged(suspects: Iterable[Suspect]) -> list[Suspect]:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from labctl.diagnose.checks.kernel import KernelLimit
-from labctl.diagnose.checks.placement import BUSY
+from labctl.diagnose.checks.obstacles import BUSY
 from labctl.diagnose.why.answer import ResourceAccount, reason
 
 

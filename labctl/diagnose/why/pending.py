@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
-from labctl.base.text import Text
-from labctl.diagnose.checks.placement import BUSY
+from labctl.base.text import Text, listed
+from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, unfencing
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
@@ -32,6 +32,12 @@ def pending_operations(
         for node in resource.nodes if resource.role in TASKS else ():
             if node not in cluster.view.lost:
                 yield _pending(cluster, resource, node, is_live=is_live)
+
+
+def awaited_unfencing(cluster: ExplainedCluster, nodes: Sequence[str]) -> PlacementReason | None:
+    """Return the unfinished or failed unfencing for which a start on these nodes waits, if there is one."""
+    devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
+    return unfencing(cluster.view, nodes, listed(devices))
 
 
 def _pending(cluster: ExplainedCluster, resource: Resource, node: str, *, is_live: bool) -> Suspect:

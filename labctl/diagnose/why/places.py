@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks.placement import by_utilization
 from labctl.diagnose.why.answer import AnswerLine, GoalFinding, NodeScore, reason
 from labctl.diagnose.why.links import DependencyStep, Reach, describe_link
 from labctl.diagnose.why.suspects import Suspects
@@ -96,10 +95,7 @@ class Places:
         if not self._after or (reasons and is_excluded):
             return reasons
         if cluster.properties.get("placement-strategy", "default") != "default":
-            config = configuration_of(cluster.configuration, locations=())  # utilization needs none
-            reasons += [
-                (lack.code, lack.text) for lack in by_utilization(cluster.view, config, self._resource, node)
-            ]
+            reasons += self._by_utilization(node)
         if len(self._after) >= cluster.number(self._top, "clone-max", default=INFINITY):
             reasons += [
                 (suspect.code, suspect.text)
@@ -107,6 +103,24 @@ class Places:
                 if suspect.id == "clone-max" and not reasons
             ]
         return reasons or (list(self._by_role(node)) if is_excluded else [])
+
+    def _by_utilization(self, node: str) -> Iterator[Obstacle]:
+        """Yield each utilization attribute of which a node has too little left for a resource that runs."""
+        config = configuration_of(self._cluster.configuration, locations=())  # utilization needs none
+        resource = self._resource.id
+        running = [other for other in self._cluster.view.resources if other.runs and node in other.nodes]
+        others = [config.needs.get(other.id, {}) for other in running if other.id != resource]
+        for name, needed in config.needs.get(resource, {}).items():
+            free = config.room.get(node, {}).get(name, 0) - sum(needs.get(name, 0) for needs in others)
+            if needed > free:
+                text = Text(
+                    "utilization attribute {name}: the resource needs {needed}, but the node has only"
+                    " {free} left",
+                    name=name,
+                    needed=needed,
+                    free=max(0, free),
+                )
+                yield "room", text
 
     def _by_primaries(self, node: str) -> Iterator[Obstacle]:
         for step in filter(_is_together, self._suspects.links.primaries(self._primitive)):

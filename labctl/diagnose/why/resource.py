@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks.placement import BUSY, PlacementReason, anywhere, unfencing
+from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, stuck
 from labctl.diagnose.checks.resource_state import find, is_held, is_starting, is_up
 from labctl.diagnose.why.answer import (
     AnswerLine,
@@ -25,12 +25,11 @@ from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.failed import failed_nodes, failure_lines
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import Reach
-from labctl.diagnose.why.pending import pending_operations
+from labctl.diagnose.why.pending import awaited_unfencing, pending_operations
 from labctl.diagnose.why.places import Places
 from labctl.diagnose.why.search import Goal
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.decision import Change, decide
 from labctl.pacemaker.scheduler.simulation import Scores
@@ -291,13 +290,8 @@ class Story:
 
     @cached_property
     def _states(self) -> dict[str, PlacementReason]:
-        view = self._cluster.view
-        return {
-            obstacle.code: obstacle
-            for resource in self._matches
-            if resource.blocked or is_held(view, resource)
-            for obstacle in anywhere(view, ClusterPolicy(), resource)
-        }
+        obstacles = (stuck(self._cluster.view, resource) for resource in self._matches)
+        return {obstacle.code: obstacle for obstacle in obstacles if obstacle}
 
     @property
     def _is_starting(self) -> bool:
@@ -312,9 +306,7 @@ class Story:
             return Suspect("unfenced", lost.text, (), nodes=tuple(dict.fromkeys(nodes)))
         if not self._is_starting:
             return None
-        cluster = self._cluster
-        devices = [name for name in cluster.parents if cluster.meta(name, "provides") == "unfencing"]
-        if waiting := unfencing(cluster.view, self._after, listed(devices)):
+        if waiting := awaited_unfencing(self._cluster, self._after):
             return Suspect("unfencing", waiting.text, (), nodes=self._after, argv=waiting.argv)
         return None
 

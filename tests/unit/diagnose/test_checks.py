@@ -8,11 +8,12 @@ from typing import Any
 import pytest
 
 from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit
-from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, FenceDevice, LocationScore
+from labctl.pacemaker.cib.policy import ClusterPolicy, FenceDevice, LocationScore
 from labctl.pacemaker.status import ActionFailure, Resource
 from tests.fakes import recorded
 from tests.fakes.recorded import Edit, Table, edited, part, view
@@ -388,11 +389,10 @@ def test_an_opt_in_cluster_needs_constraints_for_its_fence_devices_too(lab: LabS
 
 
 def test_a_resource_whose_ticket_another_site_has_is_well(lab: LabSpec) -> None:
-    """And one that waits for another resource is not brought up by `up`: its hint shows why."""
+    """And one that is stopped for an unknown reason is not brought up by `up`: its hint shows why."""
     told = ClusterPolicy(tickets={"svc": ("T",)})
     assert failing(validate(lab, edited(added(primitive("svc"), told=told)), no_outside=NO_WAY)) == set()
-    after = ClusterPolicy(orders=(Dependency("o", "svc", "db", 1_000_000),))
-    table = edited(added(primitive("svc"), primitive("db", disabled=True), told=after))
+    table = edited(added(primitive("svc")))
     [wrong] = [result for result in validate(lab, table, no_outside=NO_WAY) if result.failed]
     assert (wrong.id, wrong.hint) == ("resources.running", "labctl why svc --lab spike")
 
@@ -431,12 +431,9 @@ def test_up_waits_for_a_cluster_at_work(lab: LabSpec) -> None:
     table = edited(added(primitive("db", role="Stopped")))
     assert failing(validate(lab, table, no_outside=NO_WAY)) == {("resources.running", None)}
 
-    def busy(answer: NodeFacts) -> NodeFacts:
-        answer = added(primitive("db", role="Stopped"))(answer)
-        assert answer.cluster is not None
-        return replace(answer, cluster=replace(answer.cluster, busy=True))
-
-    [wrong] = [result for result in validate(lab, edited(busy), no_outside=NO_WAY) if result.failed]
+    diagnoses = {node: {"stopped db": PlacementDiagnosis(BUSY.text, (BUSY,))} for node in NODES}
+    results = validate(lab, table, no_outside=NO_WAY, diagnoses=diagnoses)
+    [wrong] = [result for result in results if result.failed]
     assert wrong.fix is not None
     assert wrong.fix.argv == ("crm_resource", "--wait")
 

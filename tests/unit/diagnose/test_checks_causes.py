@@ -11,10 +11,10 @@ from labctl.bubble.faults.registry import KINDS
 from labctl.cli import console
 from labctl.diagnose.checks.causes import FAILED_BY, ORDER, Injected
 from labctl.diagnose.checks.lab_checks import validate
+from labctl.diagnose.checks.obstacles import PlacementDiagnosis, PlacementReason
 from labctl.lab.heal import repairs, unrepaired
 from labctl.labfile.load import load_lab
 from labctl.nodes.facts import ProbeFailure, Unit
-from labctl.pacemaker.cib.policy import ClusterPolicy, Dependency, LocationScore
 from labctl.pacemaker.status import ActionFailure, FailCount
 from tests.fakes import recorded
 from tests.fakes.recorded import edited, view
@@ -31,6 +31,12 @@ from tests.unit.diagnose.test_checks import (
 
 LAB = load_lab("default", environment={})
 HOSTS = [node.hostname for node in LAB.nodes]
+
+
+def stopped_for(**reasons):
+    """The diagnoses of all nodes, from the reasons of each stopped resource."""
+    by_gap = {f"stopped {name}": PlacementDiagnosis("", tuple(found)) for name, found in reasons.items()}
+    return {node.name: by_gap for node in LAB.nodes}
 
 
 def roots(table, **options):
@@ -69,24 +75,25 @@ def test_a_second_cause_is_not_hidden_under_the_first():
 
 @pytest.mark.parametrize(("banned", "is_root"), [(HOSTS[:3], False), (HOSTS, True)])
 def test_a_stopped_resource_follows_from_a_lost_node_only_if_it_could_run_there(banned, is_root):
-    bans = ClusterPolicy(
-        locations=tuple(LocationScore(f"no-{host}", "vip", host, -1_000_000) for host in banned)
-    )
+    reasons = [PlacementReason("constraint", "", nodes=(host,)) for host in banned]
+    reasons.append(PlacementReason("offline", "", nodes=(HOSTS[3],)))
     table = recorded.facts("node4-off")
     for name in ("node1", "node2", "node3"):
-        table[name] = added(primitive("vip"), told=bans)(table[name])
-    assert (("resources.running", None) in roots(table)) is is_root
+        table[name] = added(primitive("vip"))(table[name])
+    assert (("resources.running", None) in roots(table, diagnoses=stopped_for(vip=reasons))) is is_root
 
 
 def test_a_failed_resource_explains_those_that_depend_on_it():
     edit = added(
         primitive("db"),
         primitive("web"),
-        told=ClusterPolicy(orders=(Dependency("o", "web", "db", 1_000_000),)),
         failures=tuple(ActionFailure("db", "start", host, "error", "") for host in HOSTS),
         counts=tuple(FailCount("db", host, 1_000_000, 1_000_000) for host in HOSTS),
     )
-    assert roots(edited(edit)).keys() == {("resources.failed", None)}
+    reasons = [PlacementReason("failed", "", nodes=(host,), resource="db") for host in HOSTS]
+    assert roots(edited(edit), diagnoses=stopped_for(db=reasons, web=reasons)).keys() == {
+        ("resources.failed", None)
+    }
 
 
 def test_a_cluster_that_was_stopped_everywhere_is_one_cause():

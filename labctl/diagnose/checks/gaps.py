@@ -1,0 +1,70 @@
+"""Finds the resources that do not run where, or in the role in which, they should."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Literal
+
+from labctl.diagnose.checks.resource_state import names_of, stopped, unpromoted, where
+from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.status import ClusterView, Resource
+
+
+@dataclass(frozen=True)
+class PlacementGap:
+    """Primitives of one top-level resource that are stopped, lack an instance, or are not promoted.
+
+    nodes: those on which the instance is missing.
+    """
+
+    kind: Literal["stopped", "missing", "unpromoted"]
+    resources: tuple[Resource, ...]
+    nodes: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        return tuple(resource.id for resource in self.resources)
+
+    @property
+    def key(self) -> str:
+        return " ".join([self.kind, *self.names])
+
+
+def placement_gaps(view: ClusterView, config: ClusterPolicy) -> list[PlacementGap]:
+    """List the gaps of a cluster. What is disabled, or lacks a ticket that another site has, is none."""
+    by_top: dict[str, list[Resource]] = {}
+    for resource in stopped(view):
+        if not resource.disabled and _has_tickets(view, config, resource):
+            top = resource.parents[0] if resource.parents else resource.id
+            by_top.setdefault(top, []).append(resource)
+    return [
+        *(PlacementGap("stopped", tuple(resources)) for resources in by_top.values()),
+        *_missing_instances(view, config),
+        *(PlacementGap("unpromoted", (resource,)) for resource in unpromoted(view, config)),
+    ]
+
+
+def _has_tickets(view: ClusterView, config: ClusterPolicy, resource: Resource) -> bool:
+    needed = [ticket for name in names_of(resource) for ticket in config.tickets.get(name, ())]
+    return view.tickets.issuperset(needed)
+
+
+def _missing_instances(view: ClusterView, config: ClusterPolicy) -> Iterator[PlacementGap]:
+    """Yield the running clones that lack an instance on a node with their failure, or with a left-over ban.
+
+    Without either, a clone is probably not meant to run there.
+    """
+    idle = {instance.id: instance for instance in view.resources if instance.parents and not instance.runs}
+    for resource in idle.values():
+        running = where(view, resource.id)
+        if not running:
+            continue
+        suspicious = {count.node for count in view.counts if count.resource == resource.id and count.bars}
+        for rule in config.locations:
+            is_ban = rule.by_command and rule.score <= -INFINITY and not (rule.promoted or rule.conditional)
+            if is_ban and rule.resource in names_of(resource):
+                suspicious.add(rule.node)
+        if nodes := sorted((suspicious & view.healthy).difference(running)):
+            yield PlacementGap("missing", (resource,), tuple(nodes))

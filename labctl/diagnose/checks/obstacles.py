@@ -1,0 +1,126 @@
+"""What keeps a resource from running, as far as the cluster's status itself says it.
+
+Only the scheduler says why a resource is not placed; labctl.diagnose.why.unplaced asks it for the checks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeAlias
+
+from labctl.base.host_names import short
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.resource_state import is_held
+from labctl.pacemaker.status import ClusterView, Resource
+
+# Whose repair is named first: what somebody did, before what went wrong by itself. Other codes come last.
+ORDER = (
+    "quorum", "lost", "stop-all", "maintenance", "disabled", "target-role", "ticket", "unmanaged", "ban",
+    "blocked", "failed", "promotion", "standby", "node-maintenance", "health", "constraint", "opt-in",
+    "apart", "room", "offline", "unfencing", "busy",
+)  # fmt: skip
+
+
+@dataclass(frozen=True)
+class PlacementReason:
+    """One reason why a resource does not run.
+
+    code: one of the causes of `why`, or "lost" or "blocked".  text: a clause.
+    argv: the command in a node that ends it, if that is safe and leads to a start.
+    nodes: where it applies; empty for everywhere.  resource: the one that it applies to, e.g. a dependency.
+    is_alone: nothing else has to be repaired with it.
+    """
+
+    code: str
+    text: str
+    argv: tuple[str, ...] = ()
+    nodes: tuple[str, ...] = ()
+    resource: str = ""
+    is_alone: bool = True
+
+
+@dataclass(frozen=True)
+class PlacementDiagnosis:
+    """The reasons, and the clauses that state them together with the dependencies that lead to them."""
+
+    text: str
+    reasons: tuple[PlacementReason, ...] = ()
+
+
+Diagnoses: TypeAlias = Mapping[str, PlacementDiagnosis]
+"""By the key of a PlacementGap. It lacks those about which the scheduler was not asked."""
+
+# Before a start, every node is asked whether it runs already: crm_mon(8) does not show that.
+BUSY = PlacementReason(
+    "busy",
+    Text("the cluster is still running actions and may be about to start the resource"),
+    ("crm_resource", "--wait"),
+)
+
+
+def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
+    """Return the reason whose repair is to be suggested."""
+
+    def rank(reason: PlacementReason) -> tuple[bool, bool, int]:
+        position = ORDER.index(reason.code) if reason.code in ORDER else len(ORDER)
+        return not reason.argv, not reason.is_alone, position
+
+    return min(reasons, key=rank, default=None)
+
+
+def stuck(view: ClusterView, resource: Resource) -> PlacementReason | None:
+    """Say why a resource may still be active: its node is not yet fenced, or it is blocked."""
+    if is_held(view, resource):
+        return PlacementReason("lost", _lost(view, resource.nodes[0]))
+    if resource.blocked:
+        cleanup = ("pcs", "stonith" if resource.fences else "resource", "cleanup", resource.id)
+        return PlacementReason("blocked", _blocked(view, resource.id), cleanup, resource=resource.id)
+    return None
+
+
+def unfencing(view: ClusterView, nodes: Sequence[str], devices: str = "") -> PlacementReason | None:
+    """A start on these nodes waits for it. The scheduler assumes success, so only the history tells."""
+    history = sorted(view.fencings, key=lambda event: (event.status == "pending", event.at))
+    last = {event.target: event for event in history if event.action == "on"}
+    waiting = [last[node] for node in nodes if node in last and last[node].status != "success"]
+    if not waiting:
+        return None
+    names = ", ".join(short(event.target) for event in waiting)
+    subject = Text("{nodes} with {devices}", nodes=names, devices=devices) if devices else names
+    if waiting[0].status == "pending":
+        text = Text("the unfencing of {subject} has not finished", subject=subject)
+        return PlacementReason("unfencing", text, BUSY.argv)
+    text = Text("the unfencing of {subject} has failed", subject=subject)
+    failure = Joined(": ", filter(None, (text, waiting[0].reason)))
+    return PlacementReason("unfencing", failure, ("pcs", "stonith", "history"))
+
+
+def _lost(view: ClusterView, host: str) -> str:
+    """After a failure the cluster tries again at once, so a pending attempt says nothing."""
+    ended = [event for event in view.fencings if event.target == host and event.status != "pending"]
+    last = max(ended, key=lambda event: event.at, default=None)
+    if last and last.status == "failed" and last.reason:
+        values = {"node": short(host), "reason": last.reason}
+        return Text(
+            "the resource may still be running on {node}, which is unreachable and could not be fenced:"
+            " {reason}",
+            **values,
+        )
+    return Text(
+        "the resource may still be running on {node}, which is unreachable and has not been fenced yet",
+        node=short(host),
+    )
+
+
+def _blocked(view: ClusterView, name: str) -> str:
+    failure = next((failure for failure in view.failures if failure.resource == name), None)
+    if failure is None:
+        return Text("the resource is blocked: the cluster cannot start or stop it")
+    return Text(
+        "the resource is blocked: its {task} operation failed on {node} ({reason}), so it may still be"
+        " running there",
+        task=failure.task,
+        node=short(failure.node),
+        reason=failure.reason or failure.status,
+    )

@@ -1,0 +1,126 @@
+"""The check that every enabled resource runs, with the scheduler's reasons for those that do not."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from labctl.base.text import Joined, Text, listed
+from labctl.diagnose.checks.causes import of_cluster, of_name
+from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
+from labctl.diagnose.checks.obstacles import (
+    BUSY,
+    Diagnoses,
+    PlacementDiagnosis,
+    PlacementReason,
+    first,
+    stuck,
+)
+from labctl.diagnose.checks.resource_state import is_held, is_starting, is_up, unmanaged
+from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, in_node, judged
+from labctl.diagnose.checks.roster import Roster
+from labctl.nodes.facts import NodeFacts
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.status import ClusterView, Resource
+
+NOTHING = ClusterView(dc="", quorate=False, stonith=None, maintenance=False)
+# Codes of PlacementReason.
+OF_NODE_STATE = ("offline", "shutdown", "standby", "node-maintenance")
+REPAIRED_BY_UP = ("offline", "lost", "quorum")  # it brings nodes back
+
+
+def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) -> CheckResult:
+    """resources.running: every enabled resource is running; otherwise the message gives the reason."""
+    view, config = answer.cluster or NOTHING, answer.configuration or ClusterPolicy()
+    problems: list[CheckProblem] = []
+    reasons: list[PlacementReason] = []
+    names: list[str] = []
+    for gap in placement_gaps(view, config):
+        diagnosis = _diagnosis(view, gap, diagnoses)
+        problems.append(
+            CheckProblem(_describe(view, gap, diagnosis), after=_explaining(roster, gap, diagnosis))
+        )
+        reasons += diagnosis.reasons
+        names.append(gap.names[0])
+    for resource in unmanaged(view):
+        reasons.append(_unmanaged(resource))
+        problems.append(CheckProblem(reasons[-1].text))
+        names.append(resource.id)
+    look = f"labctl why {names[0]}" if names else ""
+    hint = _repair(node, reasons) or look
+    return judged("resources.running", None, problems, good=_all_run(view), hint=hint, look=look)
+
+
+def _diagnosis(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> PlacementDiagnosis:
+    """Return the status's own reason for a gap, or else the scheduler's. Its text is empty without either."""
+    if reason := stuck(view, gap.resources[0]):
+        return PlacementDiagnosis(reason.text, (reason,))
+    return diagnoses.get(gap.key, PlacementDiagnosis(""))
+
+
+def _describe(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> str:
+    """State a gap and its reasons as a clause."""
+    names = listed(gap.names, len(gap.names))
+    if is_held(view, gap.resources[0]):
+        return Text(
+            "{resource} cannot start on another node: {reason}", resource=names, reason=diagnosis.text
+        )
+    if gap.kind == "missing":
+        text = Text("clone {resource} is not running on every node", resource=names)
+    elif gap.kind == "unpromoted":
+        text = Text("{resource} is running, but is not promoted on any node", resource=names)
+    elif len(gap.names) > 1:
+        text = Text("resources {resources} are stopped unexpectedly", resources=names)
+    else:
+        text = Text("resource {resource} is stopped unexpectedly", resource=names)
+    return Joined("", [text, " (", diagnosis.text, ")"]) if diagnosis.text else text
+
+
+def _explaining(roster: Roster, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> frozenset[Part]:
+    """Return the parts whose repair would remove one of the reasons, and so let the resources start."""
+    view = roster.view or NOTHING
+    parts = [of_cluster(roster.name, aspect) for aspect in ("quorum", "maintenance", "unfencing")]
+    for name in gap.names:
+        parts += [of_name("kernel", name), of_name("node", name)]  # a connection has the name of its node
+    barred_nodes: set[str] = set()
+    for reason in diagnosis.reasons:
+        if reason.code not in OF_NODE_STATE:
+            barred_nodes.update(reason.nodes)
+    for reason in diagnosis.reasons:
+        if reason.code in OF_NODE_STATE:
+            parts += [of_name("node", name) for name in reason.nodes if name not in barred_nodes]
+        elif reason.code in ("lost", "busy"):
+            parts += [of_name("node", name) for name in view.lost]
+        elif reason.code == "ban":
+            parts.append(of_name("constraint", reason.resource))
+        elif reason.code in ("failed", "blocked"):
+            parts += [of_name("resource", reason.resource), of_name("kernel", reason.resource)]
+    return frozenset[Part]().union(*parts)
+
+
+def _unmanaged(resource: Resource) -> PlacementReason:
+    text = Text(
+        "{resource} is running, but is unmanaged, so the cluster will not recover it", resource=resource.id
+    )
+    outermost = resource.parents[0] if resource.parents else resource.id
+    return PlacementReason("unmanaged", text, ("pcs", "resource", "manage", outermost))
+
+
+def _repair(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:
+    """Return the command that ends the most important of these reasons; empty if there is none."""
+    reason = first(reasons)
+    if reason is None:
+        return ""
+    if reason == BUSY:
+        return Fix(node, BUSY.argv)  # `up` may wait
+    if reason.argv:
+        return in_node(node, *reason.argv)
+    return "labctl up" if reason.code in REPAIRED_BY_UP else ""
+
+
+def _all_run(view: ClusterView) -> str:
+    """Return the message of the passed check."""
+    count = len({resource.id for resource in view.resources if is_up(resource) and not resource.fences})
+    text = Text("Running resources, not counting fence devices: {count}.", count=count)
+    if starting := sorted({resource.id for resource in view.resources if is_starting(resource)}):
+        return Joined(" ", [text, Text("Still starting: {names}.", names=listed(starting))])
+    return text

@@ -1,0 +1,69 @@
+"""The causes of `why`, shortened for the checks of `status` and `validate`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from xml.etree import ElementTree as ET
+
+from labctl.base.text import Joined
+from labctl.diagnose.checks.gaps import PlacementGap
+from labctl.diagnose.checks.obstacles import BUSY, Diagnoses, PlacementDiagnosis, PlacementReason
+from labctl.diagnose.why.answer import GoalFinding, merged, not_examined, path_clauses
+from labctl.diagnose.why.inquiry import Inquiry
+from labctl.diagnose.why.pending import awaited_unfencing
+from labctl.diagnose.why.search import ConfirmedCause, Goal
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.scheduler.decision import decide
+from labctl.pacemaker.status import ClusterView
+
+MOST_SEARCHES = 5  # the checks refer to `why` for further gaps
+
+
+def diagnose(
+    cib: ET.Element, view: ClusterView, gaps: Sequence[PlacementGap], runner: CommandRunner
+) -> Diagnoses:
+    """Ask the scheduler for the causes of a running cluster's gaps. Raises LabError."""
+    inquiry = Inquiry.of(decide(runner, cib), runner, view)
+    diagnoses = {}
+    searches = 0
+    for gap in gaps:
+        goal = _goal(inquiry, gap)
+        if goal.is_reached(inquiry.cluster.after):
+            nodes = inquiry.cluster.after.any_nodes(gap.names)
+            wait = awaited_unfencing(inquiry.cluster, nodes) or BUSY
+            diagnoses[gap.key] = PlacementDiagnosis(wait.text, (wait,))
+        elif searches < MOST_SEARCHES:
+            searches += 1
+            diagnoses[gap.key] = _shortened(inquiry.find(gap.kind, goal))
+    return diagnoses
+
+
+def _goal(inquiry: Inquiry, gap: PlacementGap) -> Goal:
+    """Return the state without a gap, or without the part of it that the scheduler is not about to close."""
+    after = inquiry.cluster.after
+    if gap.kind == "unpromoted":
+        return Goal(gap.names, promoted=True)
+    if gap.kind == "missing":
+        nodes = [node for node in gap.nodes if node not in after.any_nodes(gap.names)]
+        return Goal(gap.names, node=(nodes or gap.nodes)[0])
+    return Goal(tuple(name for name in gap.names if not after.nodes(name)))
+
+
+def _shortened(finding: GoalFinding) -> PlacementDiagnosis:
+    """State the causes in one text, after the dependencies that lead to them."""
+    if finding.error:
+        return PlacementDiagnosis(not_examined(finding.error))
+    clauses: list[str] = []
+    for cause in finding.causes:
+        clauses += path_clauses(cause.path)
+    clauses += [suspect.text for suspect in merged(cause.suspect for cause in finding.causes)]
+    return PlacementDiagnosis(Joined("; ", dict.fromkeys(clauses)), tuple(map(_reason, finding.causes)))
+
+
+def _reason(cause: ConfirmedCause) -> PlacementReason:
+    """Convert a cause. Its command is dropped if an obstacle without one, e.g. a protection, remains."""
+    suspect = cause.suspect
+    is_removable = all(obstacle.argv for obstacle in cause.obstacles)
+    argv = suspect.argv if is_removable else ()
+    is_alone = len(cause.obstacles) == 1
+    return PlacementReason(suspect.code, suspect.text, argv, suspect.nodes, cause.resource, is_alone)

@@ -167,15 +167,12 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
 
 
 def active_exercise(lab: LabHandle) -> str:
-    """The id of the exercise in progress, or an empty string."""
+    """The id of the exercise in progress, or an empty string. Raises BadFile for a newer format."""
     if not lab.paths.course.exists():
         return ""
     from labctl.course import progress
 
-    try:
-        return progress.of_lab(lab.paths).active
-    except BadFile:  # written by a newer labctl
-        return ""
+    return progress.of_lab(lab.paths).active
 
 
 def _default_until(lab: LabHandle, exercise: str) -> Until:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from labctl.base.context import current
-from labctl.base.errors import LabError, is_full
+from labctl.base.errors import LabError, is_full, raise_if_unreadable
 from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
 from labctl.base.text import Text
 from labctl.course import progress
@@ -56,7 +56,8 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
     """
     try:
         old = students.read(paths.course, CourseProgress, progress.FORMAT)
-    except (*students.DAMAGE, LabError, OSError):  # nothing here may prevent the removal
+    except (*students.DAMAGE, LabError, OSError) as error:  # damage must not prevent the removal
+        raise_if_unreadable(paths.course, error)
         old = None
     if old is None or old.format == progress.FORMAT:
         yield

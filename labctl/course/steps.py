@@ -96,4 +96,5 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
 def _failed(env: ExerciseEnv, exercise: Exercise, message: str, details: str) -> ActionFailed:
     # The fix names the exercise, which is not active yet if its preparation failed.
     reset = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
+    details = Joined("\n", [details, Text("Starting again discards your work on the nodes.")])
     return ActionFailed(message, details=details, fix=reset, code="exercise.step_failed")

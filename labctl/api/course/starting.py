@@ -211,7 +211,8 @@ def start(
         if not record.belongs_to(choice.student):
             lab.context.warn(
                 Text(
-                    "{owner} started this exercise, and gets its grade. `{reset}` restarts it as yours.",
+                    "{owner} started this exercise, and gets its grade. `{reset}` discards that work, and"
+                    " restarts it as yours.",
                     owner=record.owner,
                     reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
                 )

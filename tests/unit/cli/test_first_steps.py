@@ -69,6 +69,7 @@ def test_a_learner_is_sent_to_the_beginners_path(readme, monkeypatch, capsys):
         pcsd_web_ui=False,
         forwards=[],
         exercise="",
+        exam=False,
         no_disks=None,
     )
     nothing = {"stages": [], "actions": [], "held": [], "unrepaired": [], "notes": []}

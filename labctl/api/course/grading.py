@@ -62,8 +62,8 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     if not _record(lab, exercise, graded):
         lab.context.warn(
             Text(
-                "The disk is full, so this grade was not recorded. Delete large files on the nodes, or discard"
-                " your work with `{reset}`.",
+                "The disk is full, so this grade was not recorded. Delete large files on the nodes, or"
+                " discard your work with `{reset}`.",
                 reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
         )

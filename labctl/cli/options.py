@@ -107,7 +107,7 @@ def mention_power_off(lab: handle.LabHandle) -> None:
     """For a command that also works on a lab that is off: say so, and how to continue."""
     if lab.exists and not lab.running:
         command = f"labctl up{lab.flag}"
-        console.note(
+        console.line(
             Text(
                 "Lab {lab} is powered off, and your work is kept. To continue: {command}",
                 lab=lab.name,

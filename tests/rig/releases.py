@@ -32,6 +32,7 @@ RELEASES = (
     Release("91fe942", "0.1.0", has_exams=False),
     Release("1f5b1f2", "0.2.0"),
     Release("145d06f", "0.3.0"),
+    Release("80cd56b", "0.4.0"),
 )
 PREVIOUS = RELEASES[-1]
 

@@ -117,7 +117,7 @@ def test_every_command_names_the_way_back_and_the_exercise_continues(lab, tmp_pa
     power_off(lab)
     way_back = f"labctl up --lab {lab.name}"
     for words in (["status"], ["exercise"]):
-        assert way_back in lab(*words).stderr
+        assert way_back in lab(*words).stdout
     for words in (["check"], ["exercise", EXERCISE]):
         refused(lab(*words, check=False), FAILED, error="lab.not_running", fix=way_back)
     for _ in range(2):

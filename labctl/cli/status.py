@@ -59,8 +59,6 @@ def status(
                 result = open_lab(lab).status()
     else:
         _print(result)
-        if result.state == "stopped":
-            mention_power_off(open_lab(lab))
         mention_active_lab(open_lab(lab), "labctl status")
 
 
@@ -93,3 +91,5 @@ def _print(result: Status) -> None:
             )
         )
     text.print_events(result.events or ())
+    if result.state == "stopped":
+        mention_power_off(open_lab(result.lab))

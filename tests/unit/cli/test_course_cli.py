@@ -252,7 +252,9 @@ def test_an_interrupted_command_is_told_how_to_go_on_where_it_made_something(
 )
 def test_the_groups_accept_options_anywhere_and_have_a_default_command(known, capsys, tmp_path, words, key):
     known(*IN_CONTAINERS)
-    assert run(words.format(tmp=tmp_path, file=catalog.OWN / "day1/ssh.yaml").split()) == OK
+    assert (
+        run([word.format(tmp=tmp_path, file=catalog.OWN / "day1/ssh.yaml") for word in words.split()]) == OK
+    )
     assert key in json.loads(capsys.readouterr().out)
 
 

@@ -34,7 +34,7 @@ class Host:
         self.events.append("asked")
         return self.answer
 
-    def power_off(self, lab, _timeout):
+    def power_off(self, lab, **_options):
         self.events.append(f"off {lab.name}")
 
     def power_on(self, lab, _timeout):
@@ -59,7 +59,7 @@ def host(tmp_path, monkeypatch):
     monkeypatch.setattr(LabHandle, "running", property(lambda lab: lab.name in fake.running))
     monkeypatch.setattr(console, "can_ask", lambda: fake.answer is not None)
     monkeypatch.setattr(console, "confirm", fake.confirm)
-    monkeypatch.setattr(room, "_power_off", fake.power_off)
+    monkeypatch.setattr(room, "down", fake.power_off)
     monkeypatch.setattr(room, "power_on", fake.power_on)
     monkeypatch.setattr(up, "up", fake.up)
     return fake

@@ -26,7 +26,7 @@ set -e
 pcs resource create address IPaddr2 ip=%(address)s cidr_netmask=24 --group web
 pcs resource create server apache configfile=/etc/apache2/apache2.conf statusurl=%(status)s --group web
 """
-COMMAND = re.compile(r"\./lab ([a-z][\w /-]*)")
+COMMAND = re.compile(r"/lab ([a-z][\w /-]*)")
 
 
 def step_first_day() -> str:

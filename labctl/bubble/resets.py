@@ -1,4 +1,4 @@
-"""Makes a container node that resets itself as silent as one that loses power (ADR 86).
+"""Makes a container node that resets itself as silent as one that loses power (ADR 85).
 
 SysRq, `reboot -f` and Pacemaker's panic call reboot(2), which kills the node's init. The kernel then kills
 all other processes (pid_namespaces(7)) and closes their connections. A traced init stops between these two

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
-from labctl.base import files
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.course import attempt, cases, catalog, preparation, progress, sizes
@@ -18,7 +17,7 @@ from labctl.course.exercise import Exercise, PrepareStep
 from labctl.course.grade import grade
 from labctl.course.quiescence import await_stable
 from labctl.course.steps import run_step
-from labctl.lab import power_cycle
+from labctl.lab import lock, power_cycle
 
 log = logging.getLogger(__name__)
 
@@ -44,7 +43,8 @@ def after_boot(lab: LabHandle, exercise: Exercise | None = None) -> None:
     paths = lab.paths
     if not paths.boot.exists():
         return
-    with files.locked(paths.logs / ".boot.lock", Text("the exercise to be continued"), timeout=LOCK_SECONDS):
+    # The lock also waits for a command that is still booting the lab.
+    with lock.held(lab.name, f"labctl up{lab.flag}", lock_timeout=LOCK_SECONDS, on_wait=lab.context.say):
         boot = power_cycle.pending_boot(paths, lab.description())
         if boot is None:  # another process was faster
             return

@@ -120,6 +120,22 @@ def test_a_lab_in_an_instance_has_disks_and_fencing(class_):
 
 
 @pytest.mark.builds_on("test_up_continues_after_a_kill_and_after_incus_was_full")
+@pytest.mark.parametrize("evening", ["power-off", "reboot"])
+def test_the_work_is_there_on_the_next_morning(class_, evening):
+    student, cluster = IDS[-1], class_.cluster
+    class_.inside(student, "exec", "node1", "--", "touch", f"/root/{evening}")
+    if evening == "power-off":
+        class_("down", "--keep", student)
+    else:
+        member = class_.status()[student]["host"]
+        cluster.kill(member)
+        cluster.start(member)
+        wait_until(f"{member} to be online", lambda: cluster.is_online(member), timeout=TIMEOUT, every=1)
+    assert steps(class_.up())[-1] == ("start", None)
+    class_.inside(student, "exec", "node1", "--", "rm", f"/root/{evening}")
+
+
+@pytest.mark.builds_on("test_up_continues_after_a_kill_and_after_incus_was_full")
 def test_two_students_solve_an_exercise_and_the_teacher_sees_it(class_, browser):
     with new_tab(browser) as teacher:
         teacher.open(class_.json("links")["teacher"])

@@ -207,7 +207,7 @@ QuorumValue = Annotated[
 HostPath = Annotated[str, AfterValidator(_path)]
 PackageName = Annotated[
     str,
-    _matching(r"[A-Za-z0-9][A-Za-z0-9+._:~-]*", Text("must be a valid package name")),
+    _matching(r"-?[A-Za-z0-9][A-Za-z0-9+._:~-]*", Text("must be a valid package name")),
 ]
 NetworkName = Annotated[
     str,

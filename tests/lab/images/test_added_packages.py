@@ -1,4 +1,4 @@
-"""x-lab.packages adds packages to a user's image, and changes nothing else in it."""
+"""x-lab.packages adds and removes packages in a user's image, and changes nothing else in it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ RUN printf '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.targe
 """
 REPORT = """FROM {image}
 RUN (for unit in mine rsyslog keepalived; do systemctl is-enabled $unit; done; cat /etc/corosync/authkey) \
-    > /report/found
+    > /report/found && ! command -v mariadbd && command -v pcs
 """
 
 
@@ -28,7 +28,9 @@ def test_the_users_units_and_files_stay_and_the_new_service_is_not_enabled(image
     base = find_image(image.rpartition(":")[2], store=store)
     file = tmp_path / "Containerfile"
     file.write_text(USERS_IMAGE.format(image=image))
-    wanted = CustomImageSpec(build=str(file), context=str(tmp_path), packages=("keepalived",))
+    wanted = CustomImageSpec(
+        build=str(file), context=str(tmp_path), packages=("keepalived", "-mariadb-server")
+    )
     built = custom_image(wanted, base, store, print, for_lab=True)  # the next `down` removes it
 
     tag, options = "localhost/t-report", [*ulimit_options(container_limits()), "--no-cache"]

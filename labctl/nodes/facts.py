@@ -26,7 +26,10 @@ FORMAT = 1
 TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow
 # What says something by its exit code, and a tool that a node can do without.
 MAY_FAIL = frozenset({"boot", "filter"})
-LATE_UNITS = frozenset({"pcsd.service", "pcsd-ruby.service", "multi-user.target"})
+# pcsd, and what waits for it at boot.
+LATE_UNITS = frozenset(
+    {"pcsd.service", "pcsd-ruby.service", "multi-user.target", "systemd-update-utmp-runlevel.service"}
+)
 
 
 @dataclass(frozen=True)

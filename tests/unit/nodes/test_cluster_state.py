@@ -44,6 +44,7 @@ BOOTS = [
     ("starting", "", False),  # before anything is queued
     ("starting", "6 ssh.service start waiting\n7 pcsd.service start running", False),
     ("starting", "1 multi-user.target start waiting\n7 pcsd.service start running", True),
+    ("starting", "5 systemd-update-utmp-runlevel.service start waiting\n7 pcsd.service start running", True),
     ("stopping", "7 pcsd.service stop running", False),
 ]
 

@@ -4,7 +4,7 @@ import pytest
 
 from tests.rig.driver import Driver
 from tests.rig.machines import MACHINES, UP_SECONDS
-from tests.rig.observations import SERVER, ObservedLab
+from tests.rig.observations import RAW, SERVER, ObservedLab
 
 pytestmark = pytest.mark.minutes(15)
 
@@ -21,6 +21,9 @@ def observed(image, tmp_path_factory):
             # An emulated experiment takes longer than the 30 s after which the kernel writes by itself.
             setting = "echo vm.dirty_writeback_centisecs=0 >/etc/sysctl.d/observed.conf; sysctl --system"
             lab.on(node, "sh", "-ec", setting)
+            # A disk without recent writes has no share of the dirty pages, and is written back at once:
+            # Documentation/ABI/testing/sysfs-class-bdi.
+            lab.on(node, "sh", "-ec", f"echo 10 >/sys/class/bdi/$(mountpoint --devno {RAW})/min_ratio")
         yield ObservedLab(lab)
     finally:
         lab.down()

@@ -269,7 +269,10 @@ class ObservedLab:
         )
 
     def _carrier(self, node: str, address: str) -> str:
-        return "on" if "LOWER_UP" in link_flags(self._lab, node, address) else "off"
+        flags = link_flags(self._lab, node, address)
+        if flags.isdisjoint({"LOWER_UP", "NO-CARRIER"}):
+            return f"unknown: {self._shell(node, 'ip address')}"
+        return "on" if "LOWER_UP" in flags else "off"
 
     def _leave_traces(self, mark: str) -> None:
         self._shell(SUBJECT, f"mkfs.ext4 -qF {FORMATTED} 64M")

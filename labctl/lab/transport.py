@@ -70,6 +70,12 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
     return options
 
 
+def forget_shared_connections(paths: LabPaths) -> None:
+    """Make later commands connect anew: one that a fault has cut would hang for a minute, and then fail."""
+    for control_socket in paths.logs.glob("ssh-*"):
+        control_socket.unlink(missing_ok=True)
+
+
 def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     """The command with a marker in its environment, and the command that kills it and its children.
 

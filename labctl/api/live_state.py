@@ -12,7 +12,7 @@ from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.roster import Roster
-from labctl.lab.status import machine_state, member_state
+from labctl.lab.status import lab_state, machine_state, member_state
 from labctl.lab.status_result import FailedAction, LabState
 from labctl.lab.watch.observer import WatchedLab
 from labctl.labfile.model import LabSpec, NodeSpec
@@ -34,7 +34,7 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
         lab=name,
         phase="running" if seen.running else "stopped" if seen.exists else "absent",
         busy=seen.holder and results.LockHolder(command=seen.holder.what, since=seen.holder.since),
-        health=_health(seen, nodes, clusters),
+        health=_health(seen),
         family=lab.family if lab else "",
         problem=seen.problem,
         snapshots=list(seen.snapshots),
@@ -47,25 +47,12 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
     )
 
 
-def _health(
-    seen: WatchedLab, nodes: Sequence[results.LiveNode], clusters: Sequence[results.LiveCluster]
-) -> LabState:
-    """With the meanings of `status`."""
-    if not nodes:
+def _health(seen: WatchedLab) -> LabState:
+    if seen.known is None:
         return "absent"
-    if not seen.running or all(node.power in ("off", "missing") for node in nodes):
-        return "stopped"
-    if not all(node.responding for node in nodes):
-        return "degraded"
-    if clusters and not any(cluster.configured for cluster in clusters):
-        return "nodes"
-    for cluster in clusters:
-        if len(cluster.sides) != 1 or not (cluster.sides[0].quorate and cluster.sides[0].dc):
-            return "degraded"
-        states = {cluster.sides[0].nodes.get(name, "offline") for name in cluster.nodes}
-        if not states <= {"online", "standby", "maintenance"}:
-            return "degraded"
-    return "up"
+    lab = seen.known.lab
+    states = {_power(node, seen) for node in lab.nodes}
+    return lab_state(lab, states, seen.reports, [roster for roster, _ in seen.clusters])
 
 
 def _name(roster: Roster, seen: WatchedLab) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Container, Mapping, Sequence
 from pathlib import PurePath
 
 from labctl.diagnose.checks.duplicates import duplicates
+from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.lab.status_result import (
     CloneStatus,
@@ -58,7 +59,7 @@ def lab_status(
         lab=lab.name,
         mode=lab.nodes[0].mode,
         family=lab.family,
-        state=_lab_state(lab, set(states.values()), facts, clusters),
+        state=lab_state(lab, set(states.values()), facts, clusters),
         nodes=[node_status(node) for node in lab.nodes],
         cluster=statuses[0] if statuses else _no_cluster(lab),
         clusters=statuses if len(statuses) > 1 else None,
@@ -66,9 +67,10 @@ def lab_status(
     )
 
 
-def _lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence[Roster]) -> LabState:
+def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence[Roster]) -> LabState:
     """absent: no machine.  stopped: none on.  nodes: all on, none configured for a cluster.
-    up: all on and answering; each cluster has quorum, a DC, and all its nodes online.  degraded: all else.
+    up: all on and answering; each cluster is one partition with quorum, a DC, and all its nodes online.
+    degraded: all else.
     """
     if states == {State.MISSING}:
         return "absent"
@@ -91,7 +93,8 @@ def _is_healthy(roster: Roster, facts: Facts) -> bool:
     if view is None or len(with_pacemaker) < len(roster.lab.nodes):
         return False
     online = all(entry.name in view.healthy for entry in roster.entries if entry.kind != "guest")
-    return bool(view.quorate and view.dc) and online
+    known = {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
+    return bool(view.quorate and view.dc) and online and len(partitions(roster, known)) == 1
 
 
 def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:

@@ -16,6 +16,7 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
 from labctl.diagnose.checks import recovery
+from labctl.diagnose.checks.outages import PROMOTED, STARTED, RoleOutage, RoleTracker, apply_lab_times
 from labctl.diagnose.checks.recovery import RecoveryOutcome
 from labctl.diagnose.checks.timeline import sentence
 from labctl.nodes.fault_history import MeasuredOutage
@@ -56,6 +57,7 @@ class Failover(Result):
     outcome: RecoveryOutcome
     twice: list[str] = Field(description="The resources that it started while they ran elsewhere.")
     outage: float | None = Field(description="Seconds. Null unless a service went down and came back.")
+    outage_start: float | None = Field(default=None, description="Seconds after `start`; null with `outage`.")
     measured: bool = Field(
         description="Whether a lesson or drill measured the outage; else the logs give it."
     )
@@ -174,11 +176,11 @@ def _failover(
     first = next(iter(episode.of(CAUSES | DETECTIONS)), None)
     moved = _moved(episode)
     if moved and (first is None or first.at > moved.at):
-        start, down = episode.events[0].at, episode.of({"stopped", "demoted"})[0].at
+        start = episode.events[0].at
         cause: str = Text("{resource} moved to {node}", resource=moved.about, node=moved.node)
         outcome: RecoveryOutcome = "move"
     elif first and (episode.of(RESULTS) or not episode.done):
-        start = down = first.at
+        start = first.at
         cause, outcome = describe(first), recovery.outcome_of(episode.events, resources.clones)
     else:
         return None
@@ -187,17 +189,13 @@ def _failover(
         return None
 
     twice = [event.about for event in episode.events if event.kind == "twice" or event in second_starts]
-    arrivals = recovery.arrivals(episode.events, resources.clones)
-    outage = measured = None
+    outage = None
     if twice:
         outcome = "twice"
-    elif episode.done and arrivals:
-        measured = next(
-            (known for known in resources.outages if known.overlaps(start, arrivals[-1].at)), None
-        )
-        outage = measured.seconds if measured else round(arrivals[-1].at - down, 1)
-    if measured:
-        phases[-1] = _until_answered(phases[-1], round(measured.end - start, 1))
+    elif episode.done:
+        outage = _main_outage(episode, None if outcome == "move" else first, resources)
+    if outage and outage.is_measured:
+        phases[-1] = _until_answered(phases[-1], round(outage.start + _seconds(outage) - start, 1))
     return Failover(
         start=start,
         cause=cause,
@@ -206,9 +204,34 @@ def _failover(
         phases=phases,
         outcome=outcome,
         twice=list(dict.fromkeys(twice)),
-        outage=outage,
-        measured=measured is not None,
+        outage=None if outage is None else round(_seconds(outage), 1),
+        outage_start=None if outage is None else round(max(0.0, outage.start - start), 1),
+        measured=outage is not None and outage.is_measured,
     )
+
+
+def _main_outage(
+    episode: _Episode, fault: LogEvent | None, resources: KnownResources
+) -> RoleOutage[LogEvent] | None:
+    """The measured outage, or else the longest one that has ended. fault: None for a move."""
+    tracker = RoleTracker[LogEvent](resources.devices, resources.clones)
+    arrivals = recovery.arrivals(episode.events, resources.clones)
+    outages = []
+    for event in episode.events:
+        role = event.about, PROMOTED if event.kind in ("promoted", "demoted") else STARTED
+        if event.kind in ("failed", "stopped", "demoted"):
+            tracker.mark_inactive(role, event.node, event.at, event)
+        elif event in arrivals:
+            if fault and not tracker.is_known(role):  # a lost node logs no stop
+                tracker.mark_inactive(role, fault.node, fault.at, fault)
+            if outage := tracker.mark_active(role, event.node, event.at):
+                outages.append(outage)
+    apply_lab_times(outages, fault.at if fault and fault.kind in CAUSES else None, resources.outages)
+    return max(outages, key=lambda outage: (outage.is_measured, _seconds(outage)), default=None)
+
+
+def _seconds(outage: RoleOutage[LogEvent]) -> float:
+    return (outage.end or outage.start) - outage.start
 
 
 def _until_answered(phase: Phase, answered: float) -> Phase:

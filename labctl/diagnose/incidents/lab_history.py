@@ -1,7 +1,4 @@
-"""Gives a lab's incidents the start and the outage that its timeline, lessons and drills show.
-
-The logs begin an incident when the cluster notices it, which is some seconds after the fault.
-"""
+"""Gives a lab's incidents the start and the outage that its timeline, lessons and drills show."""
 
 from __future__ import annotations
 
@@ -9,8 +6,9 @@ import math
 from collections.abc import Sequence
 
 from labctl.diagnose.checks.failovers import CAUSES, UNDETECTED_SECONDS
-from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft, Outage
-from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
+from labctl.diagnose.checks.outages import apply_lab_times
+from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft
+from labctl.nodes.fault_history import FaultHistory
 from labctl.pacemaker.logs.events import NodeStarted
 
 
@@ -22,12 +20,7 @@ def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> Non
         if not draft.is_intended:
             draft.fault_at = _fault_time(history, max(previous, noticed - UNDETECTED_SECONDS), noticed)
             previous = noticed
-        for outage in draft.outages:
-            if measured := _measurement(history, outage):
-                outage.start, outage.end = measured.begin, measured.end
-                outage.is_exact = outage.is_timed = True
-            elif draft.fault_at is not None and _is_first(outage, draft):
-                outage.start, outage.is_timed = draft.fault_at, True
+        apply_lab_times(draft.outages, draft.fault_at, history.outages)
 
 
 def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None:
@@ -45,21 +38,4 @@ def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None
     healed = {event.about for event in events if event.kind == "healed"}
     return max(
         (event.at for event in events if event.kind in CAUSES and event.about not in healed), default=None
-    )
-
-
-def _measurement(history: FaultHistory, outage: Outage) -> MeasuredOutage | None:
-    end = outage.start if outage.end is None else outage.end
-    for measured in history.outages:
-        if measured.resource == outage.resource and measured.overlaps(outage.start, end):
-            return measured
-    return None
-
-
-def _is_first(outage: Outage, draft: IncidentDraft) -> bool:
-    """A resource that has recovered can go down again, e.g. to return to its node."""
-    return not any(
-        other.resource == outage.resource and other.end is not None and other.end <= outage.start
-        for other in draft.outages
-        if other is not outage
     )

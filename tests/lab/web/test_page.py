@@ -261,6 +261,7 @@ def test_the_page_shows_a_resource_move_after_a_power_cut(lab, tab):
     shown = tab.node_of("app", not_on="node4")
     assert lab.on(shown, *app, "--locate", "--quiet").stdout.split() == [shown + FQDN]
     tab.see(phase="fence")
+    tab.see(bar="outage")
     lab.await_restart("node4", before)
     lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
     lab.on("node1", *app, "--delete", "--resource-type=primitive")

@@ -113,6 +113,20 @@ def test_a_measured_outage_takes_the_place_of_the_logged_one():
     assert found.phases[-1].end == found.seconds == 10.6
 
 
+def test_the_outage_of_a_move_is_the_longest_downtime_and_has_its_place_among_the_phases():
+    steps = [(11, "stopped", "web", "node1"), (12, "stopped", "ip", "node1"), (13, "started", "ip", "node2")]
+    steps += [
+        (15, "started", "web", "node2"),
+        (16, "stopped", "mail", "node1"),
+        (18, "started", "mail", "node2"),
+    ]
+    events = [
+        LogEvent(*step) for step in [(2, "busy", "node1", "node1"), *steps, (19, "idle", "node1", "node1")]
+    ]
+    [move] = failovers(events, 1000, KnownResources())
+    assert (move.outage_start, move.outage, move.seconds) == (9, 4, 16)
+
+
 UNFENCED = [
     LogEvent(100, "fault", "cut-1"),
     LogEvent(106, "quorum-lost", "node1", "node1"),

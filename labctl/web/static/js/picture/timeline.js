@@ -150,9 +150,27 @@ function remarkOf({ outcome, outage, measured }) {
   if (outcome === "twice")
     return t("The first instance was still running. Nothing had made sure that it was off.");
   if (outage === null) return "";
-  if (!measured && outcome === "move") return t("The outage lasts from the first stop until the last start.");
-  if (!measured) return t("Until the cluster reported the last start. No client measured this outage.");
+  if (!measured) return t("The longest time that a resource was down. No client measured this outage.");
   return t("The lesson or drill measured this outage at the service.");
+}
+
+/** The heading's figure, at its place among the steps. */
+function OutageBar({ failover, scale, y, width }) {
+  const start = failover.outage_start ?? 0;
+  return html`
+    <g transform="translate(0 ${y})" role="listitem" data-bar="outage">
+      <text class="label" y="15">${t("Outage")}</text>
+      <rect
+        class="outage"
+        x=${scale.x(start)}
+        y="4"
+        height="14"
+        rx="3"
+        width=${Math.max(3, scale.x(start + failover.outage) - scale.x(start))}
+      />
+      <text class="value" x=${width} y="15">${seconds(failover.outage)}</text>
+    </g>
+  `;
 }
 
 function Failover({ failover }) {
@@ -169,10 +187,13 @@ function Failover({ failover }) {
     ...phase,
     until: Math.max(phase.start, phase.end ?? elapsed),
   }));
-  const scale = timeScale(Math.max(elapsed, ...phases.map((phase) => phase.until)), 60, width - 50);
+  const outageEnd = (failover.outage_start ?? 0) + (failover.outage ?? 0);
+  const last = Math.max(elapsed, outageEnd, ...phases.map((phase) => phase.until));
+  const scale = timeScale(last, 60, width - 50);
   const isRecovery = failover.outcome !== "twice"; // with its steps, it would look like one
   const time = timeOfDay(failover.start);
-  const bottom = phases.length * ROW + 2;
+  const hasOutage = failover.outage !== null;
+  const bottom = (phases.length + (hasOutage ? 1 : 0)) * ROW + 2;
   return html`
     <figure
       class="stack"
@@ -219,6 +240,10 @@ function Failover({ failover }) {
               </g>
             `;
           })}
+          ${hasOutage &&
+          html`
+            <${OutageBar} failover=${failover} scale=${scale} y=${phases.length * ROW} width=${width} />
+          `}
         </svg>
       `}
       <p class="small muted">${remarkOf(failover)}</p>

@@ -10,6 +10,7 @@ from labctl.api import live_result as results
 from labctl.bubble.faults.record import ActiveFault
 from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks.duplicates import duplicates
+from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.roster import Roster
 from labctl.lab.status import lab_state, machine_state, member_state
@@ -107,12 +108,13 @@ def _networks(lab: LabSpec, seen: WatchedLab) -> list[results.LiveNetwork]:
 
 
 def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name: str) -> results.LiveCluster:
+    causes = seen.failure_causes.get(roster.name, {})
     return results.LiveCluster(
         name=name,
         configured=roster.found,
         nodes=list(roster.machines),
         links=_links(roster, seen.reports),
-        sides=[_side(roster, side, seen.reports[side.reference]) for side in sides],
+        sides=[_side(roster, side, seen.reports[side.reference], causes) for side in sides],
         duplicates=[
             found.model_copy(update={"nodes": [roster.machine_of(node) or node for node in found.nodes]})
             for found in duplicates(roster, seen.reports)
@@ -144,7 +146,7 @@ def _network_of(lab: LabSpec, address: str) -> str | None:
         return None
 
 
-def _side(roster: Roster, side: Partition, report: NodeFacts) -> results.Side:
+def _side(roster: Roster, side: Partition, report: NodeFacts, causes: FailureCauses) -> results.Side:
     def machine(name: str) -> str:
         return roster.machine_of(name) or name
 
@@ -173,12 +175,7 @@ def _side(roster: Roster, side: Partition, report: NodeFacts) -> results.Side:
         nodes={machine(node.name): member_state(node) for node in view.nodes},
         resources=[resource(instance) for instance in view.resources],
         failures=[
-            FailedAction(
-                resource=failure.resource,
-                task=failure.task,
-                node=machine(failure.node),
-                reason=failure.reason or failure.status,
-            )
+            FailedAction.of(failure, machine(failure.node), causes, roster.lab.name)
             for failure in view.failures
         ],
         fencing=[

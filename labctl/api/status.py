@@ -65,8 +65,11 @@ def status(lab: LabHandle, *, events: bool = False) -> Status:
         )
     with lab.engine() as engine:
         examined = examine_for_status(engine, known, since=HISTORY_SECONDS if events else 0)
+    state = lab_status(
+        known.lab, examined.machines, examined.facts, examined.storage, examined.failure_causes
+    )
     return Status(
-        **dict(lab_status(known.lab, examined.machines, examined.facts, examined.storage)),
+        **dict(state),
         problems=[Check.of(failure) for failure in examined.failures],
         events=[ClusterEvent.of(event) for event in examined.events] if events else None,
         faults=active_faults(lab),

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
@@ -30,12 +31,15 @@ from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
 from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
+from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.kernel import limits
 from labctl.diagnose.checks.resource_state import find, stopped
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.checks.roster import Roster, find_machine, rosters
 from labctl.diagnose.checks.timeline import concerning
+from labctl.diagnose.diagnosis import Diagnostician
 from labctl.diagnose.incidents.result import Incident, ranked
+from labctl.diagnose.why.failure_lines import with_failure_causes
 from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.resource import of_live
 from labctl.lab.examine import Examined, examine, examine_resources
@@ -151,7 +155,14 @@ def _of_resource(
         return None
     node, cib = engine.node(machine), xml_or_none(facts.whole_cib)
     account = of_live(live_cib(node) if cib is None else cib, view, facts.scores, name, node)
-    account = with_limits(account, limits(roster, facts))
+    kernel_limits = limits(roster, facts)
+    # The log of a resource that cannot work in a container would only distract.
+    explained = account.involved.difference(*(limit.resources for limit in kernel_limits))
+    if any(operation.resource in explained for operation in failed_operations(view)):
+        operations = failed_operations(view, Diagnostician(engine, roster, examined.facts).failure_causes())
+        operations = [operation for operation in operations if operation.resource in explained]
+        account = with_failure_causes(account, operations, partial(for_lab, lab.name))
+    account = with_limits(account, kernel_limits)
     fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
     ids = {resource.id for resource in found}
     if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:

@@ -37,7 +37,6 @@ from labctl.pacemaker.corosync_status import Corosync
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 MAX_PROBLEMS = 4
-MAX_CAUSES = 3
 FENCING_DISABLED = Text(
     "fencing is disabled (stonith-enabled), so a lost node may still run resources when another"
     " node starts them"
@@ -84,10 +83,12 @@ class PointResult(CheckResult):
     """The result of an exercise's check.
 
     task: the number of its task.  causes: how many of the first findings are about the cluster, not the node.
+    is_symptom: a resource that is down may explain the failure (labctl.course.causes).
     """
 
     task: int | None = None
     causes: int = 0
+    is_symptom: bool = False
 
 
 def result(
@@ -95,12 +96,10 @@ def result(
     check: BaseCheck,
     node: str | None,
     problems: list[str],
-    causes: Sequence[str] = (),
+    *,
+    is_symptom: bool = False,
 ) -> PointResult:
-    """A passed result if there are no problems; otherwise "Expected: ... Found: ...".
-
-    causes: what may explain the problems; they are named first.
-    """
+    """A passed result if there are no problems; otherwise "Expected: ... Found: ..."."""
     point = check.point.text
     if not problems:
         return PointResult(check.id, node, CheckStatus.PASSED, point, expected=point, task=check.task)
@@ -109,23 +108,24 @@ def result(
     shown = problems[:MAX_PROBLEMS]
     if more := len(problems) - len(shown):
         shown.append(Text("and {count} more", count=more))
-    causes = causes[:MAX_CAUSES]
-    shown[:0] = causes
-    message = Text(
-        "Expected: {expected} Found: {found}",
-        expected=Joined("", [point], end="."),
-        found=Joined("; ", shown, end="."),
-    )
     return PointResult(
         check.id,
         node,
         CheckStatus.FAILED,
-        message,
+        expected_and_found(point, shown),
         hint,
         expected=point,
         found=tuple(shown),
         task=check.task,
-        causes=len(causes),
+        is_symptom=is_symptom,
+    )
+
+
+def expected_and_found(point: str, findings: Sequence[str]) -> str:
+    return Text(
+        "Expected: {expected} Found: {found}",
+        expected=Joined("", [point], end="."),
+        found=Joined("; ", findings, end="."),
     )
 
 

@@ -12,11 +12,14 @@ from labctl.course.fact_checks import PointResult
 NAMES_ITS_NODE = re.compile(r"node\d+: ")
 
 
+def causes(failures: Sequence[PointResult]) -> list[str]:
+    """Each cause once. They name their nodes themselves."""
+    return list(dict.fromkeys(cause for failure in failures for cause in failure.found[: failure.causes]))
+
+
 def merged(failures: Sequence[PointResult]) -> list[str]:
-    """Each finding once, after the nodes to which it applies. The causes come first, and name their nodes."""
-    nodes: dict[str, list[str]] = {
-        cause: [] for failure in failures for cause in failure.found[: failure.causes]
-    }
+    """Each finding once, after the nodes to which it applies."""
+    nodes: dict[str, list[str]] = {}
     for failure in failures:
         for finding in failure.found[failure.causes :]:
             nodes.setdefault(finding, []).extend(filter(None, [failure.node]))

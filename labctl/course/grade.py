@@ -10,6 +10,7 @@ from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
+from labctl.course.causes import CauseFinder
 from labctl.course.check_types import Check, ClusterCheck, Proof, QueryCheck
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
@@ -55,9 +56,11 @@ def _grade(
         observed, found = _until_stable(env, exercise, plain, say, fresh=proofs)
     else:
         observed, found = _once(env, exercise, plain, fresh=proofs)
+    found = _explained(env, observed, plain, found)
 
     def again(wanted: Sequence[Check]) -> list[PointResult]:
-        return _until_stable(env, exercise, wanted, say, fresh=True)[1]
+        after, outcomes = _until_stable(env, exercise, wanted, say, fresh=True)
+        return _explained(env, after, wanted, outcomes)
 
     results: list[PointResult] = []
     with contextlib.closing(Prover(env, exercise, observed, again, say)) as prover:
@@ -72,6 +75,13 @@ def _grade(
                 internal_failures.check()
                 results.append(prover.prove(check))
     return [_filled(env, result) for result in results]
+
+
+def _explained(
+    env: ExerciseEnv, observed: ExerciseFacts, checks: Sequence[Check], results: Sequence[PointResult]
+) -> list[PointResult]:
+    finder, by_id = CauseFinder(env, observed), {check.id: check for check in checks}
+    return [finder.explain(by_id[result.id], result) for result in results]
 
 
 def _blocked(check: Check, missing: list[str]) -> PointResult:

@@ -73,6 +73,12 @@ def problems(env: ExerciseEnv, observed: ExerciseFacts, check: IntactCheck) -> l
         return [Text("the nodes cannot be examined: {found}", found=error.message)]
 
 
+def has_stranded_resource(observed: ExerciseFacts) -> bool:
+    """Whether problems() has found a resource without another node to move to."""
+    assessed = observed.guarantees.get(None, dict)
+    return any(problem for guarantee, problem in assessed.items() if guarantee.aspect == "movable")
+
+
 def losses(before: Collection[Guarantee], now: Mapping[Guarantee, str], check: IntactCheck) -> list[str]:
     """The first loss of each node and resource. now: from assess()."""
     lost = {

@@ -10,9 +10,10 @@ from xml.etree import ElementTree as ET
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.host_names import short
 from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.course.causes import CauseFinder, clauses_of, is_concealed
 from labctl.course.environment import ExerciseEnv
-from labctl.course.failed_actions import describe
 from labctl.course.resource_names import resource_of
+from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.commands import CRM_MON
 from labctl.pacemaker.idle import wait_until_idle
@@ -53,11 +54,13 @@ class ResourceTour:
     def failures(self) -> list[str]:
         """The failed actions in the cluster's status, also of resources that it has recovered elsewhere."""
         view = self.view()
-        return describe(view.failures if view else ())
+        return [operation.text for operation in failed_operations(view)] if view else []
 
     def with_causes(self, problems: list[str]) -> list[str]:
-        """The problems, after the failed actions that they do not mention."""
-        causes = self.failures() if problems else []
+        """The problems, after the failed actions and their causes that they do not mention."""
+        causes = self.failures() if problems and not is_concealed(self._env) else []
+        if causes:  # the status is enough if the nodes are too busy for a probe
+            causes = clauses_of(CauseFinder.now(self._env).failures()) or causes
         return [*(cause for cause in causes if cause not in "".join(problems)), *problems]
 
     def settle(self, first: str = "") -> None:

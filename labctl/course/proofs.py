@@ -16,13 +16,13 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course import journal
+from labctl.course.causes import CauseFinder
 from labctl.course.check_types import Check, CommandCheck, ExerciseService, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
-from labctl.course.failed_actions import unrecovered
 from labctl.course.move_check import move_through_nodes
-from labctl.course.observe import gather_facts, observe
+from labctl.course.observe import gather_facts
 from labctl.course.problem import PROBLEM, reason
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered
@@ -157,7 +157,8 @@ def _prove(
             )
         else:
             if failure := _disturb_all(env, check, nodes, say):
-                return result(observed, check, None, [failure], unrecovered(observe(env, exercise)))
+                symptom = result(observed, check, None, [failure], is_symptom=True)
+                return CauseFinder.now(env).explain(check, symptom)
             after = _after(env, check)
             problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
     finally:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from functools import partial
 from xml.etree import ElementTree as ET
 
@@ -26,7 +26,6 @@ from labctl.course.check_types import (
 )
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result, silent, unanswered
-from labctl.course.failed_actions import unrecovered
 from labctl.course.port_check import try_port
 from labctl.course.problem import PROBLEM, reported
 from labctl.course.scheduler_checks import problems
@@ -63,12 +62,12 @@ def ask(env: ExerciseEnv, observed: ExerciseFacts, check: QueryCheck) -> list[Po
     if isinstance(check, CibCheck):
         return [result(observed, check, None, _cib(env, observed, check))]
     if isinstance(check, SchedulerCheck):
-        return [result(observed, check, None, _scheduler(env, observed, check), unrecovered(observed))]
+        return [result(observed, check, None, _scheduler(env, observed, check), is_symptom=True)]
     if isinstance(check, EventsCheck):
         found = event_checks.problems(env, observed, check, _members(observed, check))
         return [result(observed, check, None, found)]
     if isinstance(check, IntactCheck):
-        return [result(observed, check, None, intact.problems(env, observed, check), unrecovered(observed))]
+        return [result(observed, check, None, intact.problems(env, observed, check), is_symptom=True)]
     if isinstance(check, RestoredCheck):
         return [result(observed, check, None, _restored(env, observed, check))]
     if isinstance(check, CommandCheck):
@@ -95,16 +94,16 @@ def _any(observed: ExerciseFacts, check: CommandCheck, results: list[PointResult
     """One result that fails only if the check has failed on every node."""
     if not all(outcome.failed for outcome in results):
         return result(observed, check, None, [])
-    findings = dict.fromkeys(problem for outcome in results for problem in outcome.found[outcome.causes :])
-    causes = dict.fromkeys(cause for outcome in results for cause in outcome.found[: outcome.causes])
-    return result(observed, check, None, list(findings), list(causes))
+    findings = dict.fromkeys(problem for outcome in results for problem in outcome.found)
+    is_symptom = any(outcome.is_symptom for outcome in results)
+    return result(observed, check, None, list(findings), is_symptom=is_symptom)
 
 
 def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, node: str) -> PointResult:
-    """A failure begins with the resources that are down, unless the command has named its own `problem`."""
+    """A failure counts as a symptom, unless the command has named its own `problem`."""
 
-    def failed(problem: str, causes: Sequence[str] = ()) -> PointResult:
-        return result(observed, check, node, [problem], causes)
+    def failed(problem: str, *, is_symptom: bool = False) -> PointResult:
+        return result(observed, check, node, [problem], is_symptom=is_symptom)
 
     if why := silent(observed, node):
         return failed(why)
@@ -127,14 +126,14 @@ def _command(env: ExerciseEnv, observed: ExerciseFacts, check: CommandCheck, nod
             what=what,
             seconds=seconds,
         )
-        return failed(late, unrecovered(observed))
+        return failed(late, is_symptom=True)
     if problem := reported(answer.stderr):
         return failed(problem)
     if check.rc is not None and answer.rc != check.rc:
         output = answer.stderr.strip() or answer.stdout
-        return failed(_found(check, what, right, output, answer.rc), unrecovered(observed))
+        return failed(_found(check, what, right, output, answer.rc), is_symptom=True)
     if any(_differs(env, check, answer.stdout)):
-        return failed(_found(check, what, right, answer.stdout, None), unrecovered(observed))
+        return failed(_found(check, what, right, answer.stdout, None), is_symptom=True)
     return result(observed, check, node, [])
 
 

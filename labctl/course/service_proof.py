@@ -13,6 +13,7 @@ from labctl.base.host_names import short
 from labctl.base.run import RunResult
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.wait import wait_until
+from labctl.course.causes import CauseFinder, clauses_of
 from labctl.course.check_types import ExerciseService, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import MOVE_SECONDS, ResourceTour
@@ -114,7 +115,7 @@ class ServiceProof:
         before = tour.location() or tour.return_to(self._home)
         name = short(before)
         if problem := stranded(tour.node, tour.resource, before):
-            return [problem]
+            return [*clauses_of(CauseFinder.now(self._env).bans()), problem]
         if check.failover == "fencing":
             if name == self.client_node:
                 return [Text("the service is running on {node}, which is its client", node=name)]

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from concurrent.futures import wait
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from labctl.base import crashes, files, internal_failures
 from labctl.base.context import current
@@ -16,11 +16,12 @@ from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks import lab_checks
 from labctl.diagnose.checks.causes import Injected
+from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.result import CheckResult, after_internal_failure
-from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.checks.roster import Roster, rosters
+from labctl.diagnose.diagnosis import Diagnostician
 from labctl.diagnose.gather import gather, why_no_outside
 from labctl.lab import storage, verdicts
-from labctl.lab.diagnoses import diagnose_clusters
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, ObservedMachine
@@ -36,13 +37,14 @@ NOT_REQUESTED = Text("this test was not requested")
 
 @dataclass(frozen=True)
 class Examined:
-    """The state of a lab, and the results of its checks."""
+    """The state of a lab, and the results of its checks. failure_causes: by each cluster's reference node."""
 
     machines: Mapping[str, ObservedMachine]
     facts: Facts
     storage: StorageFacts
     results: tuple[CheckResult, ...]
     events: tuple[LogEvent, ...] = ()
+    failure_causes: Mapping[str, FailureCauses] = field(default_factory=dict)
 
     @property
     def failures(self) -> tuple[CheckResult, ...]:
@@ -138,6 +140,13 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         seen = disks.result()
     any_failed = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
     tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
+    clusters = rosters(lab, facts)
+    diagnoses = {
+        roster.reference: Diagnostician(engine, roster, facts).placements(fresh=active_tests)
+        for roster in clusters
+        if roster.reference
+    }
+    causes = failure_causes(engine, clusters, facts)
     results = lab_checks.validate(
         lab,
         facts,
@@ -146,9 +155,19 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         storage=seen,
         faults=faults,
         tolerated_units=tolerated,
-        diagnoses=diagnose_clusters(engine, lab, facts, machines, fresh=active_tests),
+        diagnoses=diagnoses,
+        failure_causes=causes,
     )
-    return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else ())
+    return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else (), causes)
+
+
+def failure_causes(engine: Engine, clusters: Sequence[Roster], facts: Facts) -> dict[str, FailureCauses]:
+    """By each cluster's reference node. During an exam, finding them is the student's task."""
+    return {
+        roster.reference: Diagnostician(engine, roster, facts).failure_causes()
+        for roster in clusters
+        if roster.reference and not lab_paths(roster.lab.name).exam.exists()
+    }
 
 
 def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:

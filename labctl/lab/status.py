@@ -6,6 +6,7 @@ from collections.abc import Container, Mapping, Sequence
 from pathlib import PurePath
 
 from labctl.diagnose.checks.duplicates import duplicates
+from labctl.diagnose.checks.failed_actions import NOT_EXAMINED, FailureCauses
 from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
 from labctl.lab.status_result import (
@@ -36,9 +37,16 @@ GONE = frozenset({State.OFF, State.MISSING})  # nothing runs on such a machine
 
 
 def lab_status(
-    lab: LabSpec, machines: Mapping[str, ObservedMachine], facts: Facts, storage: StorageFacts | None = None
+    lab: LabSpec,
+    machines: Mapping[str, ObservedMachine],
+    facts: Facts,
+    storage: StorageFacts | None = None,
+    causes: Mapping[str, FailureCauses] = {},
 ) -> LabStatus:
-    """machines: as the engine observes them.  storage: None if the lab is not running."""
+    """machines: as the engine observes them.  storage: None if the lab is not running.
+
+    causes: of the failed actions, by each cluster's reference node.
+    """
     states = {node.name: machine_state(machines, node.name) for node in lab.nodes}
     gone = {name for name, state in states.items() if state in GONE}
     clusters = rosters(lab, facts)
@@ -54,7 +62,9 @@ def lab_status(
         cluster = next((name for name, roster in named if roster.entry(node.name)), None)
         return NodeStatusWithRole(**dict(status), role=node.role, cluster_name=cluster)
 
-    statuses = [_cluster(name, roster, facts, gone) for name, roster in named]
+    statuses = [
+        _cluster(name, roster, facts, gone, causes.get(roster.reference or "", {})) for name, roster in named
+    ]
     return LabStatus(
         lab=lab.name,
         mode=lab.nodes[0].mode,
@@ -149,7 +159,9 @@ def member_state(node: ClusterNode) -> MemberState:
     return next((state for state, applies in states.items() if applies), "online")
 
 
-def _cluster(name: str, roster: Roster, facts: Facts, gone: Container[str]) -> ClusterStatus:
+def _cluster(
+    name: str, roster: Roster, facts: Facts, gone: Container[str], causes: FailureCauses = NOT_EXAMINED
+) -> ClusterStatus:
     """gone: the machines that are off, which a cluster may take some time to notice."""
     view, dead = roster.view, {entry.name for entry in roster.entries if entry.machine in gone}
     online = [node for node in view.online if node not in dead] if view else []
@@ -168,12 +180,7 @@ def _cluster(name: str, roster: Roster, facts: Facts, gone: Container[str]) -> C
         clones=clone_statuses(view, facts, dead),
         duplicates=duplicates(roster, facts),
         failures=[
-            FailedAction(
-                resource=failure.resource,
-                task=failure.task,
-                node=failure.node,
-                reason=failure.reason or failure.status,
-            )
+            FailedAction.of(failure, failure.node, causes, roster.lab.name)
             for failure in (view.failures if view else ())
         ],
         configured=any(answer.corosync_conf or answer.cluster for answer in answers) if answers else None,

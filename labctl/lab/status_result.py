@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, Self
 
 from pydantic import Field
 
+from labctl.base.paths import for_lab
 from labctl.base.result_model import Message, Result, optional
 from labctl.diagnose.checks.duplicates import Duplicate
+from labctl.diagnose.checks.failed_actions import FailureCauses, failure_key
+from labctl.pacemaker.status import ActionFailure
 
 LabState = Literal["up", "degraded", "nodes", "stopped", "absent"]
 MemberState = Literal["online", "offline", "standby", "maintenance", "pending", "unclean"]
@@ -61,7 +64,21 @@ class FailedAction(Result):
     resource: str
     task: str
     node: str
-    reason: str
+    reason: str = Field(description="The agent's exit reason, or else the action's result.")
+    cause: Message | None = optional(description="Only if the journal or the disk tells more.")
+    command: str | None = optional(description="Shows the evidence; only if the failure was examined.")
+
+    @classmethod
+    def of(cls, failure: ActionFailure, node: str, causes: FailureCauses, lab: str) -> Self:
+        cause = causes.get(failure_key(failure))
+        return cls(
+            resource=failure.resource,
+            task=failure.task,
+            node=node,
+            reason=failure.outcome,
+            cause=cause.text if cause and cause.text else None,
+            command=for_lab(lab, cause.command) if cause else None,
+        )
 
 
 class ClusterStatus(Result):

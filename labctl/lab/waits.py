@@ -277,7 +277,7 @@ def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_n
     if is_new and failures:
         raise ActionFailed(
             Text("These fence devices failed to start: {devices}.", devices=", ".join(sorted(awaited))),
-            details="\n".join(f"{op.resource}, {op.node}: {op.reason or op.status}" for op in failures),
+            details="\n".join(f"{op.resource}, {op.node}: {op.outcome}" for op in failures),
             fix=f"labctl validate --lab {context.lab.name}",
             code="cluster.not_formed",
         )

@@ -156,6 +156,7 @@ class NodeFacts:
     controller: str = ""  # the state of pacemaker-controld; "S_IDLE" only on a DC with nothing to do
     fencing: FenceSetup | None = None
     cib: str = ""  # a digest of the configuration, without the status
+    configuration_xml: str = ""  # that section
     whole_cib: str = ""  # the XML with the status; only from a probe of the resources
     pcs_hosts: tuple[str, ...] | None = None  # None if there is no such file
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
@@ -264,6 +265,7 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
         power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
         silent={name: _reason(it) for name, it in commands.items() if it["rc"] != 0 and name not in MAY_FAIL},
+        configuration_xml=cib,
         whole_cib=whole_cib,
         configuration=policy,
         pcsd=dict(document.get("pcsd", {})),

@@ -95,6 +95,7 @@ class ActionFailure:
     """An action in crm_mon's list of failures; reason may be empty.
 
     at: seconds since 1970, 0 if unknown.  key: Pacemaker's name of the action, such as web_start_0.
+    seconds: how long it has run.  interval: in seconds; 0 unless it is a recurring monitor.
     """
 
     resource: str
@@ -104,6 +105,13 @@ class ActionFailure:
     reason: str
     at: float = 0.0
     key: str = ""
+    seconds: float = 0.0
+    interval: float = 0.0
+
+    @property
+    def outcome(self) -> str:
+        """The agent's exit reason, or else Pacemaker's name of the result."""
+        return self.reason or self.status
 
 
 @dataclass(frozen=True)
@@ -146,6 +154,7 @@ class ClusterView:
     no_quorum: the property no-quorum-policy.  stops_all: the property stop-all-resources.
     tickets: those that this cluster has, and may use.  groups: the ids of the resource groups.
     busy: the node is the coordinator, and at work: what is stopped may be about to start.
+    attributes: the node, name and value of each node attribute that crm_mon shows.
     """
 
     dc: str
@@ -163,6 +172,7 @@ class ClusterView:
     tickets: frozenset[str] = frozenset()
     busy: bool = False
     groups: frozenset[str] = frozenset()
+    attributes: tuple[tuple[str, str, str], ...] = ()
 
     @property
     def online(self) -> tuple[str, ...]:
@@ -246,6 +256,11 @@ def parse_crm_mon(text: str | ET.Element) -> ClusterView | None:
             if item.get("status") == "granted" and not _flag(item, "standby")
         ),
         groups=frozenset(item.get("id", "").partition(":")[0] for item in root.iter("group")),
+        attributes=tuple(
+            (node.get("name", ""), item.get("name", ""), item.get("value", ""))
+            for node in root.findall("node_attributes/node")
+            for item in node
+        ),
     )
 
 
@@ -324,6 +339,8 @@ def _failure(item: ET.Element) -> ActionFailure:
         reason=unescape(item.get("exitreason", "")),  # failed_action_xml() escapes it twice
         at=_when(item.get("last-rc-change", "")),
         key=key,
+        seconds=score(item.get("exec", "0")) / 1000,
+        interval=score(item.get("interval", "0")) / 1000,
     )
 
 

@@ -19,6 +19,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     deferred = _deferred_proofs(exercise, checks)
     complete = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
+    told: set[str] = set()
     for number, task in enumerate(exercise.tasks, start=1):
         task_checks = [check for check in checks if check.task == number]
         status = next(
@@ -40,7 +41,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         text = env.fill_text(task.text)
         tasks.append(
             results.TaskMark(
-                number=number, text=text, status=status, state=state, problems=_problems(task_checks)
+                number=number, text=text, status=status, state=state, problems=_problems(task_checks, told)
             )
         )
     return results.Marks(
@@ -48,7 +49,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         ok=not any(check.failed for check in checks),
         done=sum(task.state == "done" for task in tasks),
         tasks=tasks,
-        problems=_problems([check for check in checks if check.task is None]),
+        problems=_problems([check for check in checks if check.task is None], told),
         points=[results.Point.model_validate(check, from_attributes=True) for check in checks],
     )
 
@@ -63,19 +64,25 @@ def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[s
     return deferred & {check.id for check in checks if check.status is CheckStatus.SKIPPED}
 
 
-def _problems(checks: Sequence[PointResult]) -> list[results.Problem]:
-    """One for each failed check, with its nodes merged."""
+def _problems(checks: Sequence[PointResult], told: set[str]) -> list[results.Problem]:
+    """One for each failed check, with its nodes merged.
+
+    told: the causes that an earlier problem has named. They are not repeated, and the new ones are added.
+    """
     by_id: dict[str, list[PointResult]] = {}
     for check in checks:
         if check.failed:
             by_id.setdefault(check.id, []).append(check)
-    return [
-        results.Problem(
+    problems = []
+    for name, failed in by_id.items():
+        causes = [cause for cause in findings.causes(failed) if cause not in told]
+        told.update(causes)
+        problem = results.Problem(
             id=name,
             nodes=[result.node for result in failed if result.node],
             expected=failed[0].expected or failed[0].message,
-            found=findings.merged(failed),
+            found=[*causes, *findings.merged(failed)],
             hint=failed[0].hint,
         )
-        for name, failed in by_id.items()
-    ]
+        problems.append(problem)
+    return problems

@@ -18,7 +18,9 @@ from labctl.nodes.facts import Facts, ProbeFailure
 from labctl.pacemaker.log_events import LogEvent
 
 # Checks of the whole cluster whose messages have the short names; a fence device is called by its node's.
-BY_SHORT_NAME = frozenset({"quorum", "dc", "resources.moved", "resources.boot", "fencing.running"})
+BY_SHORT_NAME = frozenset(
+    {"quorum", "dc", "resources.failed", "resources.moved", "resources.boot", "fencing.running"}
+)
 
 
 @dataclass(frozen=True)

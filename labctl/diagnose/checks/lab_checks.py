@@ -25,6 +25,7 @@ from labctl.diagnose.checks import (
 )
 from labctl.diagnose.checks.bmc import bmc
 from labctl.diagnose.checks.daemons import daemons
+from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
@@ -33,6 +34,7 @@ from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
 OfNode = Callable[[NodeFacts], CheckResult]
+OfCluster = Callable[[Roster], list[CheckResult]]
 
 OF_MACHINE = (
     "node.units", "daemons", "names.hostname", "names.resolve", "time.source", "time.agree", "disk.room",
@@ -58,6 +60,7 @@ def validate(
     faults: Sequence[causes.Injected] = (),
     tolerated_units: Collection[str] = (),
     diagnoses: Mapping[str, Diagnoses] = {},
+    failure_causes: Mapping[str, FailureCauses] = {},
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
@@ -66,11 +69,12 @@ def validate(
     storage: of labctl.lab.storage.look; None counts as a lab without shared disks.
     no_outside: why the host itself has no outbound connectivity; "" when it has and the probe asked for it.
     tolerated_units: see labctl.diagnose.checks.nodes.units.
-    diagnoses: of labctl.lab.diagnoses; without them, a resource that does not run has no reason.
+    diagnoses, failure_causes: of labctl.diagnose.diagnosis, by each cluster's reference node. Without them,
+    a stopped resource has no reason, and a failed action only its result.
     """
-    set_up = lab.cluster.enabled and stage != "nodes"
+    of_resources = partial(resources.every, facts=facts, diagnoses=diagnoses, causes=failure_causes)
     results = [
-        *_every(lab, facts, no_outside, tolerated_units, diagnoses, set_up=set_up),
+        *_every(lab, facts, no_outside, tolerated_units, of_resources, set_up=stage != "nodes"),
         *_storage(lab, facts, stage, storage),
     ]
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
@@ -89,7 +93,7 @@ def _every(
     facts: Facts,
     no_outside: str,
     tolerated_units: Collection[str],
-    diagnoses: Mapping[str, Diagnoses],
+    of_resources: OfCluster,
     *,
     set_up: bool,
 ) -> list[CheckResult]:
@@ -122,7 +126,7 @@ def _every(
         return results + [bmc(lab, facts, node) for node in lab.nodes]
     for roster in clusters:
         name = roster.name if len(clusters) > 1 else ""
-        found = _of(lab, roster, facts, diagnoses, set_up=set_up)
+        found = _of(lab, roster, facts, of_resources, set_up=set_up)
         results += [result if result.node else replace(result, cluster=name) for result in found]
     results += [
         skipped(name, node.name, _outside(lab, clusters, node))
@@ -155,7 +159,7 @@ def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
 
 
 def _of(
-    lab: LabSpec, roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses], *, set_up: bool
+    lab: LabSpec, roster: Roster, facts: Facts, of_resources: OfCluster, *, set_up: bool
 ) -> list[CheckResult]:
     """The checks of one whole cluster."""
     fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
@@ -164,7 +168,7 @@ def _of(
         cluster.coordinator(roster, facts),
         cluster.online(roster, set_up=set_up),
         settings.properties(roster, facts),
-        *resources.every(roster, facts, diagnoses),
+        *of_resources(roster),
         fencing.enabled(roster, facts),
         *(fencing.devices(roster, facts, entry) for entry in fenced),
         fencing.running(roster, facts),

@@ -122,5 +122,5 @@ def _blocked(view: ClusterView, name: str) -> str:
         " running there",
         task=failure.task,
         node=short(failure.node),
-        reason=failure.reason or failure.status,
+        reason=failure.outcome,
     )

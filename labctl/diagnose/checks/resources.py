@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal
 
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.diagnose.checks import kernel
 from labctl.diagnose.checks.causes import of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER
+from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operations
 from labctl.diagnose.checks.fencing import targets
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.resources_running import NOTHING, running
@@ -23,7 +26,10 @@ from labctl.diagnose.checks.result import (
 )
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.policy import ClusterPolicy
+
+LeftOverKind = Literal["ban", "demotion", "stay"]
 
 OF_LAB = ("resources.kernel", "resources.failed", "resources.running", "resources.moved", "resources.boot")
 # The units behind agents that do not name theirs: an agent's name → what Debian and RHEL call them.
@@ -41,21 +47,23 @@ UNITS_OF = {
 }
 
 
-def every(roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses]) -> list[CheckResult]:
-    """All resource checks, based on the reference node's facts. diagnoses: by reference node."""
+def every(
+    roster: Roster, facts: Facts, diagnoses: Mapping[str, Diagnoses], causes: Mapping[str, FailureCauses]
+) -> list[CheckResult]:
+    """All resource checks, based on the reference node's facts. diagnoses, causes: by reference node."""
     node = roster.reference
     if node is None or not isinstance(answer := facts.get(node), NodeFacts):
         return [skipped(check, None, NO_CLUSTER) for check in OF_LAB]
     return [
         kernel.check(roster, answer),
-        failed(roster, node, answer),
+        failed(roster, node, answer, causes.get(node, {})),
         running(roster, node, answer, diagnoses.get(node, {})),
         moved(node, answer),
         boot(roster, facts, answer),
     ]
 
 
-def failed(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
+def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) -> CheckResult:
     """resources.failed: no action has failed, and no resource is failed or blocked.
 
     `up` cleans up after fence devices and connections to remote nodes: a BMC or a machine that was gone for a
@@ -72,25 +80,13 @@ def failed(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
             text, of_name("resource", resource), after.union(*(of_name("node", name) for name in gone))
         )
 
-    problems = [
-        problem(
-            Text(
-                "the {task} operation of {resource} failed on {node} ({reason})",
-                task=action.task,
-                resource=action.resource,
-                node=action.node,
-                reason=action.reason or action.status,
-            ),
-            action.resource,
-            [action.node],
-        )
-        for action in view.failures
-    ]
-    wrong = [action.resource for action in view.failures]
+    operations = failed_operations(view, causes)
+    problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
+    wrong = [operation.resource for operation in operations]
     for resource in view.resources:
         if resource.blocked:
             text = Text("resource {resource} is blocked", resource=resource.id)
-        elif resource.failed and resource.id not in wrong:
+        elif resource.failed and {resource.id, primitive_of(resource.id)}.isdisjoint(wrong):
             text = Text("{resource} is in a failed state", resource=resource.id)
         else:
             continue
@@ -100,41 +96,56 @@ def failed(roster: Roster, node: str, answer: NodeFacts) -> CheckResult:
     kind = "stonith" if wrong and wrong[0] in devices else "resource"
     only = wrong[:1] if len(set(wrong)) == 1 else []
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
-    # A failure of somebody's own resource is for them to look at first.
-    hint = clean if (devices | remotes).issuperset(wrong) else in_node(node, *clean.argv)
+    # A user's resource has to be repaired first, so its hint shows the cause.
+    shown = next((operation.cause.command for operation in operations if operation.cause), "")
+    hint = clean if (devices | remotes).issuperset(wrong) else shown or in_node(node, *clean.argv)
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {wrong[0]}" if wrong else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
 
 
-def moved(node: str, answer: NodeFacts) -> CheckResult:
-    """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
-    left: dict[tuple[str, str], list[str]] = {}
-    for rule in (answer.configuration or ClusterPolicy()).locations:
-        if rule.by_command:
-            kind = "stay" if rule.score > 0 else "demotion" if rule.promoted else "ban"
-            left.setdefault((rule.resource, kind), []).append(short(rule.node))
-    texts = [
-        {
-            "ban": Text(
+@dataclass(frozen=True)
+class LeftOverConstraint:
+    """The constraints of one kind that `pcs resource move` or `ban` has left for a resource."""
+
+    resource: str
+    kind: LeftOverKind
+    nodes: tuple[str, ...]
+
+    @property
+    def repair(self) -> tuple[str, ...]:
+        return ("pcs", "resource", "clear", self.resource)
+
+    @property
+    def text(self) -> str:
+        words = {"resource": self.resource, "node": ", ".join(map(short, self.nodes))}
+        if self.kind == "ban":
+            return Text(
                 "{resource} is banned from {node} by a constraint left by `pcs resource ban` or `move`",
                 **words,
-            ),
-            "demotion": Text(
+            )
+        if self.kind == "demotion":
+            return Text(
                 "{resource} cannot be promoted on {node} because of a constraint left by `pcs resource ban`",
                 **words,
-            ),
-            "stay": Text(
-                "{resource} is pinned to {node} by a constraint left by `pcs resource move`", **words
-            ),
-        }[kind]
-        for (resource, kind), nodes in left.items()
-        for words in [{"resource": resource, "node": ", ".join(nodes)}]
-    ]
-    problems = [
-        CheckProblem(text, of_name("constraint", name)) for text, (name, _) in zip(texts, left, strict=True)
-    ]
-    hint = in_node(node, *in_order(("pcs", "resource", "clear", resource) for resource, _ in left))
+            )
+        return Text("{resource} is pinned to {node} by a constraint left by `pcs resource move`", **words)
+
+
+def left_over(policy: ClusterPolicy) -> list[LeftOverConstraint]:
+    nodes: dict[tuple[str, LeftOverKind], list[str]] = {}
+    for rule in policy.locations:
+        if rule.by_command:
+            kind: LeftOverKind = "stay" if rule.score > 0 else "demotion" if rule.promoted else "ban"
+            nodes.setdefault((rule.resource, kind), []).append(rule.node)
+    return [LeftOverConstraint(resource, kind, tuple(names)) for (resource, kind), names in nodes.items()]
+
+
+def moved(node: str, answer: NodeFacts) -> CheckResult:
+    """resources.moved: no constraint is left over from `pcs resource move` or `ban`."""
+    constraints = left_over(answer.configuration or ClusterPolicy())
+    problems = [CheckProblem(left.text, of_name("constraint", left.resource)) for left in constraints]
+    hint = in_node(node, *in_order(left.repair for left in constraints))
     good = Text("No constraints are left over from `pcs resource move` or `ban`.")
     return judged("resources.moved", None, problems, good=good, hint=hint)
 

@@ -37,7 +37,7 @@ def running(roster: Roster, node: str, answer: NodeFacts, diagnoses: Diagnoses) 
     for gap in placement_gaps(view, config):
         diagnosis = _diagnosis(view, gap, diagnoses)
         problems.append(
-            CheckProblem(_describe(view, gap, diagnosis), after=_explaining(roster, gap, diagnosis))
+            CheckProblem(describe_gap(view, gap, diagnosis), after=_explaining(roster, gap, diagnosis))
         )
         reasons += diagnosis.reasons
         names.append(gap.names[0])
@@ -57,7 +57,7 @@ def _diagnosis(view: ClusterView, gap: PlacementGap, diagnoses: Diagnoses) -> Pl
     return diagnoses.get(gap.key, PlacementDiagnosis(""))
 
 
-def _describe(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> str:
+def describe_gap(view: ClusterView, gap: PlacementGap, diagnosis: PlacementDiagnosis) -> str:
     """State a gap and its reasons as a clause."""
     names = listed(gap.names, len(gap.names))
     if is_held(view, gap.resources[0]):

@@ -69,6 +69,11 @@ class ResourceAccount:
     waits: tuple[Suspect, ...] = ()
     required: tuple[str, ...] = ()  # its primitives, and those without which it cannot start
 
+    @property
+    def involved(self) -> set[str]:
+        """The required resources, and those to which a cause applies."""
+        return {*self.required, *(cause.resource for finding in self.findings for cause in finding.causes)}
+
 
 def reason(text: str, argv: tuple[str, ...] = ()) -> AnswerLine:
     return AnswerLine(Text("Reason: {reason}.", reason=text), argv)

@@ -12,8 +12,7 @@ from labctl.diagnose.why.answer import ResourceAccount, reason
 
 def with_limits(account: ResourceAccount, limits: Sequence[KernelLimit]) -> ResourceAccount:
     """Name the limits that stop the resource or what it depends on, and drop futile commands."""
-    involved = set(account.required)
-    involved |= {cause.resource for finding in account.findings for cause in finding.causes}
+    involved = account.involved
     is_waiting = bool(account.will_run) and not account.runs
     relevant = [
         limit for limit in limits if involved.intersection(limit.resources) or (limit.blocker and is_waiting)

@@ -16,6 +16,7 @@ from labctl.bubble import start
 from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose.checks.duplicates import duplicates
+from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.partitions import Partition, partitions
 from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.host import processes
@@ -24,6 +25,7 @@ from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import snapshot
 from labctl.lab.transport import Transport
+from labctl.lab.watch.failures import CauseWatch
 from labctl.lab.watch.feed import Feed
 from labctl.lab.watch.journal import ReportedJournals
 from labctl.nodes import fault_history
@@ -53,6 +55,7 @@ class WatchedLab:
 
     known: None if the lab has no record yet.  reports: of the nodes that respond.
     clusters: each with its partitions.  events: from the journals and from the host, oldest first.
+    failure_causes: by the cluster's name.
     """
 
     exists: bool = False
@@ -68,6 +71,7 @@ class WatchedLab:
     clusters: tuple[tuple[Roster, tuple[Partition, ...]], ...] = ()
     events: tuple[LogEvent, ...] = ()
     history: FaultHistory = field(default_factory=FaultHistory)
+    failure_causes: Mapping[str, FailureCauses] = field(default_factory=dict)
 
 
 class Observer:
@@ -122,6 +126,7 @@ class _Run:
         self._feeds: dict[str, Feed] = {}
         self._crashes: dict[str, str] = {}  # by node; they outlast the feed, which is replaced
         self._journal = ReportedJournals()
+        self._failures = CauseWatch(self._engine, known, changed.set)
         self._events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
         self._twice: set[str] = set()  # the resources that run twice
         self._last: WatchedLab | None = None
@@ -137,6 +142,7 @@ class _Run:
             feed.close()
         for feed in self._feeds.values() if wait else ():
             feed.close(wait=True)
+        self._failures.close(wait=wait)
         self._engine.close()
 
     def observe(self, seen: WatchedLab) -> WatchedLab:
@@ -161,7 +167,10 @@ class _Run:
         events = (*self._journal.events([roster for roster, _ in clusters]), *self._events)
         events = tuple(sorted(events, key=lambda event: event.at))
         history = fault_history.read(self._transport.paths)
-        self._last = replace(seen, reports=reports, clusters=clusters, events=events, history=history)
+        causes = self._failures.causes([roster for roster, _ in clusters], reports)
+        self._last = replace(
+            seen, reports=reports, clusters=clusters, events=events, history=history, failure_causes=causes
+        )
         self._crashes = {
             name: crash
             for name, crash in self._crashes.items()

@@ -226,7 +226,7 @@ checks:
       done
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|address sdc)$'
-    requires: [second]
+    requires: [group]
     point:
       en: The address of the second site and the disk sdc with its page are on the same node
       ko: 두 번째 사이트의 주소와 페이지가 있는 sdc 디스크가 같은 노드에 있습니다
@@ -234,7 +234,7 @@ checks:
   - id: both
     type: scheduler
     task: 3
-    requires: [second]
+    requires: [group]
     down: [node1, node2, node3]
     down_count: 1
     where: {website: somewhere, "{vip.web_exercise}": somewhere}
@@ -245,7 +245,7 @@ checks:
   - id: priority
     type: scheduler
     task: 4
-    requires: [second]
+    requires: [group]
     down: [node1, node2, node3]
     down_count: 2
     where: {website: somewhere}
@@ -283,7 +283,7 @@ checks:
       done
       crm_resource --wait --timeout={pace.operation}
     checks: [first]
-    requires: [group, directory, together, both, priority, boot, fstab, fencing]
+    requires: [group, second, directory, together, both, priority, boot, fstab, fencing]
     point:
       en: With only one node left, the first site keeps running, and no resource fails
       ko: 노드가 하나만 남아도 첫 번째 사이트가 계속 실행되고, 실패하는 리소스가 없습니다

@@ -167,6 +167,25 @@ checks:
       en: The disk sdb has an XFS file system
       ko: sdb 디스크에 XFS 파일 시스템이 있습니다
     look: labctl exec node4 -- blkid --probe {disk.sdb}
+  - id: index
+    type: command
+    task: 1
+    on: [node1, node2, node3]
+    run: |
+      [ "$(findmnt -rno MAJ:MIN -T {path.web_root})" = "$(mountpoint -x {disk.sdb})" ] || exit 0
+      [ "$(find {path.web_root}/ -xdev -name index.html)" ] || problem "sdb has no index.html" "sdb에 index.html 파일이 없습니다"
+    point:
+      en: Where sdb is mounted, it has the file index.html
+      ko: sdb가 마운트된 노드에서 sdb에 index.html 파일이 있습니다
+    look: labctl exec {node} -- ls -l {path.web_root}
+  - id: mounts
+    type: command
+    task: 2
+    script: scripts/check-mounts.sh {disk.sdb} {path.web_root}
+    point:
+      en: No node has sdb mounted at another directory than {path.web_root}
+      ko: 어느 노드에서도 sdb가 {path.web_root} 이외의 디렉터리에 마운트되어 있지 않습니다
+    look: labctl exec {node} -- findmnt --types xfs
   - id: agent
     type: cib
     effective: true
@@ -197,8 +216,8 @@ checks:
     requires: [agent]
     where: {apache: somewhere}
     found:
-      en: the web server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
-      ko: 웹 서버가 어느 노드에서도 시작될 수 없습니다. 실패의 원인을 고친 뒤에는 `pcs resource cleanup` 명령을 실행하세요
+      en: the web server cannot start on any node
+      ko: 웹 서버가 어느 노드에서도 시작될 수 없습니다
     point:
       en: The cluster can start the web server
       ko: 클러스터가 웹 서버를 시작할 수 있습니다
@@ -213,7 +232,7 @@ checks:
     point:
       en: node4 gets the page at the service's address
       ko: node4에서 서비스 주소로 페이지가 나옵니다
-    look: labctl exec node1 -- pcs status
+    look: labctl exec node4 -- curl --include --max-time {pace.watchdog} http://{vip.web}/
   - id: together
     type: command
     task: 2
@@ -231,7 +250,7 @@ checks:
       curl -fs --max-time {pace.watchdog} {value.web_status_url} >/dev/null && has="$has status"
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|address page status)$'
-    requires: [page]
+    requires: [starts]
     point:
       en: >-
         The address, the page on sdb and the web server with its status page are all on the same node, and sdb is
@@ -242,7 +261,7 @@ checks:
     type: scheduler
     task: 3
     watched: apache
-    requires: [page]
+    requires: [starts]
     point:
       en: The cluster monitors the web server
       ko: 클러스터가 웹 서버를 감시합니다
@@ -251,7 +270,7 @@ checks:
     type: cib
     effective: true
     task: 3
-    requires: [page]
+    requires: [agent]
     # Without the option, the agent finds the status page in the server's configuration.
     xpath: //primitive[@type='apache']//nvpair[@name='statusurl'][not(contains(@value, '/server-status'))]
     count: 0
@@ -267,7 +286,7 @@ checks:
     task: 2
     stopped: Filesystem
     where: {apache: nowhere}
-    requires: [page]
+    requires: [starts]
     found:
       en: the web server would also run without the file system that has its page
       ko: 페이지가 있는 파일 시스템이 없어도 웹 서버가 실행됩니다
@@ -304,7 +323,7 @@ checks:
       read: curl -sS --max-time {pace.watchdog} http://{vip.web}/
     failover: standby
     checks: [page, together]
-    requires: [xfs, group, starts, watched, status, depends, boot, fstab, fencing]
+    requires: [xfs, index, mounts, group, starts, watched, status, depends, boot, fstab, fencing]
     point:
       en: >-
         When its node is put into standby, the service moves with its page, and clients notice only a short

@@ -156,6 +156,14 @@ checks:
       en: The disk sdb has an XFS file system
       ko: sdb 디스크에 XFS 파일 시스템이 있습니다
     look: labctl exec node4 -- blkid --probe {disk.sdb}
+  - id: mounts
+    type: command
+    task: 1
+    script: scripts/check-mounts.sh {disk.sdb} {path.mariadb_data}
+    point:
+      en: No node has sdb mounted at another directory than {path.mariadb_data}
+      ko: 어느 노드에서도 sdb가 {path.mariadb_data} 이외의 디렉터리에 마운트되어 있지 않습니다
+    look: labctl exec {node} -- findmnt --types xfs
   - id: address
     type: cib
     effective: true
@@ -199,8 +207,8 @@ checks:
     requires: [group]
     where: {mariadb: somewhere}
     found:
-      en: the server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
-      ko: 서버가 어느 노드에서도 시작되지 못합니다. 실패의 원인을 고친 뒤 `pcs resource cleanup` 명령을 실행하세요
+      en: the server cannot start on any node
+      ko: 서버가 어느 노드에서도 시작되지 못합니다
     point:
       en: The cluster can start the server
       ko: 클러스터가 서버를 시작할 수 있습니다
@@ -246,7 +254,7 @@ checks:
       fi
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|data address server)$'
-    requires: [sql]
+    requires: [starts]
     point:
       en: >-
         The data on sdb, the address and the server are all on the same node, and sdb is not mounted anywhere else
@@ -282,7 +290,7 @@ checks:
     type: scheduler
     task: 1
     watched: mariadb
-    requires: [sql]
+    requires: [starts]
     point:
       en: The cluster monitors the server
       ko: 클러스터가 서버를 감시합니다
@@ -332,7 +340,7 @@ checks:
           -e "DELETE FROM visits WHERE note RLIKE '^labctl [0-9]+$'; COMMIT; ALTER TABLE visits AUTO_INCREMENT = 1"
     failover: fencing
     checks: [sql, together, listens, durable]
-    requires: [xfs, depends, starts, schema, watched, boot, fstab, intact]
+    requires: [xfs, mounts, depends, starts, schema, watched, boot, fstab, intact]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다

@@ -140,6 +140,14 @@ checks:
       en: The disk sdb has an XFS file system
       ko: sdb 디스크에 XFS 파일 시스템이 있습니다
     look: labctl exec node4 -- blkid --probe {disk.sdb}
+  - id: mounts
+    type: command
+    task: 1
+    script: scripts/check-mounts.sh {disk.sdb} {path.postgresql_data}
+    point:
+      en: No node has sdb mounted at another directory than {path.postgresql_data}
+      ko: 어느 노드에서도 sdb가 {path.postgresql_data} 이외의 디렉터리에 마운트되어 있지 않습니다
+    look: labctl exec {node} -- findmnt --types xfs
   - id: agent
     type: cib
     effective: true
@@ -170,8 +178,8 @@ checks:
     requires: [agent]
     where: {pgsql: somewhere}
     found:
-      en: the server cannot start on any node; after fixing the cause of a failure, run `pcs resource cleanup`
-      ko: 서버가 어느 노드에서도 시작되지 못합니다. 실패의 원인을 고친 뒤 `pcs resource cleanup` 명령을 실행하세요
+      en: the server cannot start on any node
+      ko: 서버가 어느 노드에서도 시작되지 못합니다
     point:
       en: The cluster can start the server
       ko: 클러스터가 서버를 시작할 수 있습니다
@@ -219,7 +227,7 @@ checks:
     type: command
     task: 2
     on: [node1, node2, node3]
-    requires: [sql]
+    requires: [starts]
     script: scripts/postgresql-check-configuration.sh
     point:
       en: The configuration of the server is on the shared disk
@@ -255,7 +263,7 @@ checks:
       ss -Hltn 'sport = :5432' | grep -q . && has="$has $(ss -Hltn 'sport = :5432' | awk '{ print $4 }' | xargs)"
       echo "here:${has:- nothing}"
     matches: '^here: (nothing|data address {vip.mariadb}:5432)$'
-    requires: [sql]
+    requires: [starts]
     point:
       en: >-
         The data on sdb, the address and the server are all on the same node; the server listens only on that
@@ -268,7 +276,7 @@ checks:
     type: scheduler
     task: 1
     watched: pgsql
-    requires: [sql]
+    requires: [starts]
     point:
       en: The cluster monitors the server
       ko: 클러스터가 서버를 감시합니다
@@ -312,7 +320,7 @@ checks:
         sql "SELECT setval(pg_get_serial_sequence('visits', 'id'), COALESCE(MAX(id), 0) + 1, false) FROM visits" || true
     failover: fencing
     checks: [sql, together, durable]
-    requires: [xfs, group, starts, schema, login, configuration, watched, boot, fstab, fencing]
+    requires: [xfs, mounts, group, starts, schema, login, configuration, watched, boot, fstab, fencing]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다

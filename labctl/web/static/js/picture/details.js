@@ -207,9 +207,12 @@ function Cluster({ name, live }) {
     />
     ${listed(
       t("Failed actions"),
-      side.failures.map(
-        (failure) => `${failure.resource} (${failure.task}), ${failure.node}: ${failure.reason}`,
-      ),
+      [
+        ...new Set(side.failures.flatMap((failure) => failure.cause ?? [])),
+        ...side.failures.map(
+          (failure) => `${failure.resource} (${failure.task}), ${failure.node}: ${failure.reason}`,
+        ),
+      ],
     )}
     ${listed(
       t("Fencing history"),

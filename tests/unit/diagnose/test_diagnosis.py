@@ -7,10 +7,10 @@ import pytest
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.obstacles import PlacementDiagnosis, PlacementReason
-from labctl.lab import diagnoses
+from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis, PlacementReason
+from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.diagnosis import Diagnostician
 from labctl.labfile.load import load_lab
-from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.status import Resource
 from tests.fakes import recorded
 
@@ -19,19 +19,16 @@ TEXT = Joined("; ", [Text("{node} is in standby", node=Text("not set")), "plain"
 ANSWER = {
     "stopped app": PlacementDiagnosis(TEXT, (PlacementReason("standby", TEXT, ("pcs", "node"), ("n1",)),))
 }
+OTHER = {"stopped app": PlacementDiagnosis("banned", (PlacementReason("ban", "banned"),))}
 
 
 class Cluster:
     """A recorded cluster, with a scheduler that gives the answers in a list."""
 
     def __init__(self, monkeypatch):
-        self.lab, self.cib, self.answers = load_lab("x", environment={}), "<cib epoch='1'/>", []
+        self.lab, self.cib, self.answers = load_lab("x", environment={}), "first", []
         lab_paths(self.lab.name).logs.mkdir(parents=True)
-        monkeypatch.setattr(diagnoses, "gather", self._probe)
-        monkeypatch.setattr(diagnoses, "_ask", self._ask)
-
-    def _probe(self, engine, lab, nodes, **options):
-        return {node: NodeFacts(node, 1.0, whole_cib=self.cib) for node in nodes}
+        monkeypatch.setattr(Diagnostician, "_ask_scheduler", self._ask)
 
     def _ask(self, *arguments):
         answer = self.answers.pop(0)
@@ -39,12 +36,16 @@ class Cluster:
             raise answer
         return answer
 
-    def diagnose(self, *resources, fresh=False):
+    def diagnose(self, *resources, fresh=False, **changes):
         facts = {
-            name: replace(answer, cluster=replace(answer.cluster, resources=resources))
+            name: replace(
+                answer, cib=self.cib, cluster=replace(answer.cluster, resources=resources, **changes)
+            )
             for name, answer in recorded.facts("healthy").items()
         }
-        return list(diagnoses.diagnose_clusters(None, self.lab, facts, {}, fresh=fresh).values())
+        return [
+            Diagnostician(None, roster, facts).placements(fresh=fresh) for roster in rosters(self.lab, facts)
+        ]
 
 
 @pytest.fixture
@@ -54,17 +55,29 @@ def cluster(monkeypatch, tmp_path):
 
 
 def test_the_scheduler_is_not_asked_if_nothing_is_wrong(cluster):
-    assert cluster.diagnose(replace(STOPPED, disabled=True)) == []
+    assert cluster.diagnose(replace(STOPPED, disabled=True)) == [{}]
 
 
 def test_an_answer_is_reused_until_the_cib_changes(cluster):
-    cluster.answers = [ANSWER, {}, ANSWER]
+    cluster.answers = [ANSWER, OTHER, ANSWER]
     assert cluster.diagnose(STOPPED) == [ANSWER]
     [reused] = cluster.diagnose(STOPPED)
     assert (reused, reused["stopped app"].text.parts[0].values["node"].template) == (ANSWER, "not set")
-    cluster.cib = "<cib epoch='2'/>"
-    assert cluster.diagnose(STOPPED) == [{}]
+    cluster.cib = "second"
+    assert cluster.diagnose(STOPPED) == [OTHER]
     assert cluster.diagnose(STOPPED, fresh=True) == [ANSWER]
+
+
+def test_a_node_attribute_or_a_wait_ends_the_reuse(cluster):
+    waiting = {"stopped app": PlacementDiagnosis(BUSY.text, (BUSY,))}
+    cluster.answers = [ANSWER, waiting, OTHER]
+    assert cluster.diagnose(STOPPED) == [ANSWER]
+    connected = (("node1", "pingd", "1"),)
+    assert [cluster.diagnose(STOPPED, attributes=connected) for _ in range(3)] == [
+        [waiting],
+        [OTHER],
+        [OTHER],
+    ]
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,11 @@ from dataclasses import replace
 import pytest
 
 from labctl.api.course.marks import of_checks
-from labctl.base.run import run
+from labctl.base.paths import lab_paths
+from labctl.base.run import RunResult, run
+from labctl.course.causes import CauseFinder
 from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts
-from labctl.course.failed_actions import unrecovered
 from labctl.course.query_checks import ask
 from labctl.pacemaker.status import parse_crm_mon
 from tests.fakes import recorded
@@ -20,6 +21,18 @@ from tests.unit.course.test_attempt import ALL, LAB, check, made
 
 FAULTS = parse_crm_mon((recorded.FOLDER / "many-faults.crm_mon.xml").read_text())
 REASON = "systemd unit cron not found"  # of web, on node1 to node3
+LOGGED = "cannot open /etc/crontab: Permission denied"
+JOURNAL = f"""\
+1797743711.1 node1 cron[7]: (CRON) INFO (pidfile fd = 3)
+1797743711.2 node1 cron[7]: {LOGGED}; password=hunter2
+1797743711.3 node1 systemd[1]: cron.service: Failed with result 'exit-code'.
+"""
+
+
+@pytest.fixture(autouse=True)
+def _state_directory(monkeypatch, tmp_path):
+    monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
+    lab_paths(LAB.name).logs.mkdir(parents=True)
 
 
 def observed(**changes) -> ExerciseFacts:
@@ -27,13 +40,22 @@ def observed(**changes) -> ExerciseFacts:
     return ExerciseFacts(LAB, ALL, recorded.edited(lambda facts: replace(facts, cluster=view)), {})
 
 
-def graded(**keys):
-    """The results of a command check on all nodes, and what its task shows."""
+def environment() -> ExerciseEnv:
     engine = FakeEngine(on=ALL)
     engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
-    env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
-    exercise = made(checks=[check("page", "command", task=1, **keys)])
-    results = ask(env, observed(), exercise.checks[0])
+    engine.script(["journalctl"], lambda words, _: RunResult(words, 0, JOURNAL, ""))
+    return ExerciseEnv(LAB, FakeHost(engine), {}, {})
+
+
+def unrecovered(facts: ExerciseFacts):
+    return CauseFinder(environment(), facts).failures(only_down=True)
+
+
+def graded(**keys):
+    """The results of a command check on all nodes, and what its task shows."""
+    env, exercise = environment(), made(checks=[check("page", "command", task=1, **keys)])
+    finder, [page] = CauseFinder(env, observed()), exercise.checks
+    results = [finder.explain(page, result) for result in ask(env, observed(), page)]
     [task] = of_checks(env, exercise, results).tasks
     return results, [finding for problem in task.problems for finding in problem.found]
 
@@ -47,6 +69,25 @@ def test_the_failed_resource_comes_once_and_before_its_consequence(anywhere: boo
     assert "node4" not in cause
     assert shown[-1].endswith("no answer")
     assert all(result.message.index(REASON) < result.message.index("no answer") for result in results)
+
+
+def test_the_logged_cause_comes_first_without_its_password_and_the_cleanup_last() -> None:
+    results, shown = graded(run="false")
+    positions = [
+        next(index for index, finding in enumerate(shown) if words in finding)
+        for words in (LOGGED, REASON, "pcs resource cleanup web")
+    ]
+    assert positions == sorted(set(positions))
+    assert "hunter2" not in "".join(shown)
+    assert "journalctl" in results[0].hint
+
+
+@pytest.mark.parametrize(("marker", "names_action"), [("exam", True), ("concealed", False)])
+def test_a_student_who_has_to_find_the_fault_gets_no_cause(marker: str, names_action: bool) -> None:
+    getattr(lab_paths(LAB.name), marker).touch()
+    [result, *_], _ = graded(run="false")
+    assert (LOGGED in result.message, "journalctl" in result.hint) == (False, False)
+    assert (REASON in result.message) is names_action
 
 
 def test_a_command_that_names_its_problem_gets_no_other_cause() -> None:

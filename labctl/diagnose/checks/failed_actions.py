@@ -1,0 +1,113 @@
+"""A cluster's failed actions with their causes, in the words of every command. Pure: no I/O.
+
+labctl.diagnose.failure_causes finds the causes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from types import MappingProxyType
+from typing import TypeAlias
+
+from labctl.base.host_names import short
+from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.resource_state import find
+from labctl.diagnose.checks.result import in_node
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.status import ActionFailure, ClusterView
+
+
+@dataclass(frozen=True)
+class FailureCause:
+    """text: a clause; empty if the nodes tell no more than the action's result.
+
+    argv: an ordinary command that shows the evidence on the machine.
+    """
+
+    text: str
+    machine: str
+    argv: tuple[str, ...]
+
+    @property
+    def command(self) -> str:
+        return in_node(self.machine, *self.argv)
+
+
+FailureCauses: TypeAlias = Mapping[str, FailureCause]
+"""By failure_key(). It lacks the failures that were not examined."""
+NOT_EXAMINED: FailureCauses = MappingProxyType({})
+
+
+def failure_key(failure: ActionFailure) -> str:
+    """Identify the failures of one action with one result, on whichever node."""
+    return " ".join([primitive_of(failure.resource), failure.task, failure.outcome])
+
+
+@dataclass(frozen=True)
+class FailedOperation:
+    """An action that has failed with the same result on one or more nodes.
+
+    is_down: its resource, or an instance of it, has failed or is stopped without being disabled.
+    """
+
+    failures: tuple[ActionFailure, ...]
+    is_down: bool
+    cause: FailureCause | None = None
+
+    @property
+    def resource(self) -> str:
+        return primitive_of(self.failures[0].resource)
+
+    @property
+    def nodes(self) -> list[str]:
+        return sorted({failure.node for failure in self.failures})
+
+    @property
+    def needs_repair(self) -> bool:
+        """False for a failed monitor from which the cluster has recovered."""
+        return self.is_down or not all(failure.interval for failure in self.failures)
+
+    @property
+    def cleanup(self) -> tuple[str, ...]:
+        return ("pcs", "resource", "cleanup", self.resource)
+
+    @property
+    def text(self) -> str:
+        """State the failure, without its cause, as a clause."""
+        failure = self.failures[0]
+        return Text(
+            "the {task} operation of {resource} failed on {node} ({reason})",
+            task=failure.task,
+            resource=self.resource,
+            node=", ".join(map(short, self.nodes)),
+            reason=failure.outcome,
+        )
+
+    @property
+    def clauses(self) -> list[str]:
+        """The cause, the failure, and what to do after the repair."""
+        if self.cause is None:
+            return [self.text]
+        afterwards = Text("after the repair, run `{command}`", command=" ".join(self.cleanup))
+        return [clause for clause in (self.cause.text, self.text, afterwards) if clause]
+
+    @property
+    def message(self) -> str:
+        return Joined("; ", self.clauses)
+
+
+def failed_operations(view: ClusterView, causes: FailureCauses = NOT_EXAMINED) -> list[FailedOperation]:
+    """List a cluster's failed actions, those of the resources that are down first."""
+    by_key: dict[str, list[ActionFailure]] = {}
+    for failure in view.failures:
+        by_key.setdefault(failure_key(failure), []).append(failure)
+    operations = [
+        FailedOperation(tuple(failures), _is_down(view, failures[0].resource), causes.get(key))
+        for key, failures in by_key.items()
+    ]
+    return sorted(operations, key=lambda operation: not operation.is_down)
+
+
+def _is_down(view: ClusterView, name: str) -> bool:
+    return any(instance.failed or not (instance.runs or instance.disabled) for instance in find(view, name))

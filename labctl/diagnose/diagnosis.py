@@ -1,0 +1,181 @@
+"""The one diagnosis of a cluster: why its actions have failed, and why its resources do not run.
+
+The nodes are asked only if something is wrong. Their answers are remembered in the lab's directory.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from labctl.base import files
+from labctl.base.errors import LabError, TimedOut
+from labctl.base.paths import lab_paths
+from labctl.base.text import Text, as_json, from_json
+from labctl.base.threads import in_parallel
+from labctl.diagnose.checks.failed_actions import (
+    FailedOperation,
+    FailureCause,
+    FailureCauses,
+    failed_operations,
+    failure_key,
+)
+from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
+from labctl.diagnose.checks.obstacles import Diagnoses, PlacementDiagnosis, PlacementReason, stuck
+from labctl.diagnose.checks.resource_state import find, where
+from labctl.diagnose.checks.roster import Roster
+from labctl.nodes.engine.base import Engine
+from labctl.nodes.facts import Facts, NodeFacts
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import parse_xml
+from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.scheduler.simulation import live_cib
+from labctl.pacemaker.status import ActionFailure, ClusterView
+
+FORMAT = 1
+MOST_FAILURES = 3  # that are examined
+
+
+class Diagnostician:
+    """Examines one cluster of a lab. Its methods do not raise for the state of a node."""
+
+    def __init__(self, engine: Engine, roster: Roster, facts: Facts) -> None:
+        self._engine, self._roster, self._facts = engine, roster, facts
+        self._machine = roster.reference or ""
+        answer = facts.get(self._machine)
+        self._answer = answer if isinstance(answer, NodeFacts) else NodeFacts()
+        self._policy = self._answer.configuration or ClusterPolicy()
+
+    # -- failed actions -----------------------------------------------------------------------------
+
+    def failure_causes(self) -> FailureCauses:
+        """Examine the failed actions that need a repair. Fence devices have their own checks."""
+        view = self._answer.cluster
+        if view is None or not self._answer.configuration_xml:
+            return {}
+        remotes = {node.name for node in view.nodes if node.remote}
+        operations = []
+        for operation in failed_operations(view):
+            instances = find(view, operation.resource)
+            is_service = bool(instances) and not instances[0].fences and operation.resource not in remotes
+            if is_service and operation.needs_repair:
+                operations.append(operation)
+        if not (operations := operations[:MOST_FAILURES]):
+            return {}
+        causes = in_parallel(lambda operation: self._cause(view, operation), operations)
+        keys = [failure_key(operation.failures[0]) for operation in operations]
+        return {key: cause for key, cause in zip(keys, causes, strict=True) if cause}
+
+    def _cause(self, view: ClusterView, operation: FailedOperation) -> FailureCause | None:
+        """Examine the latest failure whose node responds; None if there is none."""
+        for failure in sorted(operation.failures, key=lambda failure: -failure.at):
+            machine = self._roster.machine_of(failure.node) or ""
+            if isinstance(self._facts.get(machine), NodeFacts):
+                with contextlib.suppress(LabError):
+                    cause = self._of_device(view, operation, machine) if failure.task == "start" else None
+                    return cause or self._of_journal(view, failure, machine)
+        return None
+
+    def _of_device(self, view: ClusterView, operation: FailedOperation, machine: str) -> FailureCause | None:
+        parameters = self._policy.mounts.get(operation.resource)
+        if parameters is None:
+            return None
+        from labctl.diagnose.mount_causes import device_cause
+
+        responding = [name for name, answer in self._facts.items() if isinstance(answer, NodeFacts)]
+        owners = {self._roster.machine_of(node) or node for node in where(view, operation.resource)}
+        nodes = {name: self._engine.node(name) for name in responding}
+        return device_cause(parameters, machine, nodes, owners)
+
+    def _of_journal(self, view: ClusterView, failure: ActionFailure, machine: str) -> FailureCause:
+        path = self._file(f"failure-{machine}-{_digest(failure.resource)[:8]}")
+        if remembered := _load(path, failure):
+            return FailureCause(from_json(remembered["text"]), machine, tuple(remembered["argv"]))
+        from labctl.diagnose.failure_causes import logged_cause  # slow to import
+
+        agent = find(view, failure.resource)[0].agent
+        configuration = CibConfiguration(parse_xml(self._answer.configuration_xml))
+        cause = logged_cause(self._engine.node(machine), machine, failure, agent, configuration)
+        if cause.text:  # otherwise the journal may not have received the lines yet
+            _save(path, failure, {"text": as_json(cause.text), "argv": cause.argv})
+        return cause
+
+    # -- placement ----------------------------------------------------------------------------------
+
+    def gaps(self) -> list[PlacementGap]:
+        """List the gaps that only the scheduler can explain."""
+        view = self._answer.cluster
+        if view is None:
+            return []
+        return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
+
+    def placements(self, *, fresh: bool) -> Diagnoses:
+        """Ask the scheduler about the gaps. fresh: even if nothing has changed since its last answer."""
+        view, gaps = self._answer.cluster, self.gaps()
+        if view is None or not gaps:
+            return {}
+        path, state = self._file(f"diagnoses-{self._machine}"), (self._answer.cib, _placement_state(view))
+        if not fresh and (remembered := _load(path, state)):
+            return {key: _placement_from_json(entry) for key, entry in remembered.items()}
+        try:
+            diagnoses = self._ask_scheduler(view, gaps)
+        except LabError as error:
+            text = Text("labctl could not examine the cause: {error}", error=error.message)
+            return {gap.key: PlacementDiagnosis(text) for gap in gaps}
+        if self._answer.cib and all(map(_is_lasting, diagnoses.values())):
+            _save(path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()})
+        return diagnoses
+
+    def _ask_scheduler(self, view: ClusterView, gaps: Sequence[PlacementGap]) -> Diagnoses:
+        from labctl.diagnose.why.unplaced import diagnose  # slow to import
+
+        node = self._engine.node(self._machine)
+        return diagnose(live_cib(node), view, gaps, node)
+
+    def _file(self, name: str) -> Path:
+        return lab_paths(self._roster.lab.name).logs / f"{name}.json"
+
+
+def _placement_state(view: ClusterView) -> object:
+    """The parts of a status that the scheduler's answer depends on, in a fixed order."""
+    history = view.failures, view.counts, view.fencings
+    return view.quorate, view.nodes, view.attributes, view.resources, history, sorted(view.tickets)
+
+
+def _is_lasting(diagnosis: PlacementDiagnosis) -> bool:
+    """False if the scheduler has failed, or waits for an action that the status may not show."""
+    has_failed = bool(diagnosis.text) and not diagnosis.reasons
+    return not has_failed and all(reason.code != "busy" for reason in diagnosis.reasons)
+
+
+def _digest(state: object) -> str:
+    return hashlib.sha256(repr(state).encode()).hexdigest()
+
+
+def _save(path: Path, state: object, answer: dict[str, Any]) -> None:
+    with contextlib.suppress(OSError, TimedOut):  # e.g. a full disk; the next command asks again
+        files.write(path, json.dumps({"format": FORMAT, "state": _digest(state), "answer": answer}))
+
+
+def _load(path: Path, state: object) -> dict[str, Any]:
+    """Return the remembered answer; it is empty if it was for another state."""
+    document = files.read_object(path)
+    is_valid = (document.get("format"), document.get("state")) == (FORMAT, _digest(state))
+    return dict(document["answer"]) if is_valid else {}
+
+
+def _placement_as_json(diagnosis: PlacementDiagnosis) -> dict[str, Any]:
+    reasons = [{**vars(reason), "text": as_json(reason.text)} for reason in diagnosis.reasons]
+    return {"text": as_json(diagnosis.text), "reasons": reasons}
+
+
+def _placement_from_json(entry: dict[str, Any]) -> PlacementDiagnosis:
+    reasons = []
+    for reason in entry["reasons"]:
+        converted = {"text": from_json(reason["text"]), "argv": tuple(reason["argv"])}
+        reasons.append(PlacementReason(**{**reason, **converted, "nodes": tuple(reason["nodes"])}))
+    return PlacementDiagnosis(from_json(entry["text"]), tuple(reasons))

@@ -1,0 +1,107 @@
+"""Finds why an action has failed, in the journal of its node."""
+
+from __future__ import annotations
+
+import math
+import re
+import textwrap
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from labctl.base.text import Text
+from labctl.diagnose.checks.failed_actions import FailureCause
+from labctl.diagnose.incidents.masking import PasswordMask
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.logs.events import Symptom
+from labctl.pacemaker.logs.lines import LogLine, parse_line
+from labctl.pacemaker.logs.messages import event_of, is_pacemaker, unknown_error
+from labctl.pacemaker.logs.severity import is_warning, weight
+from labctl.pacemaker.status import ActionFailure
+
+SECONDS = 10.0
+LATE_SECONDS = 2  # the status has whole seconds, and Pacemaker logs an agent's output after its end
+START_SECONDS = 90  # DefaultTimeoutStartSec in systemd-system.conf(5)
+MAX_LINES, MAX_QUOTED = 1000, 300
+JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--lines={MAX_LINES}")
+AGENT_WORDS = ("agent-error", "agent-output")
+# mount(8) lists these guesses whenever the kernel says EINVAL. They would invite another mkfs.
+GUESSES = ("wrong fs type, bad option, bad superblock", "dmesg(1) may have more information")
+
+
+class Remark(NamedTuple):
+    """A warning or an error of a resource's agent or service."""
+
+    program: str
+    words: str
+    weight: int
+
+
+def logged_cause(
+    node: CommandRunner, machine: str, failure: ActionFailure, agent: str, configuration: CibConfiguration
+) -> FailureCause:
+    """Quote the most telling error that the resource has logged during the action. Raises LabError."""
+    resource, unit = primitive_of(failure.resource), _unit(agent)
+    # A monitor only notices what has happened since the previous one.
+    since = math.floor(failure.at - failure.interval)
+    if unit:  # Pacemaker polls systemd, and dates the action by its last poll
+        since -= math.ceil(failure.seconds) + START_SECONDS
+    until = math.ceil(failure.at + failure.seconds) + LATE_SECONDS
+    selection = ("-u", unit) if unit else ()
+    argv = [*JOURNAL, *selection, f"--since=@{since}", f"--until=@{until}"]
+    lines = list(filter(None, map(parse_line, node.run(argv, timeout=SECONDS).stdout.splitlines())))
+    remarks = _of_service(_last_run(lines, failure.at)) if unit else _of_agent(lines, resource)
+    news = [remark for remark in remarks if remark.weight and remark.words not in failure.outcome]
+    best = max(news, key=lambda remark: remark.weight, default=None)  # the first: errors cause further errors
+
+    if not unit:
+        is_logged_by_agent = best is not None and not is_pacemaker(best.program)
+        selection = ("-t", best.program) if best and is_logged_by_agent else ("--grep", re.escape(resource))
+    command = ("journalctl", *selection)
+    if best is None:
+        return FailureCause("", machine, command)
+    masked = PasswordMask(configuration)(best.words)
+    words = textwrap.shorten(masked, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
+    if unit:
+        text = Text("{subject} on {node} reported: {words}", subject=best.program, node=machine, words=words)
+    else:
+        text = Text(
+            "the agent of {resource} on {node} reported: {words}",
+            resource=resource,
+            node=machine,
+            words=words,
+        )
+    return FailureCause(text, machine, command)
+
+
+def _unit(agent: str) -> str:
+    """The systemd unit that Pacemaker starts for an agent; empty if it runs the agent itself."""
+    kind, _, name = agent.partition(":")
+    return name if kind in ("systemd", "service") else ""
+
+
+def _last_run(lines: Sequence[LogLine], at: float) -> Sequence[LogLine]:
+    """A unit's lines since its last start before a failure. Earlier errors may have been repaired."""
+    starts = [
+        index
+        for index, line in enumerate(lines)
+        if line.program == "systemd" and line.message.lstrip().startswith("Starting ") and line.clock < at + 1
+    ]
+    return lines[max(starts, default=0) :]
+
+
+def _of_service(lines: Sequence[LogLine]) -> Iterator[Remark]:
+    for line in lines:
+        if is_warning(line.message):
+            yield Remark(line.program, unknown_error(line.program, line.message).words, weight(line.message))
+
+
+def _of_agent(lines: Sequence[LogLine], resource: str) -> Iterator[Remark]:
+    """The agent's own messages, and its error output, which Pacemaker logs."""
+    for line in lines:
+        event = event_of(line.program, line.message)
+        if isinstance(event, Symptom) and event.code in AGENT_WORDS and event.resource == resource:
+            is_error = event.code == "agent-error" or is_warning(event.words)
+            if is_error and not any(guess in event.words for guess in GUESSES):
+                yield Remark(line.program, event.words, weight(event.words))

@@ -1,0 +1,76 @@
+"""Finds why a Filesystem resource cannot mount its device, by looking at the device.
+
+The agent only passes on the message of mount(8), which blames the superblock for most errors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from labctl.base.text import Text
+from labctl.base.threads import in_parallel
+from labctl.diagnose.checks.failed_actions import FailureCause
+from labctl.pacemaker.cib.schema import CommandRunner
+
+SECONDS = 10.0
+# Prints the device's file system and its mount points, a line each; nothing if there is no such device.
+# The agent also accepts "-U UUID" and "-L LABEL". blkid(8) exits with 2 if it finds nothing.
+INSPECT = r"""
+case $1 in
+  -U*) device=$(findfs "UUID=$(echo ${1#-U})") ;;
+  -L*) device=$(findfs "LABEL=$(echo ${1#-L})") ;;
+  *=*) device=$(findfs "$1") ;;
+  *) device=$1 ;;
+esac
+number=$(mountpoint --devno "$device" 2>/dev/null) || exit 0
+type=$(blkid --probe --output value --match-tag TYPE "$device" 2>&1) || [ $?:"$type" = 2: ] || exit 0
+echo "$type"
+findmnt --raw --noheadings --output MAJ:MIN,TARGET | sed -n "s/^$number //p"
+"""
+EXT = {"ext2", "ext3", "ext4"}  # one driver mounts them all
+# Several nodes may mount these.
+SHARED = ("gfs2", "ocfs2")
+
+
+def device_cause(
+    parameters: Mapping[str, str], machine: str, nodes: Mapping[str, CommandRunner], owners: set[str]
+) -> FailureCause | None:
+    """None if the device explains nothing. Raises LabError.
+
+    parameters: of the resource.  machine: where its start has failed.  nodes: by machine.
+    owners: the machines on which the cluster runs the resource.
+    """
+    device, wanted = parameters.get("device", ""), parameters.get("fstype", "")
+
+    def inspect(name: str) -> list[str]:
+        argv = ["sh", "-c", INSPECT, "inspect", device]
+        return nodes[name].run(argv, timeout=SECONDS).stdout.splitlines()
+
+    if not (lines := inspect(machine)):
+        return None
+    kind, blkid = lines[0], ("blkid", "--probe", device)
+    if not kind:
+        return FailureCause(Text("{device} has no file system", device=device), machine, blkid)
+    if wanted not in (kind, "", "auto") and not {kind, wanted} <= EXT:
+        text = Text(
+            "the file system on {device} is {found}, but the resource has fstype={wanted}",
+            device=device,
+            found=kind,
+            wanted=wanted,
+        )
+        return FailureCause(text, machine, blkid)
+    if kind in SHARED:
+        return None
+
+    others = [name for name in nodes if name != machine]
+    answers = {machine: lines, **dict(zip(others, in_parallel(inspect, others), strict=True))}
+    directory = parameters.get("directory", "").rstrip("/")
+    for name, answer in answers.items():
+        if points := [point for point in answer[1:] if name not in owners or point != directory]:
+            text = Text(
+                "{node} has mounted the disk at {directory} outside the cluster, so unmount it there",
+                node=name,
+                directory=points[0],
+            )
+            return FailureCause(text, name, ("findmnt", points[0]))
+    return None

@@ -141,6 +141,7 @@ class LiveState(Result):
     problem: Message | None = Field(description="Why the lab cannot be observed.")
     connecting: bool = Field(default=False, description="Some nodes have had no time to answer yet.")
     concealed: bool = Field(default=False, description="An exercise asks the learner to find out the state.")
+    intended_standby: list[str] = Field(default=[], description="The nodes that are meant to be in standby.")
     snapshots: list[str]
     nodes: list[LiveNode]
     networks: list[LiveNetwork]

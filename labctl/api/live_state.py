@@ -38,6 +38,7 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
         health=_health(seen),
         family=lab.family if lab else "",
         problem=seen.problem,
+        intended_standby=sorted(seen.intended.standby),
         snapshots=list(seen.snapshots),
         nodes=nodes,
         networks=_networks(lab, seen) if lab else [],

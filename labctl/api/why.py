@@ -29,6 +29,7 @@ from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.base.threads import ThreadPool
+from labctl.diagnose import intent
 from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.failed_actions import failed_operations
@@ -154,7 +155,9 @@ def _of_resource(
     if is_remote or not (found and view and isinstance(facts, NodeFacts)):
         return None
     node, cib = engine.node(machine), xml_or_none(facts.whole_cib)
-    account = of_live(live_cib(node) if cib is None else cib, view, facts.scores, name, node)
+    standby = intent.load(lab.paths).standby_nodes(roster)
+    cib = live_cib(node) if cib is None else cib
+    account = of_live(cib, view, facts.scores, name, node, standby=standby)
     kernel_limits = limits(roster, facts)
     # The log of a resource that cannot work in a container would only distract.
     explained = account.involved.difference(*(limit.resources for limit in kernel_limits))

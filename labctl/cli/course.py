@@ -57,6 +57,8 @@ def hint(
         return
     for number, text in enumerate(result.hints, start=1):
         console.prose(Text("Hint {number} of {count}: {text}", number=number, count=result.total, text=text))
+    if result.notice:
+        console.prose(result.notice)
     if result.exhausted:
         command = f"labctl solve{lab_flag(lab)}"
         console.prose(

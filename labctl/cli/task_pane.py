@@ -86,7 +86,7 @@ class TaskPane:
                 Text("Hint {number} of {count}: {text}", number=number, count=hints.total, text=text)
                 for number, text in enumerate(hints.hints, start=1)
             ]
-            self._hints = numbered[::-1]
+            self._hints = [*([hints.notice] if hints.notice else []), *numbered[::-1]]
         self._page = 0
 
     def height(self, columns: int, rows: int) -> int:

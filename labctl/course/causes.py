@@ -19,6 +19,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import ExerciseFacts, PointResult, expected_and_found
 from labctl.course.observe import gather_facts
 from labctl.course.resource_names import primitives_of
+from labctl.diagnose import intent
 from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.resource_state import find, names_of, where
 from labctl.diagnose.checks.resources import left_over
@@ -156,7 +157,8 @@ class CauseFinder:
             return
         diagnostician = self._diagnostician(roster)
         gaps = [gap for gap in diagnostician.gaps() if not set(gap.names).isdisjoint(primitives)]
-        diagnoses = diagnostician.placements(fresh=False) if gaps else {}
+        intended = intent.load(lab_paths(self._env.lab.name))
+        diagnoses = diagnostician.placements(intended, fresh=False) if gaps else {}
         for gap in gaps:
             diagnosis = diagnoses.get(gap.key)
             codes = {reason.code for reason in diagnosis.reasons} if diagnosis else set()

@@ -129,11 +129,17 @@ def _ids(exercise: Exercise) -> Iterator[Problem]:
         if check.task is not None and check.task > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("checks", number, "task"), "reference", text
+    yield from _references(exercise, ids)
+
+
+def _references(exercise: Exercise, ids: list[str]) -> Iterator[Problem]:
+    no_check = Text("there is no check {name!r}{near}")
     for number, hint in enumerate(exercise.hints):
+        for name in hint.checks:
+            yield from _unknown(("hints", number, "checks"), "reference", name, ids, no_check)
         if max(hint.tasks, default=0) > len(exercise.tasks):
             text = Text("the exercise has only {count} tasks", count=len(exercise.tasks))
             yield ("hints", number, "tasks"), "reference", text
-    no_check = Text("there is no check {name!r}{near}")
     for number, name in enumerate(exercise.at_start):
         yield from _unknown(("at_start", number), "reference", name, ids, no_check)
     for number, miss in enumerate(exercise.near_miss):
@@ -180,6 +186,7 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
         fault = exercise.experiment.fault
         affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
         wrong += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
+    wrong += [(("standby",), name) for name in exercise.standby if name not in exercise.nodes]
     for name, substitute in exercise.fewer_nodes.items():
         wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
     for where, name in wrong:

@@ -105,9 +105,13 @@ class AlsoRight(Frozen):
 
 
 class Hint(Bilingual):
-    """tasks: the numbers of the tasks that it helps with; by default all."""
+    """checks: those whose failure it helps with, the closest first.
+
+    tasks: without `checks`, it helps with any check of these tasks; by default of all.
+    """
 
     tasks: tuple[Rank, ...] = ()
+    checks: tuple[CheckId, ...] = ()
 
 
 class ExerciseNote(Frozen):
@@ -146,6 +150,7 @@ class Exercise(Frozen):
 
     cases: in an exercise that has been started, only the learner's case remains.
     fewer_nodes: see labctl.course.sizes.
+    standby: the nodes that the preparation puts into standby, and that are to stay there.
     """
 
     id: Annotated[str, Field(pattern=EXERCISE_ID, max_length=80, examples=["day1/cluster"])]
@@ -165,6 +170,7 @@ class Exercise(Frozen):
     enter: Literal["ssh", "exec"] = "ssh"
     start: Start
     prepare: tuple[PrepareStep, ...] = ()
+    standby: tuple[NodeName, ...] = ()
     keep: bool = False
     conceal: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]

@@ -1,13 +1,21 @@
-"""Reveals the hints of the active exercise, those for the first open task first."""
+"""Reveals the hints of the active exercise, each when a check that it helps with is open."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from labctl.base.paths import LabPaths
 from labctl.course import attempt_notes, progress, record
-from labctl.course.exercise import Exercise
+from labctl.course.exercise import Exercise, Hint
 from labctl.course.progress import CourseProgress
+
+
+class OpenPoint(NamedTuple):
+    """A check that has not passed, or with an empty id a task that has no check."""
+
+    check: str
+    task: int | None
 
 
 def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
@@ -15,19 +23,30 @@ def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
     return _revealed(paths, exercise, progress.load(paths))
 
 
-def reveal(paths: LabPaths, exercise: Exercise, open_tasks: Sequence[int]) -> None:
-    """Record one more hint as used, if there is one. open_tasks: their numbers, the most urgent first."""
+def reveal(paths: LabPaths, exercise: Exercise, points: Sequence[OpenPoint]) -> None:
+    """Record one more hint as used, if one fits. points: the most urgent first."""
 
     def with_hint(known: CourseProgress) -> CourseProgress:
         shown = _revealed(paths, exercise, known)
-        left = {index: hint.tasks for index, hint in enumerate(exercise.hints) if index not in shown}
-        if not left:
+        left = {index: hint for index, hint in enumerate(exercise.hints) if index not in shown}
+        fitting = [index for point in points for index in _for_point(left, point)]
+        if not fitting:
             return known
-        fitting = (index for task in open_tasks for index, tasks in left.items() if task in (tasks or [task]))
-        attempt_notes.update(paths, hints=(*shown, next(fitting, min(left))))
+        attempt_notes.update(paths, hints=(*shown, fitting[0]))
         return known.with_record(exercise.id, **record.helped(known.of(exercise.id), hints=len(shown) + 1))
 
     progress.change(paths, with_hint)
+
+
+def _for_point(hints: dict[int, Hint], point: OpenPoint) -> list[int]:
+    """The indexes of the hints that help with a point, the closest first."""
+    distances = {}
+    for index, hint in hints.items():
+        if point.check in hint.checks:
+            distances[index] = hint.checks.index(point.check)
+        elif not hint.checks and (not hint.tasks or point.task in hint.tasks):
+            distances[index] = 0
+    return sorted(distances, key=distances.__getitem__)
 
 
 def _revealed(paths: LabPaths, exercise: Exercise, known: CourseProgress) -> list[int]:

@@ -28,6 +28,7 @@ from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
 from labctl.diagnose.checks.obstacles import Diagnoses, PlacementDiagnosis, PlacementReason, stuck
 from labctl.diagnose.checks.resource_state import find, where
 from labctl.diagnose.checks.roster import Roster
+from labctl.diagnose.intent import Intent
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.cib.configuration import CibConfiguration
@@ -113,16 +114,18 @@ class Diagnostician:
             return []
         return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
 
-    def placements(self, *, fresh: bool) -> Diagnoses:
+    def placements(self, intent: Intent, *, fresh: bool) -> Diagnoses:
         """Ask the scheduler about the gaps. fresh: even if nothing has changed since its last answer."""
         view, gaps = self._answer.cluster, self.gaps()
         if view is None or not gaps:
             return {}
-        path, state = self._file(f"diagnoses-{self._machine}"), (self._answer.cib, _placement_state(view))
+        standby = intent.standby_nodes(self._roster)
+        path = self._file(f"diagnoses-{self._machine}")
+        state = self._answer.cib, _placement_state(view), sorted(standby)
         if not fresh and (remembered := _load(path, state)):
             return {key: _placement_from_json(entry) for key, entry in remembered.items()}
         try:
-            diagnoses = self._ask_scheduler(view, gaps)
+            diagnoses = self._ask_scheduler(view, gaps, standby)
         except LabError as error:
             text = Text("labctl could not examine the cause: {error}", error=error.message)
             return {gap.key: PlacementDiagnosis(text) for gap in gaps}
@@ -130,11 +133,13 @@ class Diagnostician:
             _save(path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()})
         return diagnoses
 
-    def _ask_scheduler(self, view: ClusterView, gaps: Sequence[PlacementGap]) -> Diagnoses:
+    def _ask_scheduler(
+        self, view: ClusterView, gaps: Sequence[PlacementGap], standby: frozenset[str]
+    ) -> Diagnoses:
         from labctl.diagnose.why.unplaced import diagnose  # slow to import
 
         node = self._engine.node(self._machine)
-        return diagnose(live_cib(node), view, gaps, node)
+        return diagnose(live_cib(node), view, gaps, node, standby)
 
     def _file(self, name: str) -> Path:
         return lab_paths(self._roster.lab.name).logs / f"{name}.json"

@@ -14,6 +14,7 @@ from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
+from labctl.diagnose import intent
 from labctl.diagnose.checks import lab_checks
 from labctl.diagnose.checks.causes import Injected
 from labctl.diagnose.checks.failed_actions import FailureCauses
@@ -141,8 +142,9 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     any_failed = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
     tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
     clusters = rosters(lab, facts)
+    intended = intent.load(paths)
     diagnoses = {
-        roster.reference: Diagnostician(engine, roster, facts).placements(fresh=active_tests)
+        roster.reference: Diagnostician(engine, roster, facts).placements(intended, fresh=active_tests)
         for roster in clusters
         if roster.reference
     }
@@ -157,6 +159,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         tolerated_units=tolerated,
         diagnoses=diagnoses,
         failure_causes=causes,
+        standby=intended.standby,
     )
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else (), causes)
 

@@ -264,6 +264,7 @@ class Hints(Result):
     hints: list[Message]
     total: int
     exhausted: bool = Field(description="All hints had been revealed before this call.")
+    notice: Message | None = optional(description="Only if no hint was revealed, because none fits.")
 
 
 class StepOutput(Result):

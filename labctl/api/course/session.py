@@ -18,6 +18,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, gradebook, hints, next_exercise, progress, shell_history
+from labctl.course.check_types import Proof
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.slow_nodes import provide_pcs_timeouts
@@ -159,14 +160,22 @@ class Course:
 
     @operation
     def hint(self) -> results.Hints:
-        """Reveal one more hint, if possible for the first task that is still open, and record that."""
+        """Reveal one more hint, for a check that fails now, and record that."""
         lab, exercise = self._active()
         self._refuse_in_lesson(exercise)
-        exhausted = len(hints.revealed(lab.paths, exercise)) == len(exercise.hints)
+        before = hints.revealed(lab.paths, exercise)
+        exhausted = len(before) == len(exercise.hints)
         if not exhausted:
-            hints.reveal(lab.paths, exercise, _open_tasks(lab, exercise))
+            hints.reveal(lab.paths, exercise, _open_points(lab, exercise))
         shown = hints.revealed(lab.paths, exercise)
-        return convert.hints(environment_of(lab), exercise, shown, exhausted=exhausted)
+        result = convert.hints(environment_of(lab), exercise, shown, exhausted=exhausted)
+        if exhausted or shown != before:
+            return result
+        notice = Text(
+            "None of the remaining hints is about what is open now. `{check}` says what that is.",
+            check=f"labctl check{self.lab.flag}",
+        )
+        return result.model_copy(update={"notice": notice})
 
     @operation
     def hints(self) -> results.Hints:
@@ -334,12 +343,22 @@ class Course:
         return lab, selection.find_started(lab, self.directories, selection.load_record(lab), name)
 
 
-def _open_tasks(lab: LabHandle, exercise: Exercise) -> list[int]:
-    """The tasks that fail now or at their last test, then the other unfinished ones."""
-    unfinished: list[int] = []
-    if lab.running and any(hint.tasks for hint in exercise.hints):
+def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
+    """The checks that fail now or at their last test; without any, those that a full grading would run."""
+    marks = None
+    if lab.running and any(hint.tasks or hint.checks for hint in exercise.hints):
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
             marks = grading.preview(lab, exercise).marks
-            unfinished = [task.number for task in marks.tasks if task.state != "done"] if marks else []
-    failures = progress.load(lab.paths).of(exercise.id).failing.values()
-    return [*sorted(failure.task for failure in failures if failure.task), *unfinished]
+    failing = progress.load(lab.paths).of(exercise.id).failing
+    points = [hints.OpenPoint(check.id, check.task) for check in exercise.checks]
+    checked = {point.task for point in points}
+    unchecked = [
+        hints.OpenPoint("", task) for task in range(1, len(exercise.tasks) + 1) if task not in checked
+    ]
+    if marks is None:
+        return [*sorted(points, key=lambda point: point.check not in failing), *unchecked]
+    failed = {point.id for point in marks.points if point.status == "failed"}
+    skipped = {point.id for point in marks.points if point.status == "skipped"}
+    proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
+    failed |= proofs.intersection(failing)
+    return [*(point for point in points if point.check in (failed or skipped)), *unchecked]

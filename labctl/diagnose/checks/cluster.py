@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from dataclasses import replace
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
@@ -104,10 +105,10 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     return judged("dc", None, problems, good=good, hint=hint, look=look)
 
 
-def online(roster: Roster, *, set_up: bool) -> CheckResult:
+def online(roster: Roster, *, set_up: bool, standby: Collection[str] = ()) -> CheckResult:
     """nodes.online: each member and remote node is online, clean, and neither standby nor in maintenance.
 
-    set_up: the remote nodes of the lab file are expected, too.
+    set_up: the remote nodes of the lab file are expected, too.  standby: the machines that may be in standby.
     """
     asked, view = roster.reference, roster.view
     if asked is None or view is None:
@@ -115,6 +116,12 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
     known = {node.name: node for node in view.nodes}
+    resting = [
+        name
+        for name, node in known.items()
+        if node.standby and not node.failed_there and roster.machine_of(name) in standby
+    ]
+    known |= {name: replace(known[name], standby=False) for name in resting}
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     expected += [
         ClusterMember(node.member_name, node.name, "remote")
@@ -134,15 +141,18 @@ def online(roster: Roster, *, set_up: bool) -> CheckResult:
     ]
     found.sort(key=lambda pair: bool(pair[0].after))  # the hint is for a problem that nothing else explains
     if view.maintenance:
-        resting = CheckProblem(
+        paused = CheckProblem(
             Text("the whole cluster is in maintenance mode"), of_cluster(roster.name, "maintenance")
         )
-        found.insert(0, (resting, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
+        found.insert(0, (paused, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
+    good: str = Text("All {count} nodes are online.", count=len(expected))
+    if resting:
+        good = Joined(" ", [good, Text("In standby, as intended: {names}.", names=", ".join(resting))])
     return judged(
         "nodes.online",
         None,
         [problem for problem, _ in found],
-        good=Text("All {count} nodes are online.", count=len(expected)),
+        good=good,
         hint=found[0][1] if found else "",
         look=in_node(asked, "pcs", "status", "--full"),
     )

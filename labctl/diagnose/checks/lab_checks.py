@@ -61,6 +61,7 @@ def validate(
     tolerated_units: Collection[str] = (),
     diagnoses: Mapping[str, Diagnoses] = {},
     failure_causes: Mapping[str, FailureCauses] = {},
+    standby: Collection[str] = (),
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
@@ -71,10 +72,19 @@ def validate(
     tolerated_units: see labctl.diagnose.checks.nodes.units.
     diagnoses, failure_causes: of labctl.diagnose.diagnosis, by each cluster's reference node. Without them,
     a stopped resource has no reason, and a failed action only its result.
+    standby: the machines that are meant to be in standby.
     """
-    of_resources = partial(resources.every, facts=facts, diagnoses=diagnoses, causes=failure_causes)
+    set_up = lab.cluster.enabled and stage != "nodes"
+
+    def of_state(roster: Roster) -> list[CheckResult]:
+        return [
+            cluster.online(roster, set_up=set_up, standby=standby),
+            settings.properties(roster, facts),
+            *resources.every(roster, facts, diagnoses, failure_causes),
+        ]
+
     results = [
-        *_every(lab, facts, no_outside, tolerated_units, of_resources, set_up=stage != "nodes"),
+        *_every(lab, facts, no_outside, tolerated_units, of_state, set_up=set_up),
         *_storage(lab, facts, stage, storage),
     ]
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
@@ -93,7 +103,7 @@ def _every(
     facts: Facts,
     no_outside: str,
     tolerated_units: Collection[str],
-    of_resources: OfCluster,
+    of_state: OfCluster,
     *,
     set_up: bool,
 ) -> list[CheckResult]:
@@ -126,7 +136,7 @@ def _every(
         return results + [bmc(lab, facts, node) for node in lab.nodes]
     for roster in clusters:
         name = roster.name if len(clusters) > 1 else ""
-        found = _of(lab, roster, facts, of_resources, set_up=set_up)
+        found = _of(lab, roster, facts, of_state)
         results += [result if result.node else replace(result, cluster=name) for result in found]
     results += [
         skipped(name, node.name, _outside(lab, clusters, node))
@@ -158,17 +168,13 @@ def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     )
 
 
-def _of(
-    lab: LabSpec, roster: Roster, facts: Facts, of_resources: OfCluster, *, set_up: bool
-) -> list[CheckResult]:
-    """The checks of one whole cluster."""
+def _of(lab: LabSpec, roster: Roster, facts: Facts, of_state: OfCluster) -> list[CheckResult]:
+    """The checks of one whole cluster. of_state: those of its nodes, properties and resources."""
     fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
     return [
         corosync.quorum(roster, facts),
         cluster.coordinator(roster, facts),
-        cluster.online(roster, set_up=set_up),
-        settings.properties(roster, facts),
-        *of_resources(roster),
+        *of_state(roster),
         fencing.enabled(roster, facts),
         *(fencing.devices(roster, facts, entry) for entry in fenced),
         fencing.running(roster, facts),

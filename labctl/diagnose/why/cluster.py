@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import cached_property
 from xml.etree import ElementTree as ET
@@ -22,9 +22,17 @@ class ExplainedCluster:
     """cib: with its status section.  view: Pacemaker's status for it.
 
     now: where the resources run.  after: where they run after the scheduler's transition, if that is known.
+    standby: the nodes that are meant to be in standby, which is then no cause.
     """
 
-    def __init__(self, cib: ET.Element, view: ClusterView, after: Placement | None = None) -> None:
+    def __init__(
+        self,
+        cib: ET.Element,
+        view: ClusterView,
+        after: Placement | None = None,
+        standby: Collection[str] = (),
+    ) -> None:
+        self.intended_standby = standby
         self.cib, self.configuration = cib, CibConfiguration(cib)
         self.view = view = replace(view, resources=(*view.resources, *_omitted(self.configuration, view)))
         self.now = Placement.of(view)

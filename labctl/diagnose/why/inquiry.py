@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from xml.etree import ElementTree as ET
 
@@ -39,9 +39,15 @@ class Inquiry:
         self._placements: dict[frozenset[Suspect], Placement | None] = {}
 
     @classmethod
-    def of(cls, decision: Decision, runner: CommandRunner, view: ClusterView | None = None) -> Inquiry:
+    def of(
+        cls,
+        decision: Decision,
+        runner: CommandRunner,
+        view: ClusterView | None = None,
+        standby: Collection[str] = (),
+    ) -> Inquiry:
         """view: that of the running cluster, which also knows its pending actions and fencing history."""
-        cluster = ExplainedCluster(decision.cib, view or decision.view, decision.after)
+        cluster = ExplainedCluster(decision.cib, view or decision.view, decision.after, standby)
         return cls(cluster, decision.scores, runner, decision.changes)
 
     def find(self, effect: Effect, goal: Goal) -> GoalFinding:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
@@ -40,15 +40,21 @@ HELD = ("maintenance", "unmanaged", "node-maintenance")  # the cluster leaves it
 
 
 def of_live(
-    cib: ET.Element, view: ClusterView, scores: Scores, name: str, runner: CommandRunner
+    cib: ET.Element,
+    view: ClusterView,
+    scores: Scores,
+    name: str,
+    runner: CommandRunner,
+    *,
+    standby: Collection[str] = (),
 ) -> ResourceAccount:
     """The scheduler runs only if something is amiss, or the scores are missing. name: must be in the view."""
-    cluster = ExplainedCluster(cib, view)
+    cluster = ExplainedCluster(cib, view, standby=standby)
     story = Story(Inquiry(cluster, scores), name, is_live=True)
     if scores and not any(story.questions()):
         return story.account()
     try:
-        return Story(Inquiry.of(decide(runner, cib), runner, view), name, is_live=True).account()
+        return Story(Inquiry.of(decide(runner, cib), runner, view, standby), name, is_live=True).account()
     except ActionFailed as error:
         failure = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
         return Story(Inquiry(cluster, scores, error=failure), name, is_live=True).account()

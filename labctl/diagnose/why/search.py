@@ -67,7 +67,7 @@ class Search:
     def causes(self) -> list[ConfirmedCause]:
         """The causes, nearest first; empty if no remedy was found."""
         for candidates in self._circles():
-            if found := self._among(candidates):
+            if found := self._among([suspect for suspect in candidates if not suspect.is_intended]):
                 break
         else:
             return []

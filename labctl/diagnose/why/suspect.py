@@ -37,6 +37,7 @@ class Suspect:
     id: of the constraint, ticket, option or attribute.  argv: a command that removes it.
     bars: it certainly keeps the resources off the nodes.  promotion: it only concerns promotion.
     follows: it may only be a consequence of other causes, so it is named only if its remedy has no others.
+    is_intended: it keeps resources off its nodes on purpose, so the search does not remove it.
     """
 
     code: str
@@ -50,6 +51,7 @@ class Suspect:
     bars: bool = False
     promotion: bool = False
     follows: bool = False
+    is_intended: bool = False
 
 
 def option(owner: ET.Element, kind: str, values: Mapping[str, str]) -> Edit:

@@ -88,7 +88,9 @@ def of_node(cluster: ExplainedCluster, node: ClusterNode) -> Iterator[Suspect]:
         yield suspect("offline", text, rejoin)
     elif values.get("shutdown", "0") != "0":
         yield suspect("shutdown", Text("{node} is shutting down", node=name), rejoin)
-    if is_true(values.get("standby")):
+    if is_true(values.get("standby")) and node.name in cluster.intended_standby:
+        yield suspect("standby", Text("{node} is in standby, as intended", node=name), (), is_intended=True)
+    elif is_true(values.get("standby")):
         argv = ("pcs", "node", "unstandby", node.name)
         yield suspect("standby", Text("{node} is in standby", node=name), removal("standby"), argv=argv)
     if is_true(values.get("maintenance")):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from xml.etree import ElementTree as ET
 
 from labctl.base.text import Joined
@@ -20,10 +20,17 @@ MOST_SEARCHES = 5  # the checks refer to `why` for further gaps
 
 
 def diagnose(
-    cib: ET.Element, view: ClusterView, gaps: Sequence[PlacementGap], runner: CommandRunner
+    cib: ET.Element,
+    view: ClusterView,
+    gaps: Sequence[PlacementGap],
+    runner: CommandRunner,
+    standby: Collection[str] = (),
 ) -> Diagnoses:
-    """Ask the scheduler for the causes of a running cluster's gaps. Raises LabError."""
-    inquiry = Inquiry.of(decide(runner, cib), runner, view)
+    """Ask the scheduler for the causes of a running cluster's gaps. Raises LabError.
+
+    standby: see ExplainedCluster.
+    """
+    inquiry = Inquiry.of(decide(runner, cib), runner, view, standby)
     diagnoses = {}
     searches = 0
     for gap in gaps:

@@ -15,6 +15,7 @@ from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.bubble.faults import record
 from labctl.bubble.faults.registry import KINDS
+from labctl.diagnose import intent
 from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.partitions import Partition, partitions
@@ -72,6 +73,7 @@ class WatchedLab:
     events: tuple[LogEvent, ...] = ()
     history: FaultHistory = field(default_factory=FaultHistory)
     failure_causes: Mapping[str, FailureCauses] = field(default_factory=dict)
+    intended: intent.Intent = field(default_factory=intent.Intent)
 
 
 class Observer:
@@ -148,6 +150,7 @@ class _Run:
     def observe(self, seen: WatchedLab) -> WatchedLab:
         last = self._last or seen
         faults = record.active(self._transport.paths)
+        seen = replace(seen, intended=intent.load(self._transport.paths))
         seen = replace(seen, faults=faults, machines=last.machines, target=last.target, problem=last.problem)
         self._note_faults(last.faults, faults)
         self._crashes |= {name: feed.crash for name, feed in self._feeds.items() if feed.crash}

@@ -247,6 +247,21 @@ def test_hints_come_one_at_a_time(course):
     assert record(course).hints == 2
 
 
+def test_no_hint_is_spent_on_a_check_that_does_not_fail(host, directory):
+    hints = [text("second task") | {"checks": ["later"]}, text("first task") | {"tasks": [1]}]
+    (directory / f"{NAME.partition('/')[2]}.yaml").write_text(
+        yaml.safe_dump(exercise(NAME) | {"hints": hints})
+    )
+    course = Lab("x").course([directory])
+    course.start(NAME)
+    shown = [course.hint() for _ in range(2)]
+    assert [(result.hints, bool(result.notice)) for result in shown] == [
+        (["first task"], False),
+        (["first task"], True),
+    ]
+    assert (shown[1].exhausted, record(course).hints) == (False, 1)
+
+
 def test_the_hint_command_counts_and_ends_with_the_solution(course, capsys):
     shown = []
     for _ in range(3):

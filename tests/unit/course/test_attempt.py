@@ -21,6 +21,7 @@ from labctl.course.exercise import Exercise
 from labctl.course.proofs import PROBLEM
 from labctl.course.steps import UNTIL, run_step, run_steps
 from labctl.course.variables import of_lab
+from labctl.diagnose import intent
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
@@ -461,6 +462,17 @@ def test_a_failed_preparation_is_no_dead_end_and_no_attempt(here, engine, paths,
     assert way_out in caught.value.fix
     assert "broken" in caught.value.details
     assert not progress.load(paths).exercises
+
+
+def test_a_standby_is_intended_only_during_its_exercise(here: ExerciseEnv, paths: LabPaths) -> None:
+    with_client = made(standby=["node2"])
+    attempt.start(here, paths, with_client)
+    assert intent.load(paths).standby == {"node2"}
+    attempt.start(here, paths, made())
+    assert not intent.load(paths).standby
+    attempt.start(here, paths, with_client)
+    attempt.finish(here, paths, with_client)
+    assert not intent.load(paths).standby
 
 
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(

@@ -5,6 +5,11 @@ import pytest
 from labctl.course import attempt_notes, catalog, hints, progress
 
 EXERCISE = catalog.load(only=["day2/first-resource"]).find("first-resource")  # hints for tasks 1, 1, 2, 3
+APACHE = catalog.load(only=["day3/apache"]).find("apache")
+
+
+def of_tasks(*tasks):
+    return [hints.OpenPoint("any", task) for task in tasks]
 
 
 @pytest.fixture(autouse=True)
@@ -13,20 +18,28 @@ def _lab_directory(paths):
 
 
 def test_help_for_the_last_task_costs_one_hint(paths):
-    hints.reveal(paths, EXERCISE, [3])
+    hints.reveal(paths, EXERCISE, of_tasks(3))
     assert hints.revealed(paths, EXERCISE) == [3]
     assert progress.load(paths).of(EXERCISE.id).hints == 1
 
 
-def test_the_hints_of_finished_tasks_come_last_and_none_twice(paths):
+def test_no_hint_is_for_a_finished_task_and_none_comes_twice(paths):
     for _ in range(6):
-        hints.reveal(paths, EXERCISE, [2, 3])
-    assert hints.revealed(paths, EXERCISE) == [2, 3, 0, 1]
-    assert progress.load(paths).of(EXERCISE.id).hints == 4
+        hints.reveal(paths, EXERCISE, of_tasks(2, 3))
+    assert hints.revealed(paths, EXERCISE) == [2, 3]
+    assert progress.load(paths).of(EXERCISE.id).hints == 2
+
+
+def test_a_hint_with_checks_is_only_for_those_and_the_closest_comes_first(paths):
+    hints.reveal(paths, APACHE, [hints.OpenPoint("boot", 4), hints.OpenPoint("fencing", None)])
+    assert hints.revealed(paths, APACHE) == []
+    hints.reveal(paths, APACHE, [hints.OpenPoint("starts", 2)])
+    [index] = hints.revealed(paths, APACHE)
+    assert APACHE.hints[index].checks[0] == "starts"
 
 
 def test_an_attempt_of_an_older_version_keeps_its_hints(paths):
-    hints.reveal(paths, EXERCISE, [1])
+    hints.reveal(paths, EXERCISE, of_tasks(1))
     attempt_notes.discard(paths)
-    hints.reveal(paths, EXERCISE, [3])
+    hints.reveal(paths, EXERCISE, of_tasks(3))
     assert hints.revealed(paths, EXERCISE) == [0, 3]

@@ -332,6 +332,20 @@ def test_standby_ends_as_it_began(lab: LabSpec, failed: bool, command: str) -> N
     assert (wrong.id, wrong.hint.partition(" -- ")[2]) == ("nodes.online", command)
 
 
+@pytest.mark.parametrize(
+    ("intended", "states", "fails"),
+    [
+        ("node3", {}, False),
+        ("node2", {}, True),
+        ("node3", {"failed_there": True}, True),
+        ("node3", {"maintenance": True}, True),
+    ],
+)
+def test_only_the_intended_standby_is_no_problem(lab: LabSpec, intended: str, states, fails: bool) -> None:
+    results = validate(lab, edited(member(N3, standby=True, **states)), no_outside=NO_WAY, standby=[intended])
+    assert failing(results) == ({("nodes.online", None)} if fails else set())
+
+
 @pytest.mark.parametrize("role", ["Starting", "Promoting", "Migrating"])
 def test_what_is_on_its_way_is_not_stopped(lab: LabSpec, role: str) -> None:
     """A database may start for minutes. Pacemaker then has this in the role's place (fence-device-broken)."""

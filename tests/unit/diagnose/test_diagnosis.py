@@ -10,6 +10,7 @@ from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis, PlacementReason
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.diagnosis import Diagnostician
+from labctl.diagnose.intent import Intent
 from labctl.labfile.load import load_lab
 from labctl.pacemaker.status import Resource
 from tests.fakes import recorded
@@ -44,7 +45,8 @@ class Cluster:
             for name, answer in recorded.facts("healthy").items()
         }
         return [
-            Diagnostician(None, roster, facts).placements(fresh=fresh) for roster in rosters(self.lab, facts)
+            Diagnostician(None, roster, facts).placements(Intent(), fresh=fresh)
+            for roster in rosters(self.lab, facts)
         ]
 
 

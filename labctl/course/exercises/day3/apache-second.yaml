@@ -78,6 +78,7 @@ notes:
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
+standby: [node4]
 prepare:
   - on: [node1, node2, node3]
     run: |

@@ -42,14 +42,14 @@ hints:
     ko: >-
       한 노드에서 파일 시스템을 만들고 /mnt에 마운트해 페이지를 쓴 뒤 마운트를 해제하세요. 그 후에는 클러스터만
       마운트합니다.
-    tasks: [1]
+    checks: [xfs, index, mounts]
   - en: >-
       For the status page, create the file server-status.conf in {path.web_dropins}. It has a Location
       /server-status with SetHandler server-status and Require local.
     ko: >-
       상태 페이지는 {path.web_dropins}에 server-status.conf 파일을 만들어 설정합니다. Location
       /server-status 안에 SetHandler server-status와 Require local을 적으세요.
-    tasks: [3]
+    checks: [together, status, starts]
   - en: >-
       `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled`. Create IPaddr2
       and apache in the same way. Then `pcs resource group add ha_httpd NAME…` and `pcs resource enable NAME…`.
@@ -57,17 +57,17 @@ hints:
       `pcs resource create 이름 ocf:heartbeat:Filesystem device=… directory=…
       fstype=xfs --disabled` 명령을 실행하고, IPaddr2와 apache도 같은 방법으로 만드세요. 그다음 `pcs resource group
       add ha_httpd 이름…` 명령과 `pcs resource enable 이름…` 명령을 실행합니다.
-    tasks: [2]
+    checks: [agent, group, depends]
   - en: The resource with the agent apache needs configfile={path.web_conf} and statusurl={value.web_status_url}.
     ko: apache 에이전트의 리소스에는 configfile={path.web_conf}와 statusurl={value.web_status_url}을 지정하세요.
-    tasks: [2, 3]
+    checks: [starts, agent, status]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
       cleanup`. Until then, the cluster does not start the resource on that node.
     ko: >-
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
-    tasks: [2, 4]
+    checks: [starts, everywhere]
 notes:
   - text:
       en: node4 is the client in this exercise. It is in standby, so no resource runs there.
@@ -83,6 +83,7 @@ notes:
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
+standby: [node4]
 prepare:
   - on: node1
     run: crm_standby --node {node4.hostname} --update on

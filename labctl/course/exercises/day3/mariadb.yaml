@@ -42,7 +42,7 @@ hints:
       리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 /mnt에 마운트하고, 소유자를 {value.mariadb_user}로
       바꾸고, `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt` 명령을 실행한 뒤
       마운트를 해제합니다.
-    tasks: [1]
+    checks: [xfs, mounts, starts]
   - en: >-
       On every node, create the file {path.mariadb_dropins}/99-cluster.cnf with the lines [mysqld] and
       bind-address={vip.mariadb}. The files are read in the order of their names, and the last value counts. Which
@@ -50,7 +50,7 @@ hints:
     ko: >-
       모든 노드에 [mysqld]와 bind-address={vip.mariadb} 두 줄이 있는 {path.mariadb_dropins}/99-cluster.cnf
       파일을 만드세요. 파일은 이름 순서대로 읽히며 마지막 값이 적용됩니다. 그러면 서버보다 먼저 시작해야 하는 리소스는 무엇일까요?
-    tasks: [2]
+    checks: [listens, sql]
   - en: >-
       On the node where the server is running, `mariadb -e "CREATE DATABASE course"` creates the database, and
       `mariadb -e "CREATE TABLE course.visits (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(80))"` the table.
@@ -62,14 +62,14 @@ hints:
       만듭니다. 사용자를 만들려면 `mariadb -e "CREATE USER course@'%' IDENTIFIED BY
       'course'"` 명령과 `mariadb -e "GRANT ALL ON course.* TO course@'%'"` 명령을 차례로
       실행합니다.
-    tasks: [3]
+    checks: [sql, schema]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
       cleanup`. Until then, the cluster does not start the resource on that node.
     ko: >-
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
-    tasks: [1, 4]
+    checks: [starts, everywhere]
 notes:
   - text:
       en: node4 is the client in this exercise. It is in standby, so no resource runs there.
@@ -77,6 +77,7 @@ notes:
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
+standby: [node4]
 prepare:
   - on: node1
     run: crm_standby --node {node4.hostname} --update on

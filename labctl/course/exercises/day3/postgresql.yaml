@@ -44,28 +44,28 @@ hints:
     ko: >-
       리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 /mnt에 마운트하고 소유자를 {value.postgresql_user}로
       바꿉니다. 그 사용자로 `{path.postgresql_bin}/initdb -D /mnt` 명령을 실행합니다.
-    tasks: [1]
+    checks: [xfs, mounts, starts]
   - en: >-
       initdb has created two configuration files next to the data. Set listen_addresses in postgresql.conf. In
       pg_hba.conf, define who can log in from where.
     ko: >-
       initdb는 데이터와 같은 곳에 설정 파일 두 개를 만듭니다. postgresql.conf에서 listen_addresses를 설정하고,
       pg_hba.conf에서 누가 어디에서 로그인할 수 있는지 정하세요.
-    tasks: [2, 3]
+    checks: [sql, login, configuration, together]
   - en: >-
       `pcs resource describe ocf:heartbeat:pgsql` lists the options. Set pgctl, psql and pgdata. The programs are
       in {path.postgresql_bin}.
     ko: >-
       옵션은 `pcs resource describe ocf:heartbeat:pgsql` 명령으로 볼 수 있습니다. pgctl, psql,
       pgdata를 지정하세요. 프로그램은 {path.postgresql_bin}에 있습니다.
-    tasks: [1]
+    checks: [agent, starts]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
       cleanup`. Until then, the cluster does not start the resource on that node.
     ko: >-
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
-    tasks: [1, 4]
+    checks: [starts, everywhere]
 notes:
   - text:
       en: >-
@@ -77,6 +77,7 @@ notes:
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
+standby: [node4]
 prepare:
   - on: node1
     run: crm_standby --node {node4.hostname} --update on

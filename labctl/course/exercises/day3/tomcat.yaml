@@ -69,6 +69,7 @@ notes:
         설치되어 있습니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
+standby: [node4]
 prepare:
   - on: node1
     run: crm_standby --node {node4.hostname} --update on

@@ -154,9 +154,9 @@ function Exercise({ exercise, listing }) {
       `}
       ${notes}
       ${!passed &&
-      shownHints.length > 0 &&
+      (shownHints.length > 0 || hint?.result.notice) &&
       html`
-        <${Hints} hints=${shownHints} cause=${hint?.id} />
+        <${Hints} hints=${shownHints} notice=${hint?.result.notice} cause=${hint?.id} />
       `}
       ${solving?.request.run &&
       html`

@@ -21,18 +21,24 @@ export function Revealed({ cause, block = "nearest", children }) {
   `;
 }
 
-export function Hints({ hints, cause }) {
+export function Hints({ hints, notice, cause }) {
   return html`
     <${Section} title=${t("Hints")} aria-live="polite">
       ${hints.map(
         (text, index) => html`
-          <${Revealed} key=${index} cause=${index === hints.length - 1 && cause}>
+          <${Revealed} key=${index} cause=${index === hints.length - 1 && !notice && cause}>
             <${Notice} icon="bulb" data-hint=${index + 1}>
               <p><${Prose} text=${text} /></p>
             <//>
           <//>
         `,
       )}
+      ${notice &&
+      html`
+        <${Revealed} cause=${cause}>
+          <p class="small muted" data-no-hint><${Prose} text=${notice} /></p>
+        <//>
+      `}
     <//>
   `;
 }

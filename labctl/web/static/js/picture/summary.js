@@ -134,7 +134,7 @@ function factsOf(live, cluster) {
       .map((link) => link.network ?? link.number),
     maintenance: side.maintenance,
     unmanaged: membersIn(side, "maintenance"),
-    standby: membersIn(side, "standby"),
+    standby: membersIn(side, "standby").filter((name) => !live.intended_standby?.includes(name)),
     devices: resources((resource) => isIdle(resource) && resource.fence_device),
     silent,
     healthy: true,

@@ -44,8 +44,9 @@ class ShownCause(NamedTuple):
 class CauseFinder:
     """The causes in one observation of the lab. It asks the nodes only for what a failed check needs."""
 
-    def __init__(self, env: ExerciseEnv, observed: ExerciseFacts) -> None:
-        self._env, self._observed = env, observed
+    def __init__(self, env: ExerciseEnv, observed: ExerciseFacts, *, fresh: bool = True) -> None:
+        """fresh: see Diagnostician."""
+        self._env, self._observed, self._is_fresh = env, observed, fresh
         self._is_exam = lab_paths(env.lab.name).exam.exists()
 
     @classmethod
@@ -104,7 +105,7 @@ class CauseFinder:
         return self.failures(only_down=True)
 
     def _diagnostician(self, roster: Roster) -> Diagnostician:
-        return Diagnostician(self._env.engine, roster, self._observed.facts)
+        return Diagnostician(self._env.engine, roster, self._observed.facts, fresh=self._is_fresh)
 
     def _bans(
         self, roster: Roster, resources: Collection[str] = (), nodes: Collection[str] = ()
@@ -158,7 +159,7 @@ class CauseFinder:
         diagnostician = self._diagnostician(roster)
         gaps = [gap for gap in diagnostician.gaps() if not set(gap.names).isdisjoint(primitives)]
         intended = intent.load(lab_paths(self._env.lab.name))
-        diagnoses = diagnostician.placements(intended, fresh=False) if gaps else {}
+        diagnoses = diagnostician.placements(intended) if gaps else {}
         for gap in gaps:
             diagnosis = diagnoses.get(gap.key)
             codes = {reason.code for reason in diagnosis.reasons} if diagnosis else set()

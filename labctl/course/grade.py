@@ -56,11 +56,11 @@ def _grade(
         observed, found = _until_stable(env, exercise, plain, say, fresh=proofs)
     else:
         observed, found = _once(env, exercise, plain, fresh=proofs)
-    found = _explained(env, observed, plain, found)
+    found = _explained(env, observed, plain, found, fresh=proofs)
 
     def again(wanted: Sequence[Check]) -> list[PointResult]:
         after, outcomes = _until_stable(env, exercise, wanted, say, fresh=True)
-        return _explained(env, after, wanted, outcomes)
+        return _explained(env, after, wanted, outcomes, fresh=True)
 
     results: list[PointResult] = []
     with contextlib.closing(Prover(env, exercise, observed, again, say)) as prover:
@@ -78,9 +78,14 @@ def _grade(
 
 
 def _explained(
-    env: ExerciseEnv, observed: ExerciseFacts, checks: Sequence[Check], results: Sequence[PointResult]
+    env: ExerciseEnv,
+    observed: ExerciseFacts,
+    checks: Sequence[Check],
+    results: Sequence[PointResult],
+    *,
+    fresh: bool,
 ) -> list[PointResult]:
-    finder, by_id = CauseFinder(env, observed), {check.id: check for check in checks}
+    finder, by_id = CauseFinder(env, observed, fresh=fresh), {check.id: check for check in checks}
     return [finder.explain(by_id[result.id], result) for result in results]
 
 

@@ -31,9 +31,11 @@ from labctl.diagnose.checks.roster import Roster
 from labctl.diagnose.intent import Intent
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
+from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.policy import ClusterPolicy
+from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.simulation import live_cib
 from labctl.pacemaker.status import ActionFailure, ClusterView
 
@@ -42,9 +44,13 @@ MOST_FAILURES = 3  # that are examined
 
 
 class Diagnostician:
-    """Examines one cluster of a lab. Its methods do not raise for the state of a node."""
+    """Examines one cluster of a lab. Its methods do not raise for the state of a node.
 
-    def __init__(self, engine: Engine, roster: Roster, facts: Facts) -> None:
+    fresh: bypass the nodes' monitors, and ask the scheduler even if its last answer still holds.
+    """
+
+    def __init__(self, engine: Engine, roster: Roster, facts: Facts, *, fresh: bool = False) -> None:
+        self._is_fresh = fresh
         self._engine, self._roster, self._facts = engine, roster, facts
         self._machine = roster.reference or ""
         answer = facts.get(self._machine)
@@ -89,7 +95,7 @@ class Diagnostician:
 
         responding = [name for name, answer in self._facts.items() if isinstance(answer, NodeFacts)]
         owners = {self._roster.machine_of(node) or node for node in where(view, operation.resource)}
-        nodes = {name: self._engine.node(name) for name in responding}
+        nodes = {name: self._runner(name) for name in responding}
         return device_cause(parameters, machine, nodes, owners)
 
     def _of_journal(self, view: ClusterView, failure: ActionFailure, machine: str) -> FailureCause:
@@ -100,7 +106,7 @@ class Diagnostician:
 
         agent = find(view, failure.resource)[0].agent
         configuration = CibConfiguration(parse_xml(self._answer.configuration_xml))
-        cause = logged_cause(self._engine.node(machine), machine, failure, agent, configuration)
+        cause = logged_cause(self._runner(machine), machine, failure, agent, configuration)
         if cause.text:  # otherwise the journal may not have received the lines yet
             _save(path, failure, {"text": as_json(cause.text), "argv": cause.argv})
         return cause
@@ -114,15 +120,15 @@ class Diagnostician:
             return []
         return [gap for gap in placement_gaps(view, self._policy) if not stuck(view, gap.resources[0])]
 
-    def placements(self, intent: Intent, *, fresh: bool) -> Diagnoses:
-        """Ask the scheduler about the gaps. fresh: even if nothing has changed since its last answer."""
+    def placements(self, intent: Intent) -> Diagnoses:
+        """Ask the scheduler about the gaps."""
         view, gaps = self._answer.cluster, self.gaps()
         if view is None or not gaps:
             return {}
         standby = intent.standby_nodes(self._roster)
         path = self._file(f"diagnoses-{self._machine}")
         state = self._answer.cib, _placement_state(view), sorted(standby)
-        if not fresh and (remembered := _load(path, state)):
+        if not self._is_fresh and (remembered := _load(path, state)):
             return {key: _placement_from_json(entry) for key, entry in remembered.items()}
         try:
             diagnoses = self._ask_scheduler(view, gaps, standby)
@@ -138,8 +144,12 @@ class Diagnostician:
     ) -> Diagnoses:
         from labctl.diagnose.why.unplaced import diagnose  # slow to import
 
-        node = self._engine.node(self._machine)
+        node = self._runner(self._machine)
         return diagnose(live_cib(node), view, gaps, node, standby)
+
+    def _runner(self, machine: str) -> CommandRunner:
+        node = self._engine.node(machine)
+        return node if self._is_fresh else MonitorRunner(node)
 
     def _file(self, name: str) -> Path:
         return lab_paths(self._roster.lab.name).logs / f"{name}.json"

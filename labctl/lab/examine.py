@@ -144,11 +144,11 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     clusters = rosters(lab, facts)
     intended = intent.load(paths)
     diagnoses = {
-        roster.reference: Diagnostician(engine, roster, facts).placements(intended, fresh=active_tests)
+        roster.reference: Diagnostician(engine, roster, facts, fresh=active_tests).placements(intended)
         for roster in clusters
         if roster.reference
     }
-    causes = failure_causes(engine, clusters, facts)
+    causes = failure_causes(engine, clusters, facts, fresh=active_tests)
     results = lab_checks.validate(
         lab,
         facts,
@@ -164,10 +164,12 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else (), causes)
 
 
-def failure_causes(engine: Engine, clusters: Sequence[Roster], facts: Facts) -> dict[str, FailureCauses]:
+def failure_causes(
+    engine: Engine, clusters: Sequence[Roster], facts: Facts, *, fresh: bool = False
+) -> dict[str, FailureCauses]:
     """By each cluster's reference node. During an exam, finding them is the student's task."""
     return {
-        roster.reference: Diagnostician(engine, roster, facts).failure_causes()
+        roster.reference: Diagnostician(engine, roster, facts, fresh=fresh).failure_causes()
         for roster in clusters
         if roster.reference and not lab_paths(roster.lab.name).exam.exists()
     }

@@ -23,6 +23,7 @@ from labctl.base import internal_failures
 from labctl.base.context import current
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, LabError, TimedOut
+from labctl.base.run import RunResult
 from labctl.base.text import Joined, Text
 from labctl.guest import scripts
 from labctl.nodes.engine.base import NodeAccess, State
@@ -116,6 +117,27 @@ def run_script(node: NodeAccess, argv: Sequence[str], timeout: float, stdin: str
             raise
         ending = f"exit code {ending}"
         raise _ProbeCrash(node.name, ending.splitlines()[-1], ending) from None
+
+
+class MonitorRunner:
+    """Runs short commands that change nothing through a node's monitor, which saves an exec of podman.
+
+    A command runs directly if the node has no monitor, or if that gives no result.
+    """
+
+    def __init__(self, node: NodeAccess) -> None:
+        self._node = node
+
+    def run(
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
+    ) -> RunResult:
+        """As NodeAccess.run()."""
+        request = {"pace": self._node.timeout_factor, "argv": list(argv), "stdin": stdin or ""}
+        done = json.loads(_ask_monitor(self._node, request, START_SECONDS) or "null")
+        if done is None:
+            return self._node.run(argv, timeout=timeout, check=check, stdin=stdin)
+        result = RunResult(tuple(argv), done["rc"], done["out"], done["err"])
+        return result.required() if check else result
 
 
 def access_version(node: NodeAccess) -> str | None:

@@ -23,6 +23,7 @@ MODULES = (
     "labctl.cli.status", "labctl.cli.why", "labctl.cli.check", "labctl.cli.wait",
     "labctl.api.status", "labctl.api.why", "labctl.api.waits", "labctl.api.course.session",
     "labctl.lab.engine", "labctl.nodes.storage.userspace",
+    "labctl.diagnose.why.unplaced", "labctl.diagnose.failure_causes", "labctl.diagnose.mount_causes",
     "podman", "tenacity", "rich.console", "rich.table",
 )  # fmt: skip
 # pydantic builds the schemas of these on first use.

@@ -2,7 +2,8 @@
 
 Argument: JSON, {"socket": where to listen, "request": the first one}. It prints the answer to that request
 and stays in the background. On each connection it sends GREETING, reads a request up to the end of the input,
-and sends the probe's document as one line. A request with "access" gets only the node's share in "lab".
+and sends the probe's document as one line. A request with "access" gets only the node's share in "lab",
+and one with "argv" the result of that command.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import errno
 import json
 import os
 import socket
+import subprocess
 import sys
 
 from labctl.guest.scripts import probe
@@ -117,11 +119,30 @@ class VoteWatch:
         return {"quorum": self._result} if self._result and corosync == self._corosync else {}
 
 
+def run_command(request: Mapping[str, Any]) -> dict[str, Any] | None:
+    """None if the command cannot run here, or takes too long; other clients are waiting."""
+    try:
+        done = subprocess.run(
+            request["argv"],
+            input=request["stdin"].encode(),
+            capture_output=True,
+            timeout=probe.COMMAND_TIMEOUT * request["pace"],
+            env=probe.ENVIRONMENT,
+            check=False,
+        )
+    except (OSError, subprocess.TimeoutExpired):
+        return None
+    out, err = (output.decode(errors="replace") for output in (done.stdout, done.stderr))
+    return {"rc": done.returncode, "out": out, "err": err}
+
+
 class NodeMonitor:
     def __init__(self) -> None:
         self._changes, self._votes, self._results = NodeChanges(), VoteWatch(), KeptResults()
 
     def answer(self, request: Mapping[str, Any]) -> object:
+        if "argv" in request:
+            return run_command(request)
         versions, lab, pace = self._changes.versions(), request.get("lab"), request["pace"]
         if request.get("access"):
             return (access := versions["access"]) and [

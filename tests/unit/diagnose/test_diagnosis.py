@@ -45,7 +45,7 @@ class Cluster:
             for name, answer in recorded.facts("healthy").items()
         }
         return [
-            Diagnostician(None, roster, facts).placements(Intent(), fresh=fresh)
+            Diagnostician(None, roster, facts, fresh=fresh).placements(Intent())
             for roster in rosters(self.lab, facts)
         ]
 

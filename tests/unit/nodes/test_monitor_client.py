@@ -7,7 +7,8 @@ import sys
 import pytest
 
 from labctl.base.context import Context
-from labctl.base.run import run
+from labctl.base.errors import CommandFailed
+from labctl.base.run import RunResult, run
 from labctl.nodes import probe_client as host
 from labctl.nodes.facts import NodeFacts
 
@@ -57,6 +58,21 @@ def test_a_fresh_look_neither_starts_nor_uses_a_monitor(node):
     assert not any(node.directory.glob("*.sock"))
     ask(node)
     assert ask(node, fresh=True) != ask(node)
+
+
+def test_the_monitor_runs_a_command_with_its_input_and_exit_code(node):
+    ask(node)
+    monitor, runner = ask(node), host.MonitorRunner(node)
+    done = runner.run(["sh", "-c", "cat; echo $PPID >&2; exit 3"], timeout=30, check=False, stdin="한글")
+    assert (done.rc, done.stdout, int(done.stderr), node.commands) == (3, "한글", monitor, 1)
+    with pytest.raises(CommandFailed):
+        runner.run(["false"], timeout=30)
+
+
+def test_a_command_that_the_monitor_cannot_run_goes_to_the_node(node):
+    ask(node)
+    node.run = lambda argv, **_: RunResult(tuple(argv), 0, "direct", "")
+    assert host.MonitorRunner(node).run(["no-such-program"], timeout=30).stdout == "direct"
 
 
 def test_a_stopped_monitor_is_bypassed_and_not_doubled(node, monkeypatch):

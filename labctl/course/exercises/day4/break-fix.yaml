@@ -155,11 +155,11 @@ checks:
       crm_simulate --xml-file "$copy/cib" --simulate --save-graph "$copy/plan" >/dev/null
       ! grep -A 2 'operation_key="shop_stop_0"' "$copy/plan" | grep -qE 'CRM_meta_timeout="([0-4][0-9]{3}|[0-9]{1,3})"'
     found:
-      en: shop needs 4 seconds to stop, and the cluster does not give it that time
-      ko: shop은 중지하는 데 4초가 필요한데 클러스터가 그만큼 기다리지 않습니다
+      en: a stop of shop would fail
+      ko: shop을 중지하면 실패합니다
     point:
-      en: shop has time to finish open orders
-      ko: shop이 진행 중인 주문을 끝낼 시간이 있습니다
+      en: The cluster can stop shop
+      ko: 클러스터가 shop을 중지할 수 있습니다
     look: labctl exec node1 -- pcs resource config shop
   - id: members
     type: cluster
@@ -169,9 +169,11 @@ checks:
       en: All four nodes are online in a cluster with quorum
       ko: 네 노드가 모두 online이고 클러스터에 쿼럼이 있습니다
     look: labctl exec node1 -- pcs status
+  # A check whose finding would name the fault waits until the student has named it.
   - id: boots
     type: unit
     task: 2
+    requires: [cause]
     units: [corosync, pacemaker]
     enabled: true
     point:
@@ -181,6 +183,7 @@ checks:
   - id: quorum-at-start
     type: command
     task: 2
+    requires: [cause]
     # What was said to the running corosync is gone when it starts again.
     run: |
       awk -F : '/^[ \t]*expected_votes[ \t]*:/ { votes = $2 + 0 } /^[ \t]*nodeid[ \t]*:/ { nodes++ } END { exit (votes > nodes) }' /etc/corosync/corosync.conf

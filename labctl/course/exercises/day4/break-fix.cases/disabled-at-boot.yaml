@@ -19,12 +19,13 @@ solution:
     why:
       en: Started is for today, enabled is for the next boot. node3 needs both.
       ko: start는 지금, enable은 다음 부팅을 위한 것입니다. node3에는 둘 다 필요합니다.
-at_start: [members, boots]
+at_start: [members]
 near_miss:
   - why:
       en: The cluster was started on node3, and the next reboot brings the same fault.
       ko: node3에서 클러스터를 시작했지만 다음에 재부팅하면 같은 문제가 생깁니다.
     steps:
       - {on: node3, run: "pcs cluster start --wait={pace.start}", timeout: 240}
+      - {on: node1, run: "echo {case.name} >/root/cause"}
     fails: boots
     says: corosync is disabled at boot, not enabled

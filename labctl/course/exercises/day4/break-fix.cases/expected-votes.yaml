@@ -27,7 +27,7 @@ solution:
     why:
       en: Four votes of nine are no majority. Without the line corosync counts the nodes of its own list.
       ko: 9표 중 4표는 과반수가 아닙니다. 이 줄이 없으면 corosync가 자기 목록의 노드 수를 셉니다.
-at_start: [answers, home, watched, members, quorum-at-start]
+at_start: [answers, home, watched, members]
 near_miss:
   - why:
       en: The cluster was configured to continue without quorum. In a split, every part of it would now do so.
@@ -42,5 +42,6 @@ near_miss:
     steps:
       - {on: all, run: "sed -i -E 's/^ +/\\t/' /etc/corosync/corosync.conf"}
       - {on: node1, run: pcs quorum expected-votes 4, settle: true}
+      - {on: node1, run: "echo {case.name} >/root/cause"}
     fails: quorum-at-start
     says: expects more votes than there are nodes

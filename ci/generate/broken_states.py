@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable
-from itertools import groupby
 
 from labctl import Context, Lab
 from labctl.api.course import students
@@ -16,13 +14,14 @@ from labctl.api.exercise_env import environment_of
 from labctl.base.threads import in_parallel
 from labctl.pacemaker.idle import wait_until_idle
 from tests.rig import evidence
-from tests.rig.broken_states import STATES, BrokenState
+from tests.rig.broken_states import STATES, Step
 
 STUDENT = f"recording-{os.getpid()}"
 SECONDS = 180
 SOLVED = "/root/solved.xml"
 STOP_ALL = "crm_attribute --name stop-all-resources --update true"
 START_ALL = "crm_attribute --name stop-all-resources --delete"
+RESTORE = f"cibadmin --replace --scope configuration --xml-file {SOLVED}; crm_resource --cleanup"
 
 
 def settle(lab: Lab, first: str) -> None:
@@ -31,34 +30,41 @@ def settle(lab: Lab, first: str) -> None:
         wait_until_idle(engine.node("node1"), timeout_factor=factor, timeout=SECONDS, first=first).required()
 
 
-def run(lab: Lab, state: BrokenState, script: str) -> None:
-    command = environment_of(lab).fill(script)
-    in_parallel(lambda node: lab.node(node).run("bash", "-ec", command, timeout=SECONDS), state.nodes)
+def run(lab: Lab, step: Step) -> None:
+    command = environment_of(lab).fill(step.run)
+    in_parallel(lambda node: lab.node(node).run("bash", "-ec", command, timeout=SECONDS), step.nodes)
 
 
-def record_solved(lab: Lab, names: Iterable[str]) -> None:
-    """Record these states of the active exercise, which has just been solved."""
-    settle(lab, f"{STOP_ALL}; cibadmin --query --scope configuration >{SOLVED}")
-    for name in names:
-        state = STATES[name]
-        run(lab, state, state.make)
-        settle(lab, START_ALL)
-        said = evidence.record(lab, name, state.resource)
-        print(f"== {name}\n{said['check'].text}", flush=True)
-        settle(lab, STOP_ALL)
-        if state.undo:
-            run(lab, state, state.undo)
-        settle(lab, f"cibadmin --replace --scope configuration --xml-file {SOLVED}; crm_resource --cleanup")
+def record(lab: Lab, name: str, *, then: str) -> None:
+    for step in STATES[name].steps:
+        run(lab, step)
+    settle(lab, then)
+    print(f"== {name}")
+    for front_end, said in evidence.record(lab, name, STATES[name].resource).items():
+        print(f"-- {front_end}", said.text, *said.commands, sep="\n", flush=True)
 
 
 def main(prefixes: list[str]) -> None:
     names = [name for name in STATES if name.startswith(tuple(prefixes) or "")]
     try:
         with Lab.up(evidence.LAB, context=Context(student=STUDENT), family="debian") as lab:
-            for exercise, of_exercise in groupby(names, key=lambda name: STATES[name].exercise):
-                lab.course().start(exercise, reset=True)
-                lab.course().solve()
-                record_solved(lab, of_exercise)
+            solved = None
+            for name in names:
+                exercise, undo = STATES[name].exercise, STATES[name].undo
+                if undo is None:
+                    solved = None
+                    lab.course().start(exercise, reset=True)
+                    record(lab, name, then="")
+                    continue
+                if solved != exercise:
+                    solved = exercise
+                    lab.course().start(exercise, reset=True)
+                    lab.course().solve()
+                    settle(lab, f"{STOP_ALL}; cibadmin --query --scope configuration >{SOLVED}")
+                record(lab, name, then=START_ALL)
+                settle(lab, STOP_ALL)
+                run(lab, undo)
+                settle(lab, RESTORE)
     finally:
         students.delete(Context(), STUDENT)
 

@@ -1,40 +1,59 @@
-"""Beginners' mistakes in the course's exercises, each with its cause. The causes are model-labelled.
-
-Each begins with the exercise's solution, while no resource runs. Its commands may use variables.
-"""
+"""Beginners' mistakes in the course's exercises, each with its cause. The causes are model-labelled."""
 
 from __future__ import annotations
 
+from functools import partial
+from pathlib import Path
 from typing import NamedTuple
+
+import yaml
 
 ALL = ("status", "validate", "why", "check", "page")
 PLACEMENT = ("status", "validate", "why", "check")  # the page shows `why` for a stopped resource
+CHECK = ("check",)
 SERVERS = ("node1", "node2", "node3")
 
 
-class BrokenState(NamedTuple):
-    """make, undo: shell code for each of `nodes`. The CIB needs no undoing.
+class Step(NamedTuple):
+    """run: shell code for each of the nodes, which may use the exercise's variables."""
 
-    cause: a pattern that each of `front_ends` must show.  shown_by: the program that they suggest first.
+    nodes: tuple[str, ...]
+    run: str
+
+
+class BrokenState(NamedTuple):
+    """cause: a pattern that each of `front_ends` must show.  shown_by: a program that they suggest.
+
     resource: the one that `why` is asked about.
+    undo: makes the steps begin with the exercise's solution, while no resource runs, instead of its start.
+    The CIB needs no undoing.
     """
 
     exercise: str
-    resource: str
-    make: str
+    steps: list[Step]
     cause: str
+    resource: str = ""
     shown_by: str = ""
-    undo: str = ""
-    nodes: tuple[str, ...] = ("node1",)
-    front_ends: tuple[str, ...] = ALL
+    front_ends: tuple[str, ...] = CHECK
+    undo: Step | None = None
 
 
-def apache(make: str, cause: str, shown_by: str = "", **keys) -> BrokenState:
-    return BrokenState("day3/apache", "website", make, cause, shown_by, **keys)
+def spoiled(exercise, resource, make, cause, shown_by="", *, undo=":", nodes=("node1",), front_ends=ALL):
+    return BrokenState(
+        exercise, [Step(nodes, make)], cause, resource, shown_by, front_ends, Step(nodes, undo)
+    )
 
 
-def mariadb(make: str, cause: str, shown_by: str = "", **keys) -> BrokenState:
-    return BrokenState("day3/mariadb", "mariadb_server", make, cause, shown_by, **keys)
+apache = partial(spoiled, "day3/apache", "website")
+mariadb = partial(spoiled, "day3/mariadb", "mariadb_server")
+
+
+def attempts() -> dict[str, BrokenState]:
+    states = {}
+    for name, keys in yaml.safe_load(Path(__file__).with_name("broken_attempts.yaml").read_text()).items():
+        fields = {key: value for key, value in keys.items() if key not in ("mistake", "source")}
+        states[name] = BrokenState(**fields | {"steps": [Step(**step) for step in keys["steps"]]})
+    return states
 
 
 def parameter(resource: str, name: str, value: str) -> str:
@@ -64,7 +83,6 @@ def dropin(path: str, *lines: str) -> dict:
 
 
 WEB_DROPIN, DATABASE_DROPIN = "{path.web_dropins}/zz.conf", "{path.mariadb_dropins}/zz.cnf"
-CHECK = ("check",)
 
 STATES = {
     "apache-hand-mount": apache(
@@ -141,4 +159,5 @@ STATES = {
         "cibadmin --modify --xml-text \"<primitive id='mariadb_server' type='mariadb-server'/>\"",
         "not found|not installed",
     ),
+    **attempts(),
 }

@@ -157,7 +157,7 @@ def _ask_front_ends(lab: Lab, resource: str) -> dict[str, Said]:
     return {
         "status": _said(status),
         "validate": _said(validate),
-        "why": _said(lab.why(resource).reasons),
+        "why": _said(lab.why(resource).reasons if resource else ()),
         "check": Said(
             "\n".join(line for part in check for line in part.found), [part.hint for part in check]
         ),

@@ -109,18 +109,23 @@ class TimeSourceCheck(BaseCheck):
 
 
 class PcsHostsCheck(BaseCheck):
-    """The node's pcs holds a token for each of these nodes."""
+    """The node's pcs holds a token for each of these nodes. found: shown instead of the difference."""
 
     type: Literal["pcs_hosts"]
     hosts: Nodes
+    found: Bilingual | None = None
 
 
 class ClusterCheck(BaseCheck):
-    """One quorate cluster of exactly these members, all online, with one DC."""
+    """One quorate cluster of exactly these members, all online, with one DC.
+
+    found: shown instead of the difference.
+    """
 
     type: Literal["cluster"]
     members: Nodes
     name: str | None = None
+    found: Bilingual | None = None
 
 
 class QuorumCheck(BaseCheck):

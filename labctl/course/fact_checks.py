@@ -158,7 +158,8 @@ def _is_off(observed: ExerciseFacts, node: str | None) -> bool:
 def judge(observed: ExerciseFacts, check: FactCheck) -> list[PointResult]:
     """Evaluate a check: one result for each node, or a single one (node None) for the lab."""
     if isinstance(check, ClusterCheck):
-        return [result(observed, check, None, list(_cluster(observed, check)))]
+        problems = list(_cluster(observed, check))
+        return [result(observed, check, None, [check.found.text] if problems and check.found else problems)]
     if isinstance(check, QuorumCheck):
         return [result(observed, check, None, list(_quorum(observed, check)))]
     if isinstance(check, FencingCheck):
@@ -191,7 +192,9 @@ def _of_node(observed: ExerciseFacts, check: FactCheck, node: NodeSpec, facts: N
     elif isinstance(check, PcsHostsCheck):
         wanted = [observed.lab.node(name).hostname for name in check.hosts]
         missing = [name for name in wanted if name not in (facts.pcs_hosts or ())]
-        if missing:
+        if missing and check.found:
+            yield check.found.text
+        elif missing:
             found = ", ".join(facts.pcs_hosts or ())
             yield (
                 Text(

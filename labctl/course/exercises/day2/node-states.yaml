@@ -76,6 +76,7 @@ notes:
         에이전트는 중지된 것으로 보고합니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
+standby: [node2]
 prepare:
   - on: node1
     script: scripts/node-states-prepare.sh

@@ -165,6 +165,9 @@ checks:
     type: cluster
     task: 2
     members: [node1, node2, node3, node4]
+    found:
+      en: the cluster cannot use all four nodes
+      ko: 클러스터가 네 노드를 모두 사용할 수는 없는 상태입니다
     point:
       en: All four nodes are online in a cluster with quorum
       ko: 네 노드가 모두 online이고 클러스터에 쿼럼이 있습니다
@@ -198,6 +201,9 @@ checks:
     type: pcs_hosts
     task: 2
     hosts: [node1, node2, node3, node4]
+    found:
+      en: pcs cannot use the other nodes from here
+      ko: 여기서는 pcs가 다른 노드를 사용할 수 없습니다
     point:
       en: pcs can speak to all nodes
       ko: pcs가 모든 노드와 통신할 수 있습니다

@@ -35,7 +35,7 @@ near_miss:
     steps:
       - {on: node1, run: pcs property set no-quorum-policy=ignore, settle: true}
     fails: members
-    says: the cluster has no quorum
+    says: cannot use all four nodes
   - why:
       en: The number was corrected in the running cluster only. After its next start, nothing runs again.
       ko: 실행 중인 클러스터에서만 예상 투표수를 고쳤습니다. 다시 시작하면 또 아무것도 실행되지 않습니다.

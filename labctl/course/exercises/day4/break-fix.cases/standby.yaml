@@ -22,4 +22,4 @@ near_miss:
     steps:
       - {on: node1, run: "pcs constraint location vip prefers {node1.hostname}=INFINITY", settle: true}
     fails: members
-    says: node1.example.com is standby, not online
+    says: cannot use all four nodes

@@ -38,7 +38,8 @@ def run(lab: Lab, step: Step) -> None:
 def record(lab: Lab, name: str, *, then: str) -> None:
     for step in STATES[name].steps:
         run(lab, step)
-    settle(lab, then)
+    if STATES[name].settles:
+        settle(lab, then)
     print(f"== {name}")
     for front_end, said in evidence.record(lab, name, STATES[name].resource).items():
         print(f"-- {front_end}", said.text, *said.commands, sep="\n", flush=True)

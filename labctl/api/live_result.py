@@ -142,6 +142,7 @@ class LiveState(Result):
     connecting: bool = Field(default=False, description="Some nodes have had no time to answer yet.")
     concealed: bool = Field(default=False, description="An exercise asks the learner to find out the state.")
     intended_standby: list[str] = Field(default=[], description="The nodes that are meant to be in standby.")
+    intended_maintenance: list[str] = Field(default=[], description="The same for maintenance.")
     snapshots: list[str]
     nodes: list[LiveNode]
     networks: list[LiveNetwork]

@@ -39,6 +39,7 @@ def live_state(name: str, seen: WatchedLab) -> results.LiveState:
         family=lab.family if lab else "",
         problem=seen.problem,
         intended_standby=sorted(seen.intended.standby),
+        intended_maintenance=sorted(seen.intended.maintenance),
         snapshots=list(seen.snapshots),
         nodes=nodes,
         networks=_networks(lab, seen) if lab else [],

@@ -34,12 +34,14 @@ from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.kernel import limits
-from labctl.diagnose.checks.resource_state import find, stopped
+from labctl.diagnose.checks.node_names import misnamed_in_constraints
+from labctl.diagnose.checks.resource_state import find, names_of, stopped
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.checks.roster import Roster, find_machine, rosters
 from labctl.diagnose.checks.timeline import concerning
 from labctl.diagnose.diagnosis import Diagnostician
 from labctl.diagnose.incidents.result import Incident, ranked
+from labctl.diagnose.why.answer import AnswerLine
 from labctl.diagnose.why.failure_lines import with_failure_causes
 from labctl.diagnose.why.limits import with_limits
 from labctl.diagnose.why.resource import of_live
@@ -49,6 +51,7 @@ from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 if TYPE_CHECKING:
@@ -166,6 +169,9 @@ def _of_resource(
         operations = [operation for operation in operations if operation.resource in explained]
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
+    misnamed = misnamed_in_constraints(view, facts.configuration or ClusterPolicy(), names_of(found[0]))
+    remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
+    account = replace(account, lines=(*account.lines, *remarks))
     fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
     ids = {resource.id for resource in found}
     if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:

@@ -116,7 +116,7 @@ def reset_for(
         if snapshot:
             _delete_outdated(env, snapshot)
             env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
-    intent.save(paths, intent.Intent(frozenset(exercise.standby)))
+    intent.save(paths, intent.Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)

@@ -54,7 +54,7 @@ class BaseCheck(Frozen):
     task: the number of the task that it belongs to.
     on: the nodes to check; by default all nodes of the exercise.
     requires: checks that must pass first, or this one is skipped.
-    final: only a reset can fix a failure, so grading does not wait for the lab to become stable.
+    final: waiting cannot end a failure, so grading does not wait for the lab to become stable.
     """
 
     id: CheckId

@@ -186,7 +186,8 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
         fault = exercise.experiment.fault
         affected = [*fault.nodes, *re.findall(r"[^\s,/]+", fault.between)]
         wrong += [(("experiment", "fault"), name) for name in affected if name not in exercise.nodes]
-    wrong += [(("standby",), name) for name in exercise.standby if name not in exercise.nodes]
+    for key, names in (("standby", exercise.standby), ("maintenance", exercise.maintenance)):
+        wrong += [((key,), name) for name in names if name not in exercise.nodes]
     for name, substitute in exercise.fewer_nodes.items():
         wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
     for where, name in wrong:

@@ -150,7 +150,7 @@ class Exercise(Frozen):
 
     cases: in an exercise that has been started, only the learner's case remains.
     fewer_nodes: see labctl.course.sizes.
-    standby: the nodes that the preparation puts into standby, and that are to stay there.
+    standby, maintenance: the nodes that the preparation or a task leaves in that state.
     """
 
     id: Annotated[str, Field(pattern=EXERCISE_ID, max_length=80, examples=["day1/cluster"])]
@@ -171,6 +171,7 @@ class Exercise(Frozen):
     start: Start
     prepare: tuple[PrepareStep, ...] = ()
     standby: tuple[NodeName, ...] = ()
+    maintenance: tuple[NodeName, ...] = ()
     keep: bool = False
     conceal: bool = False
     solution: Annotated[tuple[ExplainedStep, ...], Field(min_length=1)]

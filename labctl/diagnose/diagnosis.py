@@ -17,6 +17,7 @@ from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import lab_paths
 from labctl.base.text import Text, as_json, from_json
 from labctl.base.threads import in_parallel
+from labctl.diagnose.bmc_causes import bmc_cause
 from labctl.diagnose.checks.failed_actions import (
     FailedOperation,
     FailureCause,
@@ -60,22 +61,34 @@ class Diagnostician:
     # -- failed actions -----------------------------------------------------------------------------
 
     def failure_causes(self) -> FailureCauses:
-        """Examine the failed actions that need a repair. Fence devices have their own checks."""
+        """Examine the failed actions that need a repair."""
         view = self._answer.cluster
         if view is None or not self._answer.configuration_xml:
             return {}
         remotes = {node.name for node in view.nodes if node.remote}
-        operations = []
+        causes: dict[FailedOperation, FailureCause | None] = {}
+        of_services = []
         for operation in failed_operations(view):
             instances = find(view, operation.resource)
-            is_service = bool(instances) and not instances[0].fences and operation.resource not in remotes
-            if is_service and operation.needs_repair:
-                operations.append(operation)
-        if not (operations := operations[:MOST_FAILURES]):
-            return {}
-        causes = in_parallel(lambda operation: self._cause(view, operation), operations)
-        keys = [failure_key(operation.failures[0]) for operation in operations]
-        return {key: cause for key, cause in zip(keys, causes, strict=True) if cause}
+            if not instances or not operation.needs_repair or operation.resource in remotes:
+                continue
+            if instances[0].fences:
+                causes[operation] = self._of_fence_device(operation.resource, instances[0].agent)
+            elif len(of_services) < MOST_FAILURES:
+                of_services.append(operation)
+        if of_services:
+            found = in_parallel(lambda operation: self._cause(view, operation), of_services)
+            causes.update(zip(of_services, found, strict=True))
+        return {failure_key(operation.failures[0]): cause for operation, cause in causes.items() if cause}
+
+    def _of_fence_device(self, name: str, agent: str) -> FailureCause | None:
+        """Only its settings are examined: a BMC that is gone has its own check."""
+        devices = self._answer.fencing.devices if self._answer.fencing else ()
+        for device in devices:
+            is_wanted = device.id == name and agent == "stonith:fence_ipmilan"
+            if is_wanted and (text := bmc_cause(self._roster.lab, device)):
+                return FailureCause(text, self._machine, ("pcs", "stonith", "config", name))
+        return None
 
     def _cause(self, view: ClusterView, operation: FailedOperation) -> FailureCause | None:
         """Examine the latest failure whose node responds; None if there is none."""

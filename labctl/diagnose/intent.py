@@ -14,24 +14,31 @@ FORMAT = 1
 
 @dataclass(frozen=True)
 class Intent:
-    """standby: the machines that are meant to be in standby."""
+    """The machines that are meant to be in standby, and in maintenance."""
 
     standby: frozenset[str] = frozenset()
+    maintenance: frozenset[str] = frozenset()
 
     def standby_nodes(self, roster: Roster) -> frozenset[str]:
-        """The same by their names in a cluster."""
+        """Those in standby, by their names in a cluster."""
         return frozenset(entry.name for entry in roster.entries if entry.machine in self.standby)
+
+
+NO_INTENT = Intent()
 
 
 def load(paths: LabPaths) -> Intent:
     """Nothing is intended if the file is missing, damaged or of another format."""
     document = files.read_object(paths.intent)
-    standby = document.get("standby") if document.get("format") == FORMAT else None
-    return Intent(frozenset(map(str, standby))) if isinstance(standby, list) else Intent()
+    lists = [document.get("standby"), document.get("maintenance")]
+    if document.get("format") != FORMAT or not all(isinstance(names, list) for names in lists):
+        return Intent()
+    return Intent(*(frozenset(map(str, names or ())) for names in lists))
 
 
 def save(paths: LabPaths, intent: Intent) -> None:
     if intent == Intent():
         paths.intent.unlink(missing_ok=True)
     else:
-        files.write(paths.intent, json.dumps({"format": FORMAT, "standby": sorted(intent.standby)}))
+        states = {"standby": sorted(intent.standby), "maintenance": sorted(intent.maintenance)}
+        files.write(paths.intent, json.dumps({"format": FORMAT, **states}))

@@ -159,7 +159,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         tolerated_units=tolerated,
         diagnoses=diagnoses,
         failure_causes=causes,
-        standby=intended.standby,
+        intended=intended,
     )
     return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else (), causes)
 

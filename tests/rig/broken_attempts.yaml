@@ -5,7 +5,7 @@ apache-page-under-mount-point:
   mistake: >-
     index.html was written into the web root on node1 while sdb was not mounted, so the shared file system is empty
     and hides the page.
-  cause: TODO
+  cause: no index.html
   steps:
     - nodes: [node1]
       run: |
@@ -20,7 +20,9 @@ apache-red-hat-config-path:
     The configfile parameter has the Red Hat path /etc/httpd/conf/httpd.conf from a tutorial, and this file does not
     exist on Debian.
   resource: website
-  cause: TODO
+  cause: httpd.conf not found
+  shown_by: journalctl
+  front_ends: [status, validate, why, check, page]
   steps:
     - nodes: [node1]
       run: |
@@ -36,7 +38,9 @@ apache-enabled-in-systemd:
   mistake: >-
     Apache was enabled and started with systemctl on the three servers, although only the cluster may start it.
   resource: website
-  cause: TODO
+  cause: enabled at boot
+  shown_by: systemctl
+  front_ends: [status, validate, check]
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -56,7 +60,9 @@ mariadb-data-copied-as-root:
     The data directory was copied to the shared disk with cp -r, so the files belong to root and the user mysql
     cannot write them.
   resource: dbserver
-  cause: TODO
+  cause: Permission denied
+  shown_by: journalctl
+  front_ends: [status, validate, why, check, page]
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -76,7 +82,8 @@ mariadb-bind-address-on-one-node:
   mistake: >-
     bind-address was set only on node1, so on node2 and node3 the server keeps Debian's default and listens on
     127.0.0.1.
-  cause: TODO
+  cause: listens on 127.0.0.1:3306.*bind-address
+  shown_by: ss
   steps:
     - nodes: [node1]
       run: |
@@ -104,7 +111,8 @@ mariadb-user-only-localhost:
   mistake: >-
     The account was created as 'course'@'localhost' instead of 'course'@'%', so it cannot log in from another
     machine.
-  cause: TODO
+  cause: is not allowed to connect
+  shown_by: mariadb
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -135,7 +143,9 @@ postgresql-default-pgctl:
     The parameter pgctl was left out, so the agent looks for /usr/bin/pg_ctl, while Debian keeps this program in a
     directory for each version.
   resource: pgserver
-  cause: TODO
+  cause: /usr/bin/pg_ctl
+  shown_by: journalctl
+  front_ends: [status, validate, why, check, page]
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -160,7 +170,9 @@ postgresql-server-before-address:
     The address is the last member of the group, so the server starts before the only address that it may listen on
     exists.
   resource: pgserver
-  cause: TODO
+  cause: before its address
+  shown_by: pcs
+  settles: false
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -184,7 +196,8 @@ postgresql-no-hba-line:
   mistake: >-
     pg_hba.conf on the shared disk has no line for the internal network, so the server rejects the user course from
     other machines.
-  cause: TODO
+  cause: no pg_hba.conf entry
+  shown_by: psql
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -220,7 +233,8 @@ tomcat-order-without-colocation:
     The address and Tomcat have only an order constraint and no colocation or group, so the cluster puts them on
     different nodes.
   resource: tomcat
-  cause: TODO
+  cause: a group or a colocation
+  shown_by: pcs
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -237,7 +251,8 @@ constraints-short-node-name:
     The location constraints for db name node2 and node4, but the cluster knows these nodes as node2.example.com and
     node4.example.com, so the constraints match no node.
   resource: db
-  cause: TODO
+  cause: names node2, but the cluster calls
+  front_ends: [why, check]
   steps:
     - nodes: [node1]
       run: |
@@ -248,7 +263,9 @@ fence-ipmi-without-lanplus:
   mistake: >-
     The fence devices lack lanplus=1, so the agent speaks IPMI 1.5 to BMCs that expect IPMI 2.0.
   resource: fence-node1
-  cause: TODO
+  cause: lacks lanplus=1
+  shown_by: pcs
+  front_ends: [status, validate, why, check, page]
   steps:
     - nodes: [node1]
       run: |
@@ -267,7 +284,9 @@ fence-ipmi-short-host-list:
     pcmk_host_list has the short host names instead of the cluster's full node names, so no device is responsible
     for any node.
   source: https://github.com/ClusterLabs/fence-agents/issues/316
-  cause: TODO
+  cause: node1.example.com in its pcmk_host_list|lists node1, but
+  shown_by: pcs
+  front_ends: [status, validate, check]
   steps:
     - nodes: [node1]
       run: |
@@ -285,7 +304,7 @@ thresholds-set-as-defaults:
   mistake: >-
     migration-threshold and failure-timeout were set as resource defaults instead of meta attributes of web, so they
     change db as well.
-  cause: TODO
+  cause: is a resource default
   steps:
     - nodes: [node1]
       run: |
@@ -296,7 +315,7 @@ thresholds-ping-not-cloned:
     The ping resource is not cloned, so only one node has the attribute pingd and the rule bans web from all the
     others.
   resource: web
-  cause: TODO
+  cause: is not a clone
   steps:
     - nodes: [node1]
       run: |
@@ -312,12 +331,13 @@ thresholds-ping-not-cloned:
         pcs resource cleanup web
         pcs resource create ping ocf:pacemaker:ping host_list={bmc.address} dampen=5s op monitor interval=5s
         pcs constraint location web rule score=-INFINITY not_defined pingd or pingd lt 1
+        sleep 8  # dampen
 resource-classes-agent-on-one-node:
   exercise: day2/resource-classes
   mistake: >-
     The agent greeter was installed only on node1, and the cluster does not copy agents to the other nodes.
   resource: greeter
-  cause: TODO
+  cause: greeter on node2 is missing
   steps:
     - nodes: [node1, node2, node3, node4]
       run: |
@@ -373,7 +393,9 @@ first-resource-bans-left-by-moves:
     cleared.
   source: https://lists.clusterlabs.org/pipermail/users/2016-March/018855.html
   resource: vip
-  cause: TODO
+  cause: vip is banned from
+  shown_by: pcs
+  front_ends: [status, validate, check]
   steps:
     - nodes: [node1]
       run: |
@@ -391,7 +413,8 @@ alert-file-log-owned-by-root:
   exercise: day2/alert-file
   mistake: >-
     The log file has mode 600 but still belongs to root, so the agent, which runs as hacluster, cannot write to it.
-  cause: TODO
+  cause: hacluster cannot write
+  shown_by: ls
   steps:
     - nodes: [node1, node2, node3, node4]
       run: |
@@ -407,7 +430,8 @@ acl-never-enabled:
   mistake: >-
     The role and the user were created, but ACLs were never enabled, so every member of haclient can still change
     everything.
-  cause: TODO
+  cause: ACLs are disabled
+  shown_by: pcs
   steps:
     - nodes: [node4]
       run: |
@@ -420,7 +444,7 @@ node-states-no-placement-strategy:
     The capacities are set, but the cluster property placement-strategy is still default, so the cluster ignores
     utilization.
   resource: report
-  cause: TODO
+  cause: placement-strategy
   steps:
     - nodes: [node1]
       run: |

@@ -26,7 +26,7 @@ class BrokenState(NamedTuple):
 
     resource: the one that `why` is asked about.
     undo: makes the steps begin with the exercise's solution, while no resource runs, instead of its start.
-    The CIB needs no undoing.
+    The CIB needs no undoing.  settles: false if the cluster keeps trying for minutes.
     """
 
     exercise: str
@@ -36,6 +36,7 @@ class BrokenState(NamedTuple):
     shown_by: str = ""
     front_ends: tuple[str, ...] = CHECK
     undo: Step | None = None
+    settles: bool = True
 
 
 def spoiled(exercise, resource, make, cause, shown_by="", *, undo=":", nodes=("node1",), front_ends=ALL):

@@ -147,11 +147,14 @@ def replay(lab: Lab, engine: EvidenceEngine, resource: str) -> dict[str, Said]:
 
 
 def _ask_front_ends(lab: Lab, resource: str) -> dict[str, Said]:
-    status = [problem for problem in lab.status().problems if problem.caused_by is None]
+    status = [
+        problem for problem in lab.status().problems if not problem.caused_by and problem.id != "time.agree"
+    ]
     with lab.engine() as engine, lab.context.active():
         examined = examine.examine(engine, lab.resolved(), active_tests=True)  # `validate` without its logins
         page = _page(lab, engine, examined)
-    validate = [result for result in examined.failures if result.cause is None]
+    # The nodes' clocks were read at another time than they are compared.
+    validate = [result for result in examined.failures if result.cause is None and result.id != "time.agree"]
     marks = lab.course().marks()
     check = [*(problem for task in marks.tasks for problem in task.problems), *marks.problems]
     return {
@@ -188,4 +191,5 @@ def _page(lab: Lab, engine: EvidenceEngine, examined: examine.Examined) -> Said:
     seen = WatchedLab(running=True, known=known, reports=reports, clusters=sides, failure_causes=causes)
     failures = live_state(lab.name, seen).clusters[0].sides[0].failures
     lines = [text for failure in failures for text in (failure.cause, failure.reason) if text]
-    return Said("\n".join(lines), [failure.command for failure in failures if failure.command])
+    commands = [failure.command for failure in failures if failure.command]
+    return Said("\n".join(dict.fromkeys(lines)), list(dict.fromkeys(commands)))

@@ -350,7 +350,8 @@ def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
             marks = grading.preview(lab, exercise).marks
     failing = progress.load(lab.paths).of(exercise.id).failing
-    points = [hints.OpenPoint(check.id, check.task) for check in exercise.checks]
+    in_task_order = sorted(exercise.checks, key=lambda check: check.task or len(exercise.tasks) + 1)
+    points = [hints.OpenPoint(check.id, check.task) for check in in_task_order]
     checked = {point.task for point in points}
     unchecked = [
         hints.OpenPoint("", task) for task in range(1, len(exercise.tasks) + 1) if task not in checked

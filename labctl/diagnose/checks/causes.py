@@ -22,12 +22,12 @@ QUORUM_DEVICE: frozenset[Part] = frozenset({("qdevice", "", "")})
 
 # A check can explain only those after it.
 ORDER = (
-    "node.running", "disk.room", "network.addresses", "network.reachable", "daemons", "node.units",
+    "node.running", "disk.room", "network.addresses", "network.reachable", "daemons",
     "names.hostname", "names.resolve", "time.source", "time.agree", "storage.target", "storage.access",
     "storage.session", "storage.disks", "corosync.conf", "corosync.internal-only", "corosync.members",
     "corosync.links", "qnetd.answers", "quorum", "dc", "nodes.online", "bmc.answers", "fencing.devices",
     "resources.moved", "resources.kernel", "resources.failed", "fencing.running", "fencing.unused",
-    "fencing.levels", "resources.running", "pcs.hosts", "pcs.reach",
+    "fencing.levels", "resources.running", "node.units", "pcs.hosts", "pcs.reach",
 )  # fmt: skip
 
 

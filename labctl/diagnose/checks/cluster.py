@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
 from labctl.base.text import Joined, Text
@@ -10,6 +10,7 @@ from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, o
 from labctl.diagnose.checks.corosync import any_ring
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, failed, in_node, judged
 from labctl.diagnose.checks.roster import ClusterMember, Roster, rosters
+from labctl.diagnose.intent import NO_INTENT, Intent
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node
@@ -105,10 +106,10 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     return judged("dc", None, problems, good=good, hint=hint, look=look)
 
 
-def online(roster: Roster, *, set_up: bool, standby: Collection[str] = ()) -> CheckResult:
+def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
     """nodes.online: each member and remote node is online, clean, and neither standby nor in maintenance.
 
-    set_up: the remote nodes of the lab file are expected, too.  standby: the machines that may be in standby.
+    set_up: the remote nodes of the lab file are expected, too.
     """
     asked, view = roster.reference, roster.view
     if asked is None or view is None:
@@ -119,9 +120,12 @@ def online(roster: Roster, *, set_up: bool, standby: Collection[str] = ()) -> Ch
     resting = [
         name
         for name, node in known.items()
-        if node.standby and not node.failed_there and roster.machine_of(name) in standby
+        if node.standby and not node.failed_there and roster.machine_of(name) in intended.standby
     ]
     known |= {name: replace(known[name], standby=False) for name in resting}
+    for name, node in known.items():
+        if roster.machine_of(name) in intended.maintenance:
+            known[name] = replace(node, maintenance=False)
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     expected += [
         ClusterMember(node.member_name, node.name, "remote")

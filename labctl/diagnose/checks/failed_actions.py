@@ -53,6 +53,7 @@ class FailedOperation:
 
     failures: tuple[ActionFailure, ...]
     is_down: bool
+    of_fence_device: bool = False
     cause: FailureCause | None = None
 
     @property
@@ -70,7 +71,7 @@ class FailedOperation:
 
     @property
     def cleanup(self) -> tuple[str, ...]:
-        return ("pcs", "resource", "cleanup", self.resource)
+        return ("pcs", "stonith" if self.of_fence_device else "resource", "cleanup", self.resource)
 
     @property
     def text(self) -> str:
@@ -102,12 +103,10 @@ def failed_operations(view: ClusterView, causes: FailureCauses = NOT_EXAMINED) -
     by_key: dict[str, list[ActionFailure]] = {}
     for failure in view.failures:
         by_key.setdefault(failure_key(failure), []).append(failure)
-    operations = [
-        FailedOperation(tuple(failures), _is_down(view, failures[0].resource), causes.get(key))
-        for key, failures in by_key.items()
-    ]
+    operations = []
+    for key, failures in by_key.items():
+        instances = find(view, failures[0].resource)
+        is_down = any(instance.failed or not (instance.runs or instance.disabled) for instance in instances)
+        of_fence_device = any(instance.fences for instance in instances)
+        operations.append(FailedOperation(tuple(failures), is_down, of_fence_device, causes.get(key)))
     return sorted(operations, key=lambda operation: not operation.is_down)
-
-
-def _is_down(view: ClusterView, name: str) -> bool:
-    return any(instance.failed or not (instance.runs or instance.disabled) for instance in find(view, name))

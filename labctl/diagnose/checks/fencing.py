@@ -8,6 +8,7 @@ from dataclasses import replace
 from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_cluster, of_machines, of_name
 from labctl.diagnose.checks.cluster import NO_CLUSTER, any_pacemaker
+from labctl.diagnose.checks.node_names import misnaming_device
 from labctl.diagnose.checks.obstacles import BUSY
 from labctl.diagnose.checks.resource_state import names_of
 from labctl.diagnose.checks.result import (
@@ -131,6 +132,15 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
         for name in usable
         if (text := _device_problem(node, name, known.get(name), needs_level=needs_level))
     ]
+    look = in_node(asked, "pcs", "stonith", "config")
+    if not usable and (misnaming := misnaming_device(cib, node.name)):
+        text = Text(
+            "fence device {device} lists {found}, but the cluster calls that node {host}.",
+            device=misnaming[0],
+            found=misnaming[1],
+            host=node.name,
+        )
+        return failed(check, node.machine, CheckProblem(text, breaks), f"{look} {misnaming[0]}")
     if not usable:
         none = of_cluster(roster.name, "devices")  # one `up` adds all that are missing
         text = Text("no fence device is configured to fence {host}", host=node.name)
@@ -142,7 +152,6 @@ def devices(roster: Roster, facts: Facts, node: ClusterMember) -> CheckResult:
     if target and not restorable:
         hint = in_node(asked, "pcs", "stonith", "level", "clear", "target", target)
     good = Text("Fence devices for this node: {devices}.", devices=", ".join(usable))
-    look = in_node(asked, "pcs", "stonith", "config")
     result = judged(check, node.machine, problems, good=good, hint=hint, look=look)
     return replace(result, restorable=restorable)
 

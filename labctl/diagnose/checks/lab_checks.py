@@ -29,6 +29,7 @@ from labctl.diagnose.checks.failed_actions import FailureCauses
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
+from labctl.diagnose.intent import NO_INTENT, Intent
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
@@ -61,7 +62,7 @@ def validate(
     tolerated_units: Collection[str] = (),
     diagnoses: Mapping[str, Diagnoses] = {},
     failure_causes: Mapping[str, FailureCauses] = {},
-    standby: Collection[str] = (),
+    intended: Intent = NO_INTENT,
 ) -> list[CheckResult]:
     """Every check's result, in a fixed order: node by node, then each cluster with its fencing.
 
@@ -72,13 +73,12 @@ def validate(
     tolerated_units: see labctl.diagnose.checks.nodes.units.
     diagnoses, failure_causes: of labctl.diagnose.diagnosis, by each cluster's reference node. Without them,
     a stopped resource has no reason, and a failed action only its result.
-    standby: the machines that are meant to be in standby.
     """
     set_up = lab.cluster.enabled and stage != "nodes"
 
     def of_state(roster: Roster) -> list[CheckResult]:
         return [
-            cluster.online(roster, set_up=set_up, standby=standby),
+            cluster.online(roster, set_up=set_up, intended=intended),
             settings.properties(roster, facts),
             *resources.every(roster, facts, diagnoses, failure_causes),
         ]

@@ -9,16 +9,18 @@ from typing import Literal
 from labctl.base.host_names import short
 from labctl.base.text import Text
 from labctl.diagnose.checks import kernel
-from labctl.diagnose.checks.causes import of_machines, of_name
+from labctl.diagnose.checks.causes import of_machines, of_name, of_unit
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operations
 from labctl.diagnose.checks.fencing import targets
 from labctl.diagnose.checks.obstacles import Diagnoses
+from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.checks.resources_running import NOTHING, running
 from labctl.diagnose.checks.result import (
     CheckProblem,
     CheckResult,
     Fix,
+    Part,
     in_node,
     in_order,
     judged,
@@ -76,9 +78,8 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
         after = of_machines((target.machine for target in targets(roster, answer.fencing, resource)), "bmc")
         after |= of_name("kernel", resource)
         gone = {resource, *nodes} & (remotes - view.healthy) | view.lost.intersection(nodes)
-        return CheckProblem(
-            text, of_name("resource", resource), after.union(*(of_name("node", name) for name in gone))
-        )
+        breaks = of_name("resource", resource) | _units(roster, resource, nodes)
+        return CheckProblem(text, breaks, after.union(*(of_name("node", name) for name in gone)))
 
     operations = failed_operations(view, causes)
     problems = [problem(operation.message, operation.resource, operation.nodes) for operation in operations]
@@ -98,10 +99,20 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A user's resource has to be repaired first, so its hint shows the cause.
     shown = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = clean if (devices | remotes).issuperset(wrong) else shown or in_node(node, *clean.argv)
+    hint = shown or (clean if (devices | remotes).issuperset(wrong) else in_node(node, *clean.argv))
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {wrong[0]}" if wrong else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)
+
+
+def _units(roster: Roster, resource: str, nodes: Sequence[str]) -> frozenset[Part]:
+    """The systemd units that fail together with a resource on these nodes."""
+    parts: set[Part] = set()
+    for instance in find(roster.view or NOTHING, resource):
+        for unit in units_of(instance.agent):
+            for node in nodes:
+                parts |= of_unit(roster.machine_of(node) or "", unit)
+    return frozenset(parts)
 
 
 @dataclass(frozen=True)

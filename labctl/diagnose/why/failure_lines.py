@@ -22,9 +22,18 @@ def with_failure_causes(
     for operation in operations:
         if operation.cause is None:
             continue
-        sentence = Text("Cause: {cause}.", cause=operation.cause.text or operation.text)
-        causes.append(AnswerLine(sentence, command=addressed(operation.cause.command)))
-        rest = [replace(line, argv=()) if line.argv == operation.cleanup else line for line in rest]
+        command = addressed(operation.cause.command)
+        if operation.cause.text:
+            causes.append(AnswerLine(Text("Cause: {cause}.", cause=operation.cause.text), command=command))
+        rest = [_before_repair(line, operation, command) for line in rest]
         advice = Text("After the repair, let the cluster try {resource} again.", resource=operation.resource)
         cleanups.append(AnswerLine(advice, operation.cleanup))
     return replace(account, lines=(state, *causes, *rest, *dict.fromkeys(cleanups)))
+
+
+def _before_repair(line: AnswerLine, operation: FailedOperation, command: str) -> AnswerLine:
+    """Drop a command that cannot help yet: the action would fail again, also on another node."""
+    is_about_failure = line.argv == operation.cleanup
+    if is_about_failure and operation.cause and not operation.cause.text:
+        return replace(line, argv=(), command=command)
+    return replace(line, argv=()) if is_about_failure or operation.is_down else line

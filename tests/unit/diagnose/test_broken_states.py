@@ -31,5 +31,5 @@ def test_the_cause(lab, name):
         )
     for front_end, (text, commands) in answers.items():
         # The client's standby is intended, nothing invites another mkfs, and a cleanup cannot help yet.
-        assert not re.search("standby|superblock|&apos;", " ".join([text, *commands])), front_end
-        assert "cleanup" not in "".join(commands[:1]), front_end
+        assert not re.search("standby|superblock|&apos;|reset-failed", " ".join([text, *commands])), front_end
+        assert not (re.search("start operation", text) and "cleanup" in "".join(commands[:1])), front_end

@@ -10,6 +10,7 @@ import pytest
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
+from labctl.diagnose.intent import Intent
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit
@@ -342,7 +343,12 @@ def test_standby_ends_as_it_began(lab: LabSpec, failed: bool, command: str) -> N
     ],
 )
 def test_only_the_intended_standby_is_no_problem(lab: LabSpec, intended: str, states, fails: bool) -> None:
-    results = validate(lab, edited(member(N3, standby=True, **states)), no_outside=NO_WAY, standby=[intended])
+    results = validate(
+        lab,
+        edited(member(N3, standby=True, **states)),
+        no_outside=NO_WAY,
+        intended=Intent(frozenset({intended})),
+    )
     assert failing(results) == ({("nodes.online", None)} if fails else set())
 
 

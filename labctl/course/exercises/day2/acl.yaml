@@ -30,21 +30,21 @@ hints:
       A user must exist twice: in the system (`useradd`) and in the ACLs of the cluster (`pcs acl`). Both use the
       same name.
     ko: 사용자는 시스템(`useradd`)과 클러스터의 ACL(`pcs acl`)에 모두 있어야 하며, 이름이 같아야 합니다.
-    tasks: [1, 3]
+    checks: [shell, password, practice, read]
   - en: >-
       First create the role: `pcs acl role create read-only read xpath /cib`. Then give it to the user: `pcs acl
       user create rouser read-only`.
     ko: >-
       먼저 `pcs acl role create read-only read xpath /cib` 명령으로 역할을 만들고, `pcs acl user
       create rouser read-only` 명령으로 사용자에게 줍니다.
-    tasks: [2, 3]
+    checks: [role, read, practice]
   - en: >-
       ACLs take effect only after `pcs acl enable`. Test them as that user: `runuser -u rouser -- cibadmin
       --query`.
     ko: >-
       ACL은 `pcs acl enable` 명령을 실행해야 적용됩니다. `runuser -u rouser -- cibadmin --query` 명령으로 그
       사용자가 되어 테스트해 보세요.
-    tasks: [2, 3]
+    checks: [enabled, write]
 nodes: [node4]
 start: cluster
 solution:

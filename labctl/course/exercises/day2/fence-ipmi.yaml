@@ -36,7 +36,7 @@ hints:
     ko: >-
       옵션은 `pcs stonith describe fence_ipmilan` 명령으로 볼 수 있습니다. 먼저 `fence_ipmilan -P
       -a 주소 -u 포트 -l 사용자 -p 암호 -o status` 명령으로 BMC를 직접 테스트해 보세요.
-    tasks: [1]
+    checks: [devices, started]
   - en: >-
       `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options ip, ipport,
       username, password and lanplus=1. Set pcmk_host_list to the full name of the node that the device fences.
@@ -44,14 +44,14 @@ hints:
       `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다.
       ip, ipport, username, password, lanplus=1 옵션을 지정하세요. pcmk_host_list에는 장치가 펜싱할 노드의 전체
       이름을 적습니다.
-    tasks: [1]
+    checks: [devices, started, proof]
   - en: >-
       `pcs constraint location fence-node1 avoids {node1.hostname}`, the same for the other devices, then `pcs
       property set stonith-enabled=true`.
     ko: >-
       `pcs constraint location fence-node1 avoids {node1.hostname}` 명령을 장치마다 실행하고,
       `pcs property set stonith-enabled=true` 명령으로 펜싱을 켭니다.
-    tasks: [2, 3]
+    checks: [apart, enabled]
 notes:
   - text:
       en: "`labctl check` freezes corosync on node3 as a test, so the cluster fences this node and it reboots."

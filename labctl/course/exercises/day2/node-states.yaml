@@ -56,10 +56,10 @@ hints:
     ko: >-
       `pcs node utilization {node1.hostname} cpu=2` 명령으로 노드의 용량을 설정합니다. 리소스에 필요한 값은
       이미 설정되어 있으며 `pcs resource utilization` 명령으로 볼 수 있습니다.
-    tasks: [5]
+    checks: [capacity]
   - en: The cluster ignores the capacities until you run `pcs property set placement-strategy=utilization`.
     ko: "`pcs property set placement-strategy=utilization` 명령을 실행하기 전에는 클러스터가 용량을 무시합니다."
-    tasks: [5]
+    checks: [obeyed, fits]
   - en: >-
       `pcs resource` or `crm_mon -1` shows where the resources are running. `crm_resource --wait` waits until the
       cluster has finished moving them.
@@ -77,6 +77,7 @@ notes:
 nodes: [node1, node2, node3, node4]
 start: cluster
 standby: [node2]
+maintenance: [node3]
 prepare:
   - on: node1
     script: scripts/node-states-prepare.sh

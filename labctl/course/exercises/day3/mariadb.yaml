@@ -224,7 +224,7 @@ checks:
     point:
       en: From node4, the user course can read the table visits
       ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
-    look: labctl exec node1 -- pcs status
+    look: labctl exec node4 -- mariadb -h {vip.mariadb} -ucourse -pcourse -e 'SELECT * FROM visits' course
   - id: schema
     type: command
     task: 3
@@ -265,8 +265,11 @@ checks:
     type: command
     task: 2
     on: [node1, node2, node3]
-    run: ss -Hltn 'sport = :3306' | awk '{ print $4 }' | xargs
-    matches: '\A({vip.mariadb}:3306)?$'
+    run: |
+      found=$(ss -Hltn 'sport = :3306' | awk '{ print $4 }' | xargs)
+      [ -z "$found" ] || [ "$found" = {vip.mariadb}:3306 ] ||
+        problem "the server listens on $found; each node has its own setting of bind-address" \
+          "서버가 $found에서 접속을 받습니다. bind-address는 노드마다 따로 설정합니다"
     requires: [together]
     point:
       en: The server listens only on {vip.mariadb}
@@ -436,7 +439,7 @@ near_miss:
       - on: node1
         run: pcs resource restart mariadb_server
     fails: listens
-    says: "printed: 0.0.0.0:3306"
+    says: listens on 0.0.0.0:3306
   - why:
       en: The file system is not in the group, so each node has its own database.
       ko: 파일 시스템이 그룹에 없습니다. 그러면 노드마다 서로 다른 데이터베이스를 사용합니다.

@@ -66,6 +66,9 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     checks: [starts, everywhere]
+  - en: A group starts its resources in the listed order. `pcs resource group add GROUP NAME` puts one at the end.
+    ko: 그룹은 리소스를 적힌 순서대로 시작합니다. `pcs resource group add 그룹 이름` 명령은 리소스를 맨 뒤에 둡니다.
+    checks: [order, group]
 notes:
   - text:
       en: >-
@@ -173,6 +176,23 @@ checks:
       en: The file system, the address and the server are in one group
       ko: 파일 시스템, 주소, 서버가 한 그룹에 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: order
+    type: command
+    task: 1
+    on: node1
+    final: true  # the agent would try to start the server until its timeout, on each node
+    run: |
+      later="//group/primitive[@type='pgsql']/following-sibling::primitive"
+      ! cibadmin --query --xpath "$later[@type='Filesystem']" >/dev/null 2>&1 ||
+        problem "the server comes before its file system in the group" "그룹에서 서버가 파일 시스템보다 앞에 있습니다"
+      [ "$(sysctl -n net.ipv4.ip_nonlocal_bind)" = 1 ] ||
+        ! cibadmin --query --xpath "$later[starts-with(@type, 'IPaddr')]" >/dev/null 2>&1 ||
+        problem "the server comes before its address in the group, so it cannot listen on it" \
+          "그룹에서 서버가 주소보다 앞에 있어서 그 주소로 접속을 받을 수 없습니다"
+    point:
+      en: The server starts after its file system and its address
+      ko: 서버가 파일 시스템과 주소 다음에 시작됩니다
+    look: labctl exec node1 -- pcs resource group list
   - id: starts
     type: scheduler
     task: 1
@@ -196,7 +216,7 @@ checks:
     point:
       en: From node4, the user course can read the table visits
       ko: node4에서 course 사용자가 visits 테이블을 읽을 수 있습니다
-    look: labctl exec node1 -- pcs status
+    look: labctl exec node4 -- psql postgresql://course:course@{vip.mariadb}/course -c 'SELECT * FROM visits'
   - id: schema
     type: command
     task: 3
@@ -321,7 +341,7 @@ checks:
         sql "SELECT setval(pg_get_serial_sequence('visits', 'id'), COALESCE(MAX(id), 0) + 1, false) FROM visits" || true
     failover: fencing
     checks: [sql, together, durable]
-    requires: [xfs, mounts, group, starts, schema, login, configuration, watched, boot, fstab, fencing]
+    requires: [xfs, mounts, group, order, starts, schema, login, configuration, watched, boot, fstab, fencing]
     point:
       en: After the node of the server is fenced, the committed rows are still there
       ko: 서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 남아 있습니다

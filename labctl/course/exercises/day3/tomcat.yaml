@@ -37,28 +37,28 @@ hints:
       An application is a folder in {path.tomcat_webapps}. The name of the folder is the path in the URL. Which
       nodes need it?
     ko: "애플리케이션은 {path.tomcat_webapps} 안의 폴더이고, 폴더 이름이 URL의 경로가 됩니다. 어느 노드에 필요할까요?"
-    tasks: [1, 2]
+    checks: [page, everywhere]
   - en: >-
       Tomcat compiles a page named index.jsp. In it, <%= java.net.InetAddress.getLocalHost().getHostName() %>
       prints the name of the node.
     ko: >-
       페이지 이름을 index.jsp로 하면 Tomcat이 컴파일합니다. 페이지 안의 <%=
       java.net.InetAddress.getLocalHost().getHostName() %>은 노드의 이름을 출력합니다.
-    tasks: [1]
+    checks: [dynamic, page]
   - en: >-
       Create two resources in one group: one with the agent ocf:heartbeat:IPaddr2, and one for the systemd unit,
       systemd:{unit.tomcat} without .service.
     ko: >-
       한 그룹에 리소스 두 개를 만듭니다. 하나는 ocf:heartbeat:IPaddr2 에이전트로, 하나는 systemd 유닛
       systemd:{unit.tomcat}으로 만듭니다(.service는 빼세요).
-    tasks: [2, 3]
+    checks: [together, address, server]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
       cleanup`. Until then, the cluster does not start the resource on that node.
     ko: >-
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
-    tasks: [2, 3]
+    checks: [watched, free, everywhere]
 notes:
   - text:
       en: >-
@@ -130,11 +130,25 @@ checks:
       en: The cluster has a resource for the address {vip.web}
       ko: 클러스터에 {vip.web} 주소의 리소스가 있습니다
     look: labctl exec node1 -- pcs resource config
+  - id: together
+    type: command
+    task: 1
+    on: [node1, node2, node3]
+    run: |
+      ip -o -4 address | grep -qwF {vip.web} || exit 0
+      servers=$(crm_resource --resource tomcat --locate --quiet 2>/dev/null | xargs)
+      [ -z "$servers" ] || grep -qwF "$(uname -n)" <<<"$servers" ||
+        problem "this node has the address, but tomcat runs on $servers; only a group or a colocation keeps them together" \
+          "주소는 이 노드에 있지만 tomcat은 $servers에서 실행됩니다. 둘을 같은 노드에 두려면 그룹이나 공동 배치 제약 조건이 필요합니다"
+    point:
+      en: The address is on a node that runs the server
+      ko: 주소가 서버가 실행되는 노드에 있습니다
+    look: labctl exec node1 -- pcs status resources
   - id: page
     type: command
     task: 1
     on: node4
-    requires: [address]
+    requires: [address, together]
     run: |
       # a server that has just started refuses at first, or lets callers wait
       began=$(cibadmin --query --xpath "//lrm_resource[@id='tomcat']/lrm_rsc_op[@id='tomcat_last_0']" |

@@ -70,6 +70,11 @@ def failures(web, db):
     if not stays("web", web, 2, EXPIRY + MARGIN):
         problem("the failures would still count after 10 minutes", "10분이 지나도 실패가 남아 있습니다")
     if not stays("db", db, 1000):
+        if CIB.find("configuration/rsc_defaults//nvpair[@name='migration-threshold']") is not None:
+            problem(
+                "migration-threshold is a resource default, so db would also leave its node after failures",
+                "migration-threshold가 리소스 기본값이어서 db도 실패하면 노드를 떠납니다",
+            )
         problem("db would also leave its node after failures", "db도 실패하면 노드를 떠납니다")
 
 
@@ -101,6 +106,11 @@ def measured(router, *nodes):
         problem(
             f"{name} tests '{hosts}', not only the router",
             f"{name} 리소스의 대상이 라우터만이 아닙니다: {hosts}",
+        )
+    if STATUS.find(f"resources/clone//resource[@id='{name}']") is None:
+        problem(
+            f"{name} is not a clone, so only one node has a result of the test",
+            f"{name} 리소스가 클론이 아니어서 확인 결과가 한 노드에만 있습니다",
         )
     attribute = parameter("name") or "pingd"
     for node in nodes:

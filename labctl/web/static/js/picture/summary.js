@@ -133,7 +133,7 @@ function factsOf(live, cluster) {
       .filter((link) => link.down.some((pair) => pair.every((name) => name in side.nodes)))
       .map((link) => link.network ?? link.number),
     maintenance: side.maintenance,
-    unmanaged: membersIn(side, "maintenance"),
+    unmanaged: membersIn(side, "maintenance").filter((name) => !live.intended_maintenance?.includes(name)),
     standby: membersIn(side, "standby").filter((name) => !live.intended_standby?.includes(name)),
     devices: resources((resource) => isIdle(resource) && resource.fence_device),
     silent,

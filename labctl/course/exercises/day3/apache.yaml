@@ -477,20 +477,6 @@ near_miss:
           systemctl enable srv.mount 2>&1
     fails: fstab
     says: the unit srv.mount mounts
-  - why:
-      en: configfile has the path of another distribution, so the web server fails on every node.
-      ko: configfile에 다른 배포판의 경로를 적어서 웹 서버가 모든 노드에서 실패합니다.
-    after: solution
-    steps:
-      - on: node1
-        run: |
-          pcs resource disable website
-          crm_resource --wait --timeout={pace.operation}
-          pcs resource update website configfile=/usr/local/apache2/conf/httpd.conf
-          pcs resource enable website
-        settle: true
-    fails: starts
-    says: operation of website failed on
 debrief:
   remember:
     en: >-

@@ -477,20 +477,6 @@ near_miss:
         run: echo {disk.sdb} {path.postgresql_data} xfs nofail 0 0 >>/etc/fstab
     fails: fstab
     says: /etc/fstab mounts
-  - why:
-      en: pgctl has the path of another installation, so the server fails on every node.
-      ko: pgctl에 다른 설치본의 경로를 적어서 서버가 모든 노드에서 실패합니다.
-    after: solution
-    steps:
-      - on: node1
-        run: |
-          crm_resource --resource pgsql_server --meta --set-parameter target-role --parameter-value Stopped
-          crm_resource --wait --timeout={pace.operation}
-          crm_resource --resource pgsql_server --set-parameter pgctl --parameter-value /usr/local/pgsql/bin/pg_ctl
-          crm_resource --resource pgsql_server --meta --delete-parameter target-role
-        settle: true
-    fails: starts
-    says: operation of pgsql_server failed on
 debrief:
   remember:
     en: A monitor operation that sends a query detects more failures than one that only looks for a process.

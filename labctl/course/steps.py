@@ -18,6 +18,7 @@ from labctl.pacemaker.idle import wait_until_idle
 
 UNLESS_SECONDS = 30.0
 UNTIL = 'until eval "$1"; do sleep 1; done >/dev/null 2>&1'
+REPORT = "labctl doctor --report report.json"
 MAX_OUTPUT = 2000  # characters in an error's details
 
 
@@ -58,7 +59,7 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
             error.output,
             Text("This is not your mistake: the nodes had just been reset. No attempt is recorded."),
         ]
-        fix = report = "labctl doctor --report report.json"
+        fix = REPORT
         if other := proven_lab(exercise, env.lab):
             fix = other.command(exercise)
             offer = Text(
@@ -70,8 +71,29 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
             lines.append(offer)
         else:
             lines.append(Text("If the host was busy, start the exercise again."))
-        lines.append(Text("`{command}` writes a report for the exercise's author.", command=report))
+        lines.append(Text("`{command}` writes a report for the exercise's author.", command=REPORT))
         raise ActionFailed(error.message, details=Joined("\n", lines), fix=fix, code=error.code) from error
+
+
+def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
+    """As run_step(). The student's work or the family may be to blame, so its error has a way on for each."""
+    try:
+        return run_step(env, exercise, step)
+    except StepFailed as error:
+        advice = Text(
+            "If the solution also fails right after a reset, that is not your mistake. `{command}` then"
+            " writes a report for the exercise's author.",
+            command=REPORT,
+        )
+        if other := proven_lab(exercise, env.lab):
+            advice = Text(
+                "If the solution also fails right after a reset, that is not your mistake: the course has not"
+                " been tested with {family}. Do the exercise in a second lab then: {command}",
+                family=load_family(env.lab.family).title,
+                command=other.command(exercise),
+            )
+        error.details = Joined("\n", [error.details, advice])
+        raise
 
 
 def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:

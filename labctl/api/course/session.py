@@ -22,7 +22,7 @@ from labctl.course.check_types import Proof
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.slow_nodes import provide_pcs_timeouts
-from labctl.course.steps import run_step
+from labctl.course.steps import run_solution_step
 from labctl.course.student import ROOT, path_of
 from labctl.course.student import load as load_student
 from labctl.lab import lock
@@ -231,7 +231,9 @@ class Course:
                 provide_pcs_timeouts(env)
             for index, step in enumerate(exercise.solution if run else ()):
                 self.context.emit(results.StepStarted(step.why.text, steps[index]))
-                outputs = [results.StepOutput(**vars(done)) for done in run_step(env, exercise, step)]
+                outputs = [
+                    results.StepOutput(**vars(done)) for done in run_solution_step(env, exercise, step)
+                ]
                 for output in outputs:
                     self.context.emit(results.StepFinished(step.why.text, output))
                 steps[index] = steps[index].model_copy(update={"outputs": outputs})

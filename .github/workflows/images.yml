@@ -8,25 +8,29 @@ on:
       - Containerfile.node
       - images/**
       - "!images/**.md"
-      - "!images/vm/**"
       - labctl/image/inputs.py
       - labctl/image/identity.py
+      - labctl/image/vm.py
       - .github/workflows/images.yml
-  workflow_dispatch: # the same inputs with the distributions' newest packages
+  schedule: # the same inputs with the distributions' newest packages
+    - cron: "41 3 * * 3"
+  workflow_dispatch:
   workflow_call:
 
 permissions: {}
 
 jobs:
-  # Each image is built from scratch, and published only if it passes the acceptance test.
+  # Each image is built from scratch, and published only if it passes its tests.
   image:
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
+    timeout-minutes: 350
     # Only Debian on x86_64 has passed: see docs/reference/support.md.
     continue-on-error: ${{ matrix.runner == 'ubuntu-24.04-arm' || !startsWith(matrix.family, 'debian') }}
     permissions:
       contents: read
       packages: write # to push to ghcr.io
+      id-token: write # to sign the attestations
+      attestations: write # to store them
     strategy:
       fail-fast: false
       matrix:
@@ -34,20 +38,50 @@ jobs:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     env:
       FAMILY: ${{ matrix.family }}
+      # The default family and its successor. Debian's course is an area of the tests.
+      TEST_COURSE: ${{ matrix.family == 'centos' || matrix.family == 'alma9' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: ./lab build --family "$FAMILY"
       - run: ./lab doctor --accept --family "$FAMILY" --storage userspace
+      - name: the container exercises and the exam
+        if: env.TEST_COURSE == 'true'
+        run: |
+          status=0
+          ./lab exercise test --family "$FAMILY" --mode container --storage userspace --json > exercises.json || status=$?
+          ./lab exam test --family "$FAMILY" --seed 1 --json > exam.json || status=$?
+          python3 ci/distribution/course_summary.py "$FAMILY" exercises.json exam.json >> "$GITHUB_STEP_SUMMARY"
+          exit "$status"
       - name: publish
+        id: publish
         env:
           TOKEN: ${{ github.token }}
           REGISTRY_AUTH_FILE: ${{ runner.temp }}/auth.json
+          MODE: ${{ runner.arch == 'X64' && 'vm' || 'container' }} # virtual machines are x86_64 only
         run: |
           trap 'rm -f "$REGISTRY_AUTH_FILE"' EXIT
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          ./lab image push "ghcr.io/${GITHUB_REPOSITORY,,}/node" --family "$FAMILY" >> "$GITHUB_STEP_SUMMARY"
+          repository=ghcr.io/${GITHUB_REPOSITORY,,}/node
+          ./lab image push "$repository" --family "$FAMILY" --mode "$MODE" --json > pushed.json
+          echo "repository=$repository" >> "$GITHUB_OUTPUT"
+          for key in reference vm_reference; do
+            name=$(jq --raw-output ".$key // empty" pushed.json)
+            [ -n "$name" ] || continue
+            digest=$(skopeo inspect --no-tags --format '{{.Digest}}' "docker://$name")
+            echo "$key=$digest" >> "$GITHUB_OUTPUT"
+            echo "- $name@$digest" >> "$GITHUB_STEP_SUMMARY"
+          done
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ steps.publish.outputs.repository }}
+          subject-digest: ${{ steps.publish.outputs.reference }}
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: steps.publish.outputs.vm_reference
+        with:
+          subject-name: ${{ steps.publish.outputs.repository }}
+          subject-digest: ${{ steps.publish.outputs.vm_reference }}
       - if: failure()
         run: ./lab doctor --report report.json
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -58,6 +58,8 @@ jobs:
     permissions:
       contents: read
       packages: write # to push to ghcr.io
+      id-token: write # to sign the attestations
+      attestations: write # to store them
     uses: ./.github/workflows/images.yml # zizmor: ignore[self-repository]
 
   wheel:

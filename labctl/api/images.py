@@ -18,7 +18,7 @@ from labctl.base.paths import image_store
 from labctl.base.text import Text
 from labctl.host import packages
 from labctl.host.needs import require_podman
-from labctl.image import archive, registry
+from labctl.image import archive, registry, vm_registry
 from labctl.image import build as builder
 from labctl.image.build import BuiltImage
 from labctl.image.identity import published_tag
@@ -78,6 +78,7 @@ class ImageTransferred(NodeImage):
     """An image that was pushed to or pulled from a registry."""
 
     reference: str
+    vm_reference: str | None = Field(default=None, description="The layer that was pushed with mode vm.")
 
 
 class ImageList(Result):
@@ -137,12 +138,15 @@ def load(context: Context, file: Path | str) -> ImageLoaded:
 
 
 @operation
-def push(context: Context, reference: str, family: str = AUTO) -> ImageTransferred:
-    """Upload a node image to HOST/NAME or HOST/NAME:TAG."""
+def push(
+    context: Context, reference: str, family: str = AUTO, *, mode: Mode | None = None
+) -> ImageTransferred:
+    """Upload a node image to HOST/NAME or HOST/NAME:TAG. mode: with "vm", also its kernel layer."""
     began = time.monotonic()
     with _store() as store:
         image, name = registry.push(_preferred(family), reference, store, context.say)
-    return ImageTransferred.of(image, time.monotonic() - began, reference=name)
+        layer = vm_registry.push_layer(image, reference, store, context.say) if mode == "vm" else None
+    return ImageTransferred.of(image, time.monotonic() - began, reference=name, vm_reference=layer)
 
 
 @operation

@@ -41,13 +41,16 @@ def register(app: typer.Typer) -> None:
         add(group, command.__name__, command, result=f"labctl.api.images:{model}", examples=examples)
 
 
+KernelOption = Annotated[
+    Literal["container", "vm"] | None,
+    typer.Option("--mode", help="With vm, include the kernel and packages for virtual machines."),
+]
+
+
 def save(
     file: FileArgument,
     family: FamilyOption = "auto",
-    mode: Annotated[
-        Literal["container", "vm"] | None,
-        typer.Option("--mode", help="With vm, include the kernel and packages for virtual machines."),
-    ] = None,
+    mode: KernelOption = None,
     as_json: JsonOption = False,
 ) -> None:
     """Write a node image to a compressed archive."""
@@ -72,13 +75,19 @@ def load(file: FileArgument, as_json: JsonOption = False) -> None:
     _report(result, _ready(result), as_json)
 
 
-def push(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
+def push(
+    reference: ReferenceArgument,
+    family: FamilyOption = "auto",
+    mode: KernelOption = None,
+    as_json: JsonOption = False,
+) -> None:
     """Upload a node image to a registry."""
     from labctl.api import images
 
     with showing_progress("labctl image push") as context:
-        result = images.push(context, reference, family or "auto")
-    _report(result, Text("Pushed {image}.", image=result.reference), as_json)
+        result = images.push(context, reference, family or "auto", mode=mode)
+    names = ", ".join(filter(None, [result.reference, result.vm_reference]))
+    _report(result, Text("Pushed {image}.", image=names), as_json)
 
 
 def pull(reference: ReferenceArgument, family: FamilyOption = "auto", as_json: JsonOption = False) -> None:
@@ -145,11 +154,13 @@ def _table(images: Sequence[ImageInfo]) -> None:
         (
             ", ".join(image.short_names) or f"({image.family})",
             image.id[:12],
+            image.digest.removeprefix("sha256:")[:12],
             image.kind,
             f"{image.size / 1e6:.0f} MB",
-            image.created[:10],
+            Text("{days} d", days=image.age_days),
             ", ".join(image.used_by),
         )
         for image in images
     ]
-    console.table((Text("image"), "id", Text("kind"), Text("size"), Text("created"), Text("used by")), rows)
+    headings = Text("image"), "id", Text("digest"), Text("kind"), Text("size"), Text("age"), Text("used by")
+    console.table(headings, rows)

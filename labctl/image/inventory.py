@@ -39,7 +39,12 @@ class ImageInfo(Result):
     size: int = Field(description="Bytes, including shared layers.")
     created: str
     used_by: list[str] = Field(description="Labs as LAB, snapshots as LAB/SNAPSHOT.")
+    digest: str = Field(default="", description="Of its manifest; for a pulled image, that in the registry.")
     layers: tuple[str, ...] = internal(())  # ids, bottom first
+
+    @property
+    def age_days(self) -> int:
+        return max(0, (dt.datetime.now(dt.UTC) - dt.datetime.fromisoformat(self.created)).days)
 
     @property
     def short_names(self) -> list[str]:
@@ -69,6 +74,7 @@ def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[Imag
             size=raw["Size"],
             created=dt.datetime.fromtimestamp(max(raw["Created"], 0), dt.UTC).isoformat(),
             used_by=sorted(user for user, ids in users.items() if raw["Id"] in ids),
+            digest=raw.get("Digest") or "",
             layers=tuple(layer["id"] for layer in chains.get(record.get("layer", ""), ())),
         )
         for record in reversed(records)

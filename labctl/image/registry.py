@@ -36,7 +36,7 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
 
     Returns the image and its name there. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
     """
-    reference, idle = parse(target), _seconds(IDLE_SECONDS)
+    reference = parse(target)
     if reference.version.startswith("@"):
         raise UsageError(
             Text("An image cannot be pushed to a digest (@sha256:…); use a tag."),
@@ -46,18 +46,54 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
     with transaction(store, say) as current:
         image = require_image(family, store)
         name = reference.name(published_tag(image.family))
-        current.begin_changes(name)
-        store.podman("tag", image.id, name, timeout=60)
+        upload(current, image.id, reference, name, say)
+    return image, name
+
+
+def upload(current: Transaction, source: str, reference: Reference, name: str, say: ProgressCallback) -> None:
+    """Push the stored image `source` as `name`."""
+    idle = _seconds(IDLE_SECONDS)
+    current.begin_changes(name)
+    current.store.podman("tag", source, name, timeout=60)
+    with _explained(reference, name):
+        transfer(
+            current,
+            lambda images: drain(images.push(name, stream_logs=True)),
+            Text("pushing {image}", image=name),
+            say,
+            env=login_environment(reference),
+            idle_seconds=idle,
+        )
+
+
+def download(
+    current: Transaction,
+    reference: Reference,
+    name: str,
+    say: ProgressCallback,
+    *,
+    idle_seconds: float,
+    find_seconds: float,
+) -> None:
+    def pull_with(login: dict[str, str]) -> None:
         with _explained(reference, name):
             transfer(
                 current,
-                lambda images: drain(images.push(name, stream_logs=True)),
-                Text("pushing {image}", image=name),
+                lambda images: drain(images.pull(name, stream_logs=True)),
+                Text("pulling {image}", image=name),
                 say,
-                env=login_environment(reference),
-                idle_seconds=idle,
+                env=login,
+                idle_seconds=idle_seconds,
+                find_seconds=find_seconds,
             )
-    return image, name
+
+    login = login_environment(reference)
+    try:
+        pull_with(login)
+    except NotPermitted:
+        if not login:
+            raise
+        pull_with({})  # a registry refuses an expired login even for a public image
 
 
 def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
@@ -79,11 +115,10 @@ def pull_matching(
     note. The caller must not hold the store's lock.
     Raises UsageError for an invalid setting, OSError for a full disk.
     """
-    is_configured = REPOSITORY in os.environ
-    reference = _configured_repository() if is_configured else _origins_repository()
+    is_configured, reference = REPOSITORY in os.environ, default_repository()
     if reference is None:
         return None
-    idle, find = _seconds(IDLE_SECONDS), math.inf if is_configured else _seconds(FIND_SECONDS)
+    idle, find = default_timeouts()
     values = {"repository": reference.repository, "setting": f"{REPOSITORY}={NONE}"}
     with transaction(store, say) as current:
         if found := find_image(family, store=store):  # by the labctl that had the lock
@@ -102,6 +137,16 @@ def pull_matching(
     if not is_configured:
         note(Text("The node image is from {repository}. To build images instead, set {setting}.", **values))
     return image
+
+
+def default_repository() -> Reference | None:
+    """The repository that `up` asks. Raises UsageError for an invalid setting."""
+    return _configured_repository() if REPOSITORY in os.environ else _origins_repository()
+
+
+def default_timeouts() -> tuple[float, float]:
+    """The seconds for which that repository may be idle, and may take to find an image. Raises UsageError."""
+    return _seconds(IDLE_SECONDS), math.inf if REPOSITORY in os.environ else _seconds(FIND_SECONDS)
 
 
 def _configured_repository() -> Reference | None:
@@ -135,26 +180,8 @@ def _pull_first(
     *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
     current.begin_changes(*preferred, last)
 
-    def download(name: str, login: dict[str, str]) -> None:
-        with _explained(reference, name):
-            transfer(
-                current,
-                lambda images: drain(images.pull(name, stream_logs=True)),
-                Text("pulling {image}", image=name),
-                say,
-                env=login,
-                idle_seconds=idle_seconds,
-                find_seconds=find_seconds,
-            )
-
     def fetch(name: str) -> tuple[BuiltImage, str]:
-        login = login_environment(reference)
-        try:
-            download(name, login)
-        except NotPermitted:
-            if not login:
-                raise
-            download(name, {})  # a registry refuses an expired login even for a public image
+        download(current, reference, name, say, idle_seconds=idle_seconds, find_seconds=find_seconds)
         image = require_usable(store.inspect(name) or {}, name, family)
         store.podman("tag", image.id, image.tag, timeout=60)
         return image, name

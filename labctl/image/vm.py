@@ -9,8 +9,10 @@ from __future__ import annotations
 import contextlib
 import json
 import shutil
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from labctl.base import paths
 from labctl.base.errors import ActionFailed, CommandFailed, HostLacks
@@ -156,8 +158,12 @@ def layer_inputs(image: BuiltImage) -> str:
 
 def has_layer(image: BuiltImage, store: ImageStore) -> bool:
     """Whether the store has this node image with a kernel, so that a base disk needs no mirror."""
-    stored = store.inspect(vm_tag(image.family)) or {}
-    return bool((stored.get("Labels") or {}).get(LAYER_LABEL) == layer_inputs(image))
+    return is_layer_of(image, store.inspect(vm_tag(image.family)))
+
+
+def is_layer_of(image: BuiltImage, inspected: Mapping[str, Any] | None) -> bool:
+    labels = (inspected or {}).get("Labels") or {}
+    return bool(labels.get(LAYER_LABEL) == layer_inputs(image))
 
 
 def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallback) -> None:

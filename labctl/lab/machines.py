@@ -80,10 +80,12 @@ def choose(
     from labctl.host import capacity
     from labctl.image.stages import staged
     from labctl.image.vm import build_vm_image, find_vm_image
+    from labctl.image.vm_registry import pull_layer
 
     base = base or find_vm_image(image, store=store)
     if base is None:
         say(Text("building the base disk for virtual machines (needed only once)"))
+        pull_layer(image, store, say)
         with staged(store, say) as on_line:
             base = build_vm_image(image, store=store, on_line=on_line)
     fast = hypervisor.detect_acceleration(base, say, factor)

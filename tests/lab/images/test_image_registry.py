@@ -16,8 +16,8 @@ import pytest
 
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, INTERRUPTED, NOT_PERMITTED, USAGE
 from labctl.base.text import Measured
-from labctl.image import origin, reference
-from labctl.image.build import node_tag
+from labctl.image import origin, reference, vm, vm_registry
+from labctl.image.build import find_image, node_tag
 from labctl.image.identity import published_tag
 from labctl.image.registry import FIND_SECONDS, pull, pull_matching, push
 from labctl.lab.progress import UpProgress
@@ -96,6 +96,32 @@ def test_an_image_moves_through_a_registry(host, repository, tag):
         pulled = other.json("pull", LABCTL_IMAGE_REPOSITORY=repository + tag)
         assert (pulled["id"], pulled["reference"]) == (host.current(), pushed["reference"])
         assert other.contents()["images"] == before["images"]
+
+
+def test_the_listed_digest_pins_a_pulled_image(host, repository):
+    host.json("push", repository)
+    with empty_state() as first, empty_state() as second:
+        first.json("pull", repository)
+        [listed] = first.json("ls")["images"]
+        assert second.json("pull", f"{repository}@{listed['digest']}")["id"] == host.current()
+
+
+@pytest.mark.parametrize("published", [True, False])
+def test_the_kernel_layer_comes_from_the_repository_if_it_is_there(host, repository, monkeypatch, published):
+    image = find_image("debian", store=host.store)
+    with host.store.locked(print):
+        text = f"FROM {image.id}\nLABEL {vm.LAYER_LABEL}={vm.layer_inputs(image)}\n"
+        host.store.build(vm.vm_tag("debian"), text, timeout=TIMEOUT, on_line=print).required()
+    pushed = host.json("push", repository, "--mode", "vm" if published else "container")
+    assert bool(pushed["vm_reference"]) == published
+    monkeypatch.setenv("LABCTL_IMAGE_REPOSITORY", repository)
+    with empty_state() as other:
+        other.json("pull", repository)
+        vm_registry.pull_layer(image, other.store, print)
+        assert vm.has_layer(image, other.store) == published
+        assert not [
+            name for listed in other.json("ls")["images"] for name in listed["names"] if ":debian-" in name
+        ]
 
 
 def test_an_image_in_the_format_of_a_build_can_be_saved_after_a_pull(host, repository, tmp_path):

@@ -1,11 +1,14 @@
 """What the workflows promise: a release needs the default family, and a changed image is published."""
 
+import json
 import sys
 from fnmatch import fnmatch
 
 import pytest
 import yaml
 
+from labctl.api.course import testing_results
+from labctl.api.exam import results as exam_results
 from labctl.base.run import run
 from labctl.image.inputs import input_files
 from labctl.labfile.family import auto_families, families, load_family
@@ -52,3 +55,30 @@ def test_every_input_of_an_image_makes_main_publish_it(name):
     paths = {path.replace("images/merged/", f"images/{name}/", 1) for path in input_files(ROOT, family)}
     paths.add(f"images/{name}/family.yaml")
     assert [path for path in paths if not is_watched(path, images["on"]["push"]["paths"])] == []
+
+
+@pytest.mark.parametrize("failing", ["", "exercise", "exam"])
+def test_an_image_is_published_only_after_its_course_has_passed(failing, tmp_path):
+    steps = workflow("images.yml")["jobs"]["image"]["steps"]
+    [course] = [step for step in steps if "exercise test" in step.get("run", "")]
+    [publish] = [step for step in steps if "image push" in step.get("run", "")]
+    assert (steps.index(course) < steps.index(publish), publish.get("if")) == (True, None)
+
+    tested = testing_results.TestedExercise(id="day3/apache", status="skipped", message="a | <b>\nc")
+    exercises = {"exercises": [tested.document()]}
+    paper = exam_results.TestedPaper(
+        seed=1, tasks=[], total=9, untouched=0, solved=9, unearned=[], lost=[], seconds=5
+    )
+    for name, document in (("exercise", exercises), ("exam", {"papers": [paper.document()]})):
+        (tmp_path / name).write_text(json.dumps(document))
+    (tmp_path / "ci").symlink_to(ROOT / "ci")
+    (tmp_path / "lab").write_text(f'#!/bin/sh\n[ "$1" != "{failing}" ] && cat "$1"\n')
+    (tmp_path / "lab").chmod(0o755)
+    variables = {"FAMILY": "centos", "GITHUB_STEP_SUMMARY": str(tmp_path / "summary")}
+    result = run(["bash", "-ec", course["run"]], cwd=tmp_path, env=variables, timeout=120, check=False)
+    assert result.ok == (not failing)
+    _, _, *rows = [
+        line.split(" | ") for line in (tmp_path / "summary").read_text().splitlines() if "|" in line
+    ]
+    assert [len(row) for row in rows] == [4, 4]
+    assert [row[1] for row in rows].count("failed") == bool(failing)

@@ -18,6 +18,7 @@ from typing import NamedTuple
 import pytest
 
 from labctl import Lab
+from labctl.api import why
 from labctl.api.live_state import live_state
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
@@ -33,6 +34,7 @@ from labctl.lab.watch.observer import WatchedLab
 from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, StorageFacts
 from labctl.nodes.storage.base import NONE
+from tests.rig.driver import ROOT
 
 DIRECTORY = Path(__file__).parents[1] / "unit/recorded/broken"
 FORMAT = 1
@@ -106,8 +108,12 @@ def _key(argv: tuple[str, ...], stdin: str | None) -> str:
 
 @contextlib.contextmanager
 def _connected(engine: EvidenceEngine) -> Iterator[None]:
-    """The tests of the shared disks write random data, and those of the outside depend on the host."""
+    """The tests of the shared disks write random data, and those of the outside depend on the host.
+
+    The incidents of `why` would need all nodes' journals, and have their own recordings.
+    """
     with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(why, "FAULTS", ())
         patch.setattr(engines, "engine_of", lambda *_: engine)
         patch.setattr(storage, "look", lambda *_, **__: StorageFacts(NONE))
         patch.setattr(examine, "why_no_outside", lambda: "not recorded")
@@ -119,7 +125,7 @@ def record(lab: Lab, name: str, resource: str) -> dict[str, Said]:
     for remembered in [*lab.paths.logs.glob("diagnoses-*.json"), *lab.paths.logs.glob("failure-*.json")]:
         remembered.unlink()
     paths = {file: lab.paths.root / file for file in FILES}
-    files = {file: path.read_text() for file, path in paths.items() if path.exists()}
+    files = {file: path.read_text().replace(str(ROOT), ".") for file, path in paths.items() if path.exists()}
     with lab.engine() as real:
         machines = {node: machine.state.value for node, machine in real.observe().items()}
         recording = {"format": FORMAT, "files": files, "machines": machines, "answers": {}}

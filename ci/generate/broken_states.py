@@ -14,7 +14,7 @@ from labctl.api.exercise_env import environment_of
 from labctl.base.threads import in_parallel
 from labctl.pacemaker.idle import wait_until_idle
 from tests.rig import evidence
-from tests.rig.broken_states import STATES, Step
+from tests.rig.broken_states import SERVERS, STATES, Step
 
 STUDENT = f"recording-{os.getpid()}"
 SECONDS = 180
@@ -65,6 +65,7 @@ def main(prefixes: list[str]) -> None:
                 record(lab, name, then=START_ALL)
                 settle(lab, STOP_ALL)
                 run(lab, undo)
+                run(lab, Step(SERVERS, "systemctl reset-failed"))
                 settle(lab, RESTORE)
     finally:
         students.delete(Context(), STUDENT)

@@ -110,7 +110,7 @@ STATES = {
         "pcs",
         front_ends=("status", "validate", "check"),
     ),
-    "apache-disabled-disk": apache(disable("httpd_fs"), "httpd_fs is disabled", front_ends=("why", "check")),
+    "apache-disabled-disk": apache(disable("httpd_fs"), "httpd_fs is disabled", front_ends=PLACEMENT),
     "apache-opt-in": apache(
         cluster_property("symmetric-cluster", "false"), "symmetric-cluster", front_ends=PLACEMENT
     ),
@@ -141,8 +141,8 @@ STATES = {
         **dropin(DATABASE_DROPIN, "[mysqld]", "bind-adress=0.0.0.0"),
     ),
     "mariadb-foreign-address": mariadb(
-        cause="Cannot assign requested address",
-        shown_by="journalctl",
+        cause="listens on 203.0.113.10",
+        front_ends=CHECK,
         **dropin(DATABASE_DROPIN, "[mysqld]", "bind-address=203.0.113.10"),
     ),
     "mariadb-loopback": mariadb(
@@ -151,7 +151,11 @@ STATES = {
         **dropin(DATABASE_DROPIN, "[mysqld]", "bind-address=127.0.0.1"),
     ),
     "mariadb-hand-mount": mariadb(
-        "mount {disk.sdb} /mnt", "node2.*/mnt", front_ends=CHECK, undo="umount /mnt", nodes=("node2",)
+        "mount {disk.sdb} /mnt",
+        "node2.*/mnt",
+        front_ends=CHECK,
+        undo="! mountpoint -q /mnt || umount /mnt",
+        nodes=("node2",),
     ),
     "mariadb-disabled": mariadb(
         disable("mariadb_server"), "mariadb_server is disabled", front_ends=("why", "check")

@@ -248,16 +248,15 @@ tomcat-order-without-colocation:
 constraints-short-node-name:
   exercise: day2/constraints
   mistake: >-
-    The location constraints for db name node2 and node4, but the cluster knows these nodes as node2.example.com and
-    node4.example.com, so the constraints match no node.
+    The location constraint for db names node2, but the cluster knows that node as node2.example.com.
   resource: db
-  cause: names node2, but the cluster calls
+  cause: the cluster has no node node2
   front_ends: [why, check]
   steps:
     - nodes: [node1]
       run: |
         pcs resource clear log
-        pcs constraint location db prefers node2=INFINITY node4=50 || true
+        pcs constraint location db prefers node2=INFINITY --force
 fence-ipmi-without-lanplus:
   exercise: day2/fence-ipmi
   mistake: >-

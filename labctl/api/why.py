@@ -34,7 +34,7 @@ from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.kernel import limits
-from labctl.diagnose.checks.node_names import misnamed_in_constraints
+from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.diagnose.checks.resource_state import find, names_of, stopped
 from labctl.diagnose.checks.result import in_node
 from labctl.diagnose.checks.roster import Roster, find_machine, rosters
@@ -51,7 +51,6 @@ from labctl.nodes import fault_history
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import TIMED_OUT, Facts, NodeFacts, ProbeFailure
 from labctl.pacemaker.cib.elements import xml_or_none
-from labctl.pacemaker.cib.policy import ClusterPolicy
 from labctl.pacemaker.scheduler.simulation import live_cib
 
 if TYPE_CHECKING:
@@ -169,7 +168,9 @@ def _of_resource(
         operations = [operation for operation in operations if operation.resource in explained]
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
-    misnamed = misnamed_in_constraints(view, facts.configuration or ClusterPolicy(), names_of(found[0]))
+    # The CIB's nodes section need not list remote and guest nodes.
+    has_remotes = any(member.remote for member in view.nodes)
+    misnamed = () if has_remotes else ineffective_constraints(cib, names_of(found[0]))
     remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
     account = replace(account, lines=(*account.lines, *remarks))
     fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))

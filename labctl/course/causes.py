@@ -21,7 +21,6 @@ from labctl.course.observe import gather_facts
 from labctl.course.resource_names import primitives_of
 from labctl.diagnose import intent
 from labctl.diagnose.checks.failed_actions import failed_operations
-from labctl.diagnose.checks.node_names import misnamed_in_constraints
 from labctl.diagnose.checks.resource_state import find, names_of, where
 from labctl.diagnose.checks.resources import left_over
 from labctl.diagnose.checks.resources_running import describe_gap
@@ -114,22 +113,16 @@ class CauseFinder:
         """resources, nodes: only the bans of these, and from these machines."""
         if self._is_exam or not roster.reference:
             return
-        for constraint in left_over(self._policy(roster)):
+        policy = self._observed.answered[roster.reference].configuration or ClusterPolicy()
+        for constraint in left_over(policy):
             machines = {roster.machine_of(node) for node in constraint.nodes}
             is_wanted = not resources or (constraint.resource in resources and not machines.isdisjoint(nodes))
             if constraint.kind == "ban" and is_wanted:
                 repair = Text("`{command}` removes the ban", command=" ".join(constraint.repair))
                 yield ShownCause([constraint.text, repair], in_node(roster.reference, *SHOW_CONSTRAINTS))
 
-    def _misnamed(self, roster: Roster, view: ClusterView, resources: Collection[str]) -> list[ShownCause]:
-        clauses = misnamed_in_constraints(view, self._policy(roster), resources)
-        return [ShownCause(clauses, in_node(roster.reference or "", *SHOW_CONSTRAINTS))] if clauses else []
-
-    def _policy(self, roster: Roster) -> ClusterPolicy:
-        return self._observed.answered[roster.reference or ""].configuration or ClusterPolicy()
-
     def _of_placement(self, check: SchedulerCheck) -> list[ShownCause]:
-        """Say why the resources that a check expects to run are stopped, or not on its nodes."""
+        """Say why the resources that a check expects to run are stopped, or banned from its nodes."""
         if self._is_exam:
             return []
         wanted: dict[str, Collection[str]] = dict.fromkeys((*check.watched, *check.every), ())
@@ -151,7 +144,6 @@ class CauseFinder:
                         stopped.append(primitive)
                     elif instances := find(view, primitive):
                         causes += self._bans(roster, names_of(instances[0]), nodes)
-                        causes += self._misnamed(roster, view, names_of(instances[0]))
             if stopped and not check.forget:  # with it, the check judges another configuration
                 causes += self._of_stopped(roster, view, stopped)
         return causes

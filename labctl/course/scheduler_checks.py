@@ -18,10 +18,10 @@ from labctl.base.threads import ThreadPool
 from labctl.course.check_types import SchedulerCheck
 from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.resource_names import PRIMITIVES, resource_of
+from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.nodes.engine.base import NodeAccess
 from labctl.pacemaker.cib import elements
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.constraints import named_nodes
 from labctl.pacemaker.scheduler.simulation import Simulation, live_cib, simulate
 from labctl.pacemaker.scheduler.what_if import can_run, failure, forget, move, never_failed, never_ran, stop
 
@@ -38,21 +38,7 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
     if not problems:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
-    return [*said, *ineffective_constraints(cib)]
-
-
-def ineffective_constraints(cib: ET.Element) -> Iterator[str]:
-    """Report location constraints for a node name that the cluster lacks, such as a short name."""
-    configuration = CibConfiguration(cib)
-    known = {name.lower() for name in configuration.nodes()}
-    for constraint in configuration.constraints("rsc_location"):
-        for name in named_nodes(constraint):
-            if name.lower() not in known:
-                yield Text(
-                    "constraint {id} has no effect: the cluster has no node {name}; use the node's full name",
-                    id=constraint.get("id"),
-                    name=name,
-                )
+    return [*ineffective_constraints(cib), *said]
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:

@@ -14,7 +14,8 @@ from labctl.course.check_types import Check
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import move_through_nodes
 from labctl.course.resource_names import PRIMITIVES, resource_of
-from labctl.course.scheduler_checks import ineffective_constraints, problems
+from labctl.course.scheduler_checks import problems
+from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.pacemaker.scheduler.simulation import parsed
 from labctl.pacemaker.scheduler.what_if import FAILURES, failure, forget, move, stop
 from tests.fakes.course import FakeHost

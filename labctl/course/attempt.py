@@ -23,6 +23,7 @@ from labctl.course.quiescence import await_stable
 from labctl.course.slow_nodes import provide_pcs_timeouts
 from labctl.course.steps import run_preparation, run_steps
 from labctl.diagnose import intent
+from labctl.diagnose.checks.intended import Intent
 from labctl.nodes.cluster.pcs import await_pcsd
 
 BACKUP = "before-course"
@@ -105,7 +106,7 @@ def reset_for(
         progress.update(paths, active=state.active, at=state.at, rest=state.rest)
         raise
     attempt_notes.discard(paths)
-    intent.save(paths, intent.Intent())
+    intent.save(paths, Intent())
     _conceal(paths, exercise.conceal)  # the preparation would show the answer, too
     if not prepared:
         try:
@@ -116,7 +117,7 @@ def reset_for(
         if snapshot:
             _delete_outdated(env, snapshot)
             env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
-    intent.save(paths, intent.Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
+    intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
     journal.mark_start(env, exercise)
@@ -224,5 +225,5 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
         return ended.model_copy(update={"active": "", "at": exercise.start, "rest": state, "home": ""})
 
     progress.change(paths, deactivate)
-    intent.save(paths, intent.Intent())
+    intent.save(paths, Intent())
     _conceal(paths, False)

@@ -38,7 +38,7 @@ def problems(observed: ExerciseFacts, check: SchedulerCheck, node: NodeAccess) -
     if not problems:
         return []
     said = [check.found.text] if check.found is not None else list(dict.fromkeys(problems))
-    return [*ineffective_constraints(cib), *said]
+    return [*said, *ineffective_constraints(cib)]
 
 
 def ineffective_constraints_on(node: NodeAccess) -> list[str]:

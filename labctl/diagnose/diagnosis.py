@@ -26,10 +26,10 @@ from labctl.diagnose.checks.failed_actions import (
     failure_key,
 )
 from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
+from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.obstacles import Diagnoses, PlacementDiagnosis, PlacementReason, stuck
 from labctl.diagnose.checks.resource_state import find, where
 from labctl.diagnose.checks.roster import Roster
-from labctl.diagnose.intent import Intent
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.nodes.probe_client import MonitorRunner
@@ -67,7 +67,7 @@ class Diagnostician:
             return {}
         remotes = {node.name for node in view.nodes if node.remote}
         causes: dict[FailedOperation, FailureCause | None] = {}
-        of_services = []
+        of_services: list[FailedOperation] = []
         for operation in failed_operations(view):
             instances = find(view, operation.resource)
             if not instances or not operation.needs_repair or operation.resource in remotes:

@@ -1,30 +1,14 @@
-"""The states of a lab that somebody has prepared on purpose. They are neither problems nor reasons."""
+"""Stores the intended states of a lab in its directory."""
 
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass
 
 from labctl.base import files
 from labctl.base.paths import LabPaths
-from labctl.diagnose.checks.roster import Roster
+from labctl.diagnose.checks.intended import Intent
 
 FORMAT = 1
-
-
-@dataclass(frozen=True)
-class Intent:
-    """The machines that are meant to be in standby, and in maintenance."""
-
-    standby: frozenset[str] = frozenset()
-    maintenance: frozenset[str] = frozenset()
-
-    def standby_nodes(self, roster: Roster) -> frozenset[str]:
-        """Those in standby, by their names in a cluster."""
-        return frozenset(entry.name for entry in roster.entries if entry.machine in self.standby)
-
-
-NO_INTENT = Intent()
 
 
 def load(paths: LabPaths) -> Intent:

@@ -8,9 +8,9 @@ from dataclasses import replace
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
 from labctl.diagnose.checks.corosync import any_ring
+from labctl.diagnose.checks.intended import NO_INTENT, Intent
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, Part, failed, in_node, judged
 from labctl.diagnose.checks.roster import ClusterMember, Roster, rosters
-from labctl.diagnose.intent import NO_INTENT, Intent
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.status import ClusterNode, ClusterView, authoritative_node

@@ -26,10 +26,10 @@ from labctl.diagnose.checks import (
 from labctl.diagnose.checks.bmc import bmc
 from labctl.diagnose.checks.daemons import daemons
 from labctl.diagnose.checks.failed_actions import FailureCauses
+from labctl.diagnose.checks.intended import NO_INTENT, Intent
 from labctl.diagnose.checks.obstacles import Diagnoses
 from labctl.diagnose.checks.result import CheckResult, in_node, skipped
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters
-from labctl.diagnose.intent import NO_INTENT, Intent
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 

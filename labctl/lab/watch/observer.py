@@ -18,6 +18,7 @@ from labctl.bubble.faults.registry import KINDS
 from labctl.diagnose import intent
 from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.failed_actions import FailureCauses
+from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.partitions import Partition, partitions
 from labctl.diagnose.checks.roster import Roster, rosters_from
 from labctl.host import processes
@@ -73,7 +74,7 @@ class WatchedLab:
     events: tuple[LogEvent, ...] = ()
     history: FaultHistory = field(default_factory=FaultHistory)
     failure_causes: Mapping[str, FailureCauses] = field(default_factory=dict)
-    intended: intent.Intent = field(default_factory=intent.Intent)
+    intended: Intent = field(default_factory=Intent)
 
 
 class Observer:

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
-from labctl.diagnose.intent import Intent
 from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import NodeFacts, ProbeFailure, Unit

@@ -7,10 +7,10 @@ import pytest
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_paths
 from labctl.base.text import Joined, Text
+from labctl.diagnose.checks.intended import Intent
 from labctl.diagnose.checks.obstacles import BUSY, PlacementDiagnosis, PlacementReason
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.diagnosis import Diagnostician
-from labctl.diagnose.intent import Intent
 from labctl.labfile.load import load_lab
 from labctl.pacemaker.status import Resource
 from tests.fakes import recorded

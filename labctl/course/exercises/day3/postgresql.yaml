@@ -183,10 +183,10 @@ checks:
     final: true  # the agent would try to start the server until its timeout, on each node
     run: |
       later="//group/primitive[@type='pgsql']/following-sibling::primitive"
-      ! cibadmin --query --xpath "$later[@type='Filesystem']" >/dev/null 2>&1 ||
+      ! cibadmin --query --xpath "${later}[@type='Filesystem']" >/dev/null 2>&1 ||
         problem "the server comes before its file system in the group" "그룹에서 서버가 파일 시스템보다 앞에 있습니다"
       [ "$(sysctl -n net.ipv4.ip_nonlocal_bind)" = 1 ] ||
-        ! cibadmin --query --xpath "$later[starts-with(@type, 'IPaddr')]" >/dev/null 2>&1 ||
+        ! cibadmin --query --xpath "${later}[starts-with(@type, 'IPaddr')]" >/dev/null 2>&1 ||
         problem "the server comes before its address in the group, so it cannot listen on it" \
           "그룹에서 서버가 주소보다 앞에 있어서 그 주소로 접속을 받을 수 없습니다"
     point:

@@ -23,6 +23,7 @@ apache-red-hat-config-path:
   cause: httpd.conf not found
   shown_by: journalctl
   front_ends: [status, validate, why, check, page]
+  hint: configfile=
   steps:
     - nodes: [node1]
       run: |
@@ -84,6 +85,7 @@ mariadb-bind-address-on-one-node:
     127.0.0.1.
   cause: listens on 127.0.0.1:3306.*bind-address
   shown_by: ss
+  hint: bind-address
   steps:
     - nodes: [node1]
       run: |
@@ -113,6 +115,7 @@ mariadb-user-only-localhost:
     machine.
   cause: is not allowed to connect
   shown_by: mariadb
+  hint: CREATE USER
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -173,6 +176,7 @@ postgresql-server-before-address:
   cause: before its address
   shown_by: pcs
   settles: false
+  hint: in the listed order
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -235,6 +239,7 @@ tomcat-order-without-colocation:
   resource: tomcat
   cause: a group or a colocation
   shown_by: pcs
+  hint: in one group
   steps:
     - nodes: [node1, node2, node3]
       run: |
@@ -265,6 +270,7 @@ fence-ipmi-without-lanplus:
   cause: lacks lanplus=1
   shown_by: pcs
   front_ends: [status, validate, why, check, page]
+  hint: fence_ipmilan -P
   steps:
     - nodes: [node1]
       run: |
@@ -431,6 +437,7 @@ acl-never-enabled:
     everything.
   cause: ACLs are disabled
   shown_by: pcs
+  hint: pcs acl enable
   steps:
     - nodes: [node4]
       run: |
@@ -444,6 +451,7 @@ node-states-no-placement-strategy:
     utilization.
   resource: report
   cause: placement-strategy
+  hint: placement-strategy
   steps:
     - nodes: [node1]
       run: |

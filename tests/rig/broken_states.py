@@ -24,7 +24,7 @@ class Step(NamedTuple):
 class BrokenState(NamedTuple):
     """cause: a pattern that each of `front_ends` must show.  shown_by: a program that they suggest.
 
-    resource: the one that `why` is asked about.
+    resource: the one that `why` is asked about.  hint: a part of the hint that fits.
     undo: makes the steps begin with the exercise's solution, while no resource runs, instead of its start.
     The CIB needs no undoing.  settles: false if the cluster keeps trying for minutes.
     """
@@ -37,6 +37,7 @@ class BrokenState(NamedTuple):
     front_ends: tuple[str, ...] = CHECK
     undo: Step | None = None
     settles: bool = True
+    hint: str = ""
 
 
 def spoiled(exercise, resource, make, cause, shown_by="", *, undo=":", nodes=("node1",), front_ends=ALL):

@@ -152,6 +152,11 @@ def replay(lab: Lab, engine: EvidenceEngine, resource: str) -> dict[str, Said]:
         return _ask_front_ends(lab, resource)
 
 
+def first_hint(lab: Lab, engine: EvidenceEngine) -> str:
+    with _connected(engine):
+        return str(lab.course().hint().hints)
+
+
 def _ask_front_ends(lab: Lab, resource: str) -> dict[str, Said]:
     status = [
         problem for problem in lab.status().problems if not problem.caused_by and problem.id != "time.agree"

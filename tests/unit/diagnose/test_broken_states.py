@@ -33,3 +33,8 @@ def test_the_cause(lab, name):
         # The client's standby is intended, nothing invites another mkfs, and a cleanup cannot help yet.
         assert not re.search("standby|superblock|&apos;|reset-failed", " ".join([text, *commands])), front_end
         assert not (re.search("start operation", text) and "cleanup" in "".join(commands[:1])), front_end
+
+
+@pytest.mark.parametrize("name", [name for name, state in STATES.items() if state.hint])
+def test_the_hint_is_for_the_mistake(lab, name):
+    assert STATES[name].hint in evidence.first_hint(lab, evidence.restore(name, lab_paths(lab.name)))

@@ -168,11 +168,10 @@ def _of_resource(
         operations = [operation for operation in operations if operation.resource in explained]
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
-    # The CIB's nodes section need not list remote and guest nodes.
-    has_remotes = any(member.remote for member in view.nodes)
-    misnamed = () if has_remotes else ineffective_constraints(cib, names_of(found[0]))
-    remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
-    account = replace(account, lines=(*account.lines, *remarks))
+    if not any(member.remote for member in view.nodes):  # the CIB's nodes section need not list those
+        misnamed = ineffective_constraints(cib, names_of(found[0]))
+        remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
+        account = replace(account, lines=(*account.lines, *remarks))
     fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
     ids = {resource.id for resource in found}
     if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:

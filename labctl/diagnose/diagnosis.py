@@ -72,7 +72,7 @@ class Diagnostician:
             instances = find(view, operation.resource)
             if not instances or not operation.needs_repair or operation.resource in remotes:
                 continue
-            if instances[0].fences:
+            if operation.of_fence_device:
                 causes[operation] = self._of_fence_device(operation.resource, instances[0].agent)
             elif len(of_services) < MOST_FAILURES:
                 of_services.append(operation)

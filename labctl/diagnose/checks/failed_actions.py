@@ -53,8 +53,8 @@ class FailedOperation:
 
     failures: tuple[ActionFailure, ...]
     is_down: bool
-    of_fence_device: bool = False
-    cause: FailureCause | None = None
+    of_fence_device: bool
+    cause: FailureCause | None
 
     @property
     def resource(self) -> str:

@@ -76,7 +76,7 @@ class SheetHtml:
         return self.section(heading) + listed if listed else ""
 
     def _step(self, step: SolutionStep) -> str:
-        where = self.text(Text("Run on: {nodes}", nodes=", ".join(step.nodes)))
+        where = self.text(step.place)
         command = html.escape(step.command)
         return f'{self.text(step.why)}<p class="facts">{where}</p><pre><code>{command}</code></pre>'
 

@@ -53,12 +53,19 @@ def assignment(exercise: results.Assignment, remarks: Iterable[str] = ()) -> Non
     if exercise.slide:
         facts.append(Text("  From the slides: {slide}", slide=exercise.slide))
     facts += [Text("  Manual: {link}", link=link) for link in exercise.links]
+    code = console.language().code
+    language = "" if code == "en" else f" --lang {code}"
     if exercise.guide:
-        code = console.language().code
-        command = f"labctl guide {exercise.guide}{'' if code == 'en' else f' --lang {code}'}"
+        command = f"labctl guide {exercise.guide}{language}"
         facts.append(Joined("", ["  ", Text("Background reading: `{guide}`", guide=command)]))
     for fact in facts:
         console.prose(fact, under=4)
+    if exercise.example:
+        console.line("")
+        command = f"{exercise.example}{language}"
+        console.prose(
+            Text("Read the worked example first; it does not count as help: `{command}`", command=command)
+        )
     for remark in remarks:
         console.line("")
         console.prose(remark)
@@ -196,10 +203,41 @@ def solution_event(event: events.Event) -> None:
 def solution_step(step: results.SolutionStep) -> None:
     console.line("")
     console.heading(step.why)
+    _command(step)
+
+
+def _command(step: results.SolutionStep) -> None:
+    if step.running and len(step.nodes) > 1:
+        console.prose(step.place)
     console.script(f"{_prompt(step)} ", step.command.rstrip("\n"))
 
 
+def example(result: results.Example) -> None:
+    console.heading(Text("Worked example: {title}", title=result.title))
+    console.prose(result.intro)
+    console.prose(result.recorded_on or Text("The output of this example has not been recorded."))
+    for step in result.steps:
+        _demonstrated(step)
+    if result.failure:
+        console.line("")
+        console.heading(Text("A typical failure"))
+    for step in result.failure:
+        _demonstrated(step)
+
+
+def _demonstrated(step: results.DemonstratedStep) -> None:
+    console.line("")
+    console.prose(step.why)
+    _command(step)
+    for line in step.output.splitlines():
+        console.line(f"    {line}".rstrip())
+    if step.look:
+        console.labelled("→ ", step.look, style="cyan")
+
+
 def _prompt(step: results.SolutionStep) -> str:
+    if step.running and len(step.nodes) > 1:
+        return "#"
     return "all#" if step.all_nodes else f"{','.join(step.nodes)}#"
 
 

@@ -19,7 +19,11 @@ if TYPE_CHECKING:
 
 
 def register(group: typer.Typer) -> None:
-    examples = ["labctl exercise show day3/mariadb", "labctl exercise show day1/names --hints --solution"]
+    examples = [
+        "labctl exercise show day3/mariadb",
+        "labctl exercise show day3/apache --example",
+        "labctl exercise show day1/names --hints --solution",
+    ]
     add(group, "show", show, result="labctl.api.course.teaching:Handout", examples=examples)
 
 
@@ -28,6 +32,9 @@ def show(
         str | None,
         typer.Argument(metavar="[NAME]", help="An exercise, a day, or `path` (default: list the titles)."),
     ] = None,
+    example: Annotated[
+        bool, typer.Option("--example", help="Print the worked example instead of the tasks.")
+    ] = False,
     hints: Annotated[bool, typer.Option("--hints", help="Also print all hints.")] = False,
     solution: Annotated[bool, typer.Option("--solution", help="Also print the reference solution.")] = False,
     family: Annotated[
@@ -48,7 +55,14 @@ def show(
     """
     from labctl.api.course.reading import read
 
-    result = read(open_lab(lab), name, family=family, answers=hints or solution, courses=course or ())
+    result = read(
+        open_lab(lab),
+        name,
+        family=family,
+        answers=hints or solution,
+        examples=example and bool(name),
+        courses=course or (),
+    )
     if as_json:
         course_output.document(result)
         return
@@ -57,6 +71,9 @@ def show(
             console.labelled(f"{sheet.id:24} ", sheet.title)
         console.prose(Text("To read one: `{command}`", command="labctl exercise show NAME"))
         return
+    if example:
+        _print_examples(result.sheets)
+        return
     for sheet in result.sheets:
         _print_tasks(sheet, result.family)
         if sheet.answers and hints:
@@ -64,10 +81,21 @@ def show(
         if sheet.answers and solution:
             _print_solution(sheet, sheet.answers)
         console.line("")
+    if any(sheet.has_example for sheet in result.sheets):
+        console.prose(Text("--example shows the commands on a similar task."))
     if not (hints or solution):
         console.prose(Text("--hints and --solution show more."))
     start = f"labctl exercise {name}{lab_flag(lab)}"
     console.prose(Text("To start it in a running lab: `{command}` (resets the lab)", command=start))
+
+
+def _print_examples(sheets: Sequence[Sheet]) -> None:
+    examples = {sheet.example.name: sheet.example for sheet in sheets if sheet.example}
+    for example in examples.values():
+        course_output.example(example)
+        console.line("")
+    if not examples:
+        console.prose(Text("There is no worked example for this. `labctl guide` has the background."))
 
 
 def _print_tasks(sheet: Sheet, family: str) -> None:

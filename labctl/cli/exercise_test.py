@@ -28,6 +28,9 @@ THOROUGH = typer.Option(
     "--thorough",
     help="As --near-misses; also solve twice, run harmless commands, and check that `finish` resets the lab.",
 )
+RECORD = typer.Option(
+    "--record", help="Run only the worked examples, and save their output beside their files."
+)
 MODE = typer.Option(
     envvar="LABCTL_MODE",
     help="container: skip the exercises that need VMs. vm: run all in VMs. Default: VMs only if needed.",
@@ -51,6 +54,7 @@ def run(
     course: CourseOption = None,
     near_misses: Annotated[bool, NEAR_MISSES] = False,
     thorough: Annotated[bool, THOROUGH] = False,
+    record: Annotated[bool, RECORD] = False,
     family: FamilyOption = None,
     mode: Annotated[Literal["container", "vm"] | None, MODE] = None,
     storage: StorageOption = None,
@@ -61,8 +65,8 @@ def run(
 ) -> int:
     """Test exercises in a temporary lab. Exits with 1 if a test fails.
 
-    Each exercise is started and must fail the checks of its `at_start`. Then it is solved and must pass the
-    full check. No other lab and no student's record is changed.
+    After its worked example has run, each exercise is started and must fail the checks of its `at_start`.
+    Then it is solved and must pass the full check. No other lab and no student's record is changed.
     """
     from labctl.api.course.testing import run_tests
     from labctl.api.course.testing_results import ExerciseTested
@@ -80,6 +84,7 @@ def run(
             names or (),
             directories=course or (),
             depth="thorough" if thorough else "near-misses" if near_misses else "solution",
+            record=record,
             family=family,
             mode=mode,
             storage=storage,

@@ -23,6 +23,7 @@ from labctl.course.exercise import Exercise, LessonExercise
 
 MAX_BYTES: Final = 256 * 1024
 LIKE_YAML: Final = re.compile(r"\.ya?ml(\.txt)?$", re.IGNORECASE)
+EXAMPLE_FILE: Final = re.compile(r"[^._][^.]*\.example\.ya?ml", re.IGNORECASE)
 OWN: Final = Path(__file__).resolve().parent / "exercises"
 PATH: Final = "path"  # the beginners' path, accepted wherever a day is
 LESSONS: Final = "concepts"  # sorts before the days
@@ -192,7 +193,13 @@ def bad_course(mistakes: Sequence[Mistake]) -> BadFile:
 def files(folder: Path) -> list[Path]:
     """The exercise files below a directory, sorted. x.yaml.txt is included so that it gets reported."""
     named = (path for path in folder.rglob("*") if LIKE_YAML.search(path.name))
-    return sorted(path for path in named if not path.name.startswith((".", "_")) and not cases.is_case(path))
+    visible = (path for path in named if not path.name.startswith((".", "_")))
+    return sorted(path for path in visible if not cases.is_case(path) and not is_example(path))
+
+
+def is_example(path: Path) -> bool:
+    """Whether a file is a worked example rather than an exercise."""
+    return bool(EXAMPLE_FILE.fullmatch(path.name))
 
 
 def read_all(

@@ -32,7 +32,7 @@ from labctl.labfile.sections import MAX_NODES
 
 SCENARIO_NODES = {"qdevice": "qdevice", "booth": "arbitrator"}  # each scenario's extra machine
 # The only commands that a course may run on the host.
-HOST_COMMANDS = (("snapshot", "create"), ("snapshot", "restore"), ("snapshot", "delete"))
+HOST_COMMANDS = tuple(f"labctl snapshot {action} NAME" for action in ("create", "restore", "delete"))
 
 
 def crosscheck(exercise: Exercise, path: Path, variables: Collection[str] | None) -> Iterator[Problem]:
@@ -65,7 +65,8 @@ def _check_exercise(exercise: Exercise, path: Path, variables: Collection[str] |
     yield from _ids(exercise)
     yield from _broken_checks(exercise)
     yield from _nodes(exercise)
-    yield from _steps(exercise)
+    for where, step in _all_steps(exercise):
+        yield from host_step(where, step, HOST_COMMANDS)
     if variables is not None:
         known = frozenset(variables)
         yield from _units(exercise, known)
@@ -204,21 +205,21 @@ def _event_patterns(exercise: Exercise) -> Iterator[tuple[KeyPath, EventPattern]
         yield ("experiment", "events", place), pattern
 
 
-def _steps(exercise: Exercise) -> Iterator[Problem]:
-    for where, step in _all_steps(exercise):
-        if step.on != (HOST,):
-            continue
-        try:
-            words = tuple(shlex.split(step.run))
-        except ValueError as error:
-            yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
-            continue
-        if words[:1] != ("labctl",) or words[1:3] not in HOST_COMMANDS or len(words) != 4:
-            allowed = ", ".join(f"labctl {' '.join(known)} NAME" for known in HOST_COMMANDS)
-            text = Text("on the host, an exercise may run only {commands}", commands=allowed)
-            yield (*where, "run"), "host", text
-        for key in step.conditions:
-            yield (*where, key), "host", Text("cannot be combined with a step on the host")
+def host_step(where: KeyPath, step: ExerciseStep, allowed: Collection[str]) -> Iterator[Problem]:
+    """The errors of a step if it runs on the host. allowed: commands, in which NAME is any word."""
+    if step.on != (HOST,):
+        return
+    try:
+        words = shlex.split(step.run)
+    except ValueError as error:
+        yield (*where, "run"), "host", Text("is not a valid command line: {reason}", reason=error)
+        return
+    form = [*words[:3], *("NAME" for _ in words[3:])]
+    if form not in [command.split() for command in allowed]:
+        text = Text("on the host, an exercise may run only {commands}", commands=", ".join(allowed))
+        yield (*where, "run"), "host", text
+    for key in (*step.conditions, *(["running"] if step.running else [])):
+        yield (*where, key), "host", Text("cannot be combined with a step on the host")
 
 
 def _all_steps(exercise: Exercise) -> Iterator[tuple[KeyPath, ExerciseStep]]:

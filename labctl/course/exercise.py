@@ -33,13 +33,15 @@ Manual = Annotated[
 class ExerciseStep(Frozen):
     """A shell command for some nodes, or a `labctl snapshot` command for the host.
 
-    unless: the step is skipped if this command succeeds.
+    unless: the step is skipped if this command succeeds. Learners do not see it.
+    running: of the nodes of `on`, only those on which this resource is active run the step.
     settle: afterwards wait until the cluster is idle, which is faster than crm_resource --wait.
     """
 
     on: On
     run: NonEmpty
     unless: NonEmpty | None = None
+    running: NonEmpty | None = Field(default=None, exclude_if=lambda resource: resource is None)
     settle: bool = False
     timeout: Seconds = 120
 
@@ -66,11 +68,13 @@ class ExplainedStep(ExerciseStep):
     graded: false if the exercise can be passed without it.
     examples: values in it that a task mentions, but does not require.
     until: a command that succeeds once the step has had its effect. `solve` waits for it, as a person would.
+    printed: false if only the runner needs the step, e.g. to remove what an earlier try has left.
     """
 
     why: Bilingual
     until: NonEmpty | None = None
     graded: bool = True
+    printed: bool = True
     examples: tuple[NonEmpty, ...] = ()
 
     @property
@@ -150,6 +154,7 @@ class Exercise(Frozen):
 
     cases: in an exercise that has been started, only the learner's case remains.
     fewer_nodes: see labctl.course.sizes.
+    worked_example: the name of a file NAME.example.yaml.
     standby, maintenance: the nodes that the preparation or a task leaves in that state.
     """
 
@@ -160,6 +165,7 @@ class Exercise(Frozen):
     minutes: Annotated[int, Field(strict=True, ge=1, le=600)] | None = None
     title: Bilingual
     aim: Bilingual
+    worked_example: Annotated[str, Field(pattern=rf"^{ID}$", max_length=80, examples=["group"])] | None = None
     tasks: Annotated[tuple[Bilingual, ...], Field(min_length=1)]
     hints: Annotated[tuple[Hint, ...], Field(min_length=1)]
     notes: tuple[ExerciseNote, ...] = ()

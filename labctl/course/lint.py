@@ -13,11 +13,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from labctl.base.errors import UsageError
+from labctl.base.errors import UsageError, did_you_mean
 from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where
-from labctl.course import catalog, script_files
+from labctl.base.yamlfile.tree import Item
+from labctl.course import catalog, script_files, worked_example
 from labctl.course.exam import reading
 from labctl.course.exercise import Exercise
 from labctl.course.variables import VARIABLE
@@ -40,7 +41,10 @@ IGNORED: Final = (
 
 @dataclass(frozen=True)
 class Findings:
-    """exercises: those without errors.  warnings: ShellCheck's.  shellcheck: whether it is installed."""
+    """exercises: those without errors.  shellcheck: whether it is installed.
+
+    warnings: ShellCheck's, and examples without recorded output.
+    """
 
     exercises: list[Exercise]
     mistakes: list[Mistake]
@@ -70,6 +74,8 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
     for path in paths:
         if not path.exists():
             raise UsageError(Text("No such file or directory: {path}", path=path))
+        if catalog.is_example(path):
+            continue
         files = catalog.files(path) if path.is_dir() else [path]
         if not files:
             mistakes.append(
@@ -80,12 +86,22 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
     if not invalid and catalog.OWN in map(Path.resolve, paths):
         mistakes += reading.untaught([exercise for exercise, _ in loaded])
 
+    trees = {exercise.id: tree for exercise, tree in loaded}
+    mistakes += _missing_examples(loaded, sources)
+    unrecorded: list[Mistake] = []
+    for path, course_dir in _example_files(paths).items():
+        example, tree, errors_of_file = worked_example.read_file(path, course_dir, variables)
+        mistakes += errors_of_file
+        if example and tree:
+            trees[str(path)] = tree
+            unrecorded += _unrecorded(worked_example.ExampleFile(path, example))
+
     uses: dict[str, list[_Command]] = {}
-    for exercise, tree in loaded:
+    for owner, tree in trees.items():
         for key_path, item in script_files.commands(tree):
             if isinstance(item.value, str):
                 source = VARIABLE.sub(_placeholder, item.value)
-                uses.setdefault(source, []).append(_Command(exercise.id, key_path, item.where))
+                uses.setdefault(source, []).append(_Command(owner, key_path, item.where))
     shellcheck = find_shellcheck()
     with tempfile.TemporaryDirectory(prefix="labctl-lint-") as name:
         directory = Path(name)
@@ -99,9 +115,39 @@ def lint(paths: Sequence[Path], *, variables: Collection[str] | None = None) -> 
     return Findings(
         [exercise for exercise, _ in loaded if exercise.id not in broken],
         [*mistakes, *invalid, *dict.fromkeys(error for _, error in errors)],
-        list(dict.fromkeys(warnings)),
+        [*dict.fromkeys(warnings), *unrecorded],
         shellcheck is not None,
     )
+
+
+def _example_files(paths: Sequence[Path]) -> dict[Path, Path]:
+    """Each with the directory to which its scripts are confined."""
+    files = {path: path.parent for path in paths if catalog.is_example(path)}
+    for folder in filter(Path.is_dir, paths):
+        files |= dict.fromkeys(worked_example.paths_by_name(folder).values(), folder)
+    return files
+
+
+def _missing_examples(
+    loaded: Sequence[tuple[Exercise, Item]], sources: Mapping[Path, Path]
+) -> Iterator[Mistake]:
+    folders = {catalog.OWN, *sources.values()}
+    days = {exercise.day for exercise, _ in loaded}
+    folders |= {folder.resolve().parent for folder in folders if folder.resolve().name in days}
+    known = {name for folder in folders for name in worked_example.paths_by_name(folder)}
+    for exercise, tree in loaded:
+        name = exercise.worked_example
+        if name and name not in known:
+            text = Text(
+                "there is no file {name}.example.yaml{near}", name=name, near=did_you_mean(name, known)
+            )
+            yield from tree.mistakes([(("worked_example",), "reference", text)])
+
+
+def _unrecorded(example: worked_example.ExampleFile) -> Iterator[Mistake]:
+    if example.recording() is None:
+        text = Text("no output is recorded for these commands; run `labctl exercise test --record`")
+        yield Mistake(Where(str(example.path), 1), (), "unrecorded", text)
 
 
 def _placeholder(variable: re.Match[str]) -> str:

@@ -21,7 +21,7 @@ KEY: Final = "script"
 SHELL, PYTHON = ".sh", ".py"
 COMMAND_KEYS: Final = ("run", "unless", "until", "undo")
 SERVICE_KEYS: Final = ("read", "write", "remove")
-STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover")
+STEP_LISTS: Final = ("prepare", "solution", "cleanup", "steps", "recover", "failure")
 CHECKS_WITH_RUN: Final = ("command", "again")
 INCLUDE: Final = re.compile(r"^\{include:([^\s}]+)\}$", re.MULTILINE)
 # A command is one argument of `bash -c`, which Linux limits to 128 KiB (execve(2), MAX_ARG_STRLEN).

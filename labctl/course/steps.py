@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from labctl.base.errors import ActionFailed, LabError
@@ -100,7 +100,24 @@ def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[S
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
         return [_on_host(env, exercise, env.fill(step.run))]
-    return in_parallel(lambda node: _on_node(env, exercise, step, node), exercise.targets(step.on))
+    return in_parallel(lambda node: _on_node(env, exercise, step, node), _nodes_of(env, exercise, step))
+
+
+def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Sequence[str]:
+    candidates = exercise.targets(step.on)
+    if not step.running:
+        return candidates
+    argv = ["crm_resource", "--resource", step.running, "--locate", "--quiet"]
+    located = env.node(candidates[0]).run(argv, timeout=UNLESS_SECONDS, check=False)
+    active = {name.partition(".")[0] for name in located.stdout.split()}
+    if nodes := [name for name in candidates if name in active]:
+        return nodes
+    message = Text(
+        "An exercise step needs {resource}, which runs on none of {nodes}.",
+        resource=step.running,
+        nodes=", ".join(candidates),
+    )
+    raise _failed(env, exercise, message, f"[root@{candidates[0]}]# {shlex.join(argv)}\n{located.stderr}")
 
 
 def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:

@@ -60,7 +60,7 @@ class Contract:
             predict = partial(self._course.predict, experiment.answer)
             yield Clause("solve", Text("running the experiment"), predict)
         else:
-            yield Clause("solve", Text("running the solution"), self._course.solve)
+            yield Clause("solve", Text("running the solution"), self._solves_as_printed)
         if thorough and not experiment:
             yield Clause("check-quick", Text("grading the solution"), partial(self._passes, proofs=False))
             yield Clause("solve-again", Text("running the solution again"), self._course.solve)
@@ -95,6 +95,28 @@ class Contract:
         if problems:
             message = Text("The checks that fail at the start are not those of at_start.")
             raise ContractBroken(message, details=Joined("\n", problems))
+
+    def _solves_as_printed(self) -> None:
+        """On untouched nodes, the runner must do just what a person does who pastes the printed solution.
+
+        A teacher's exercise may rely on `unless`, and gets only a warning.
+        """
+        printed = self._course.solve(run=False).steps
+        problems: list[str] = []
+        for step in self._course.solve().steps:
+            command = step.command.partition("\n")[0]
+            if step.model_copy(update={"outputs": []}) not in printed:
+                problems.append(Text("`{command}` is needed, but is not printed.", command=command))
+            elif nodes := ", ".join(output.node for output in step.outputs if output.skipped):
+                problems.append(
+                    Text("`{command}` is printed, but was skipped on {nodes}.", command=command, nodes=nodes)
+                )
+        if not problems:
+            return
+        message = Text("The printed solution of {id} differs from the one that ran.", id=self._exercise.id)
+        if not self._course.directories:
+            raise ContractBroken(message, details=Joined("\n", problems))
+        self._course.context.warn(Joined(" ", [message, *problems]))
 
     def _passes(self, *, proofs: bool) -> None:
         grade = self._course.check(proofs=proofs).required()

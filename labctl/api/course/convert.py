@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from labctl.api.course import results
 from labctl.base.paths import lab_paths
-from labctl.base.text import InlineTranslation, Joined, Text
-from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, shop
+from labctl.base.text import InlineTranslation, Joined, MappedText, Text
+from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, progress, shop
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.lab.resolved import ResolvedLab
+from labctl.labfile.family import auto_families
 from labctl.labfile.kernel_features import all_limits, vm_command
 from labctl.labfile.model import LabSpec
 
@@ -102,8 +104,21 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
         access="console" if console else exercise.enter,
         on_host=exercise.on_the_host,
         guide=exercise.day if exercise.day in guide.days() else "day1" if exercise.experiment else None,
+        example=_example_command(env, exercise),
         experiment=_experiment(env, exercise),
     )
+
+
+def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
+    """It runs without root, and so cannot find the lab's family and directories by itself."""
+    if not exercise.worked_example:
+        return None
+    words = ["labctl", "exercise", "show", exercise.id, "--example"]
+    if env.lab.family != auto_families()[-1]:
+        words += ["--family", env.lab.family]
+    for folder in progress.of_lab(lab_paths(env.lab.name)).folders:
+        words += ["--course", folder]
+    return shlex.join(words)
 
 
 def _experiment(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentInfo | None:
@@ -172,11 +187,23 @@ def solution_step(
 ) -> results.SolutionStep:
     nodes = exercise.targets(step.on)
     return results.SolutionStep(
-        why=step.why.text,
+        why=filled(step.why.text, variables),
         nodes=list(nodes),
-        all_nodes=len(nodes) > 1 and nodes == exercise.nodes,
+        all_nodes=len(nodes) > 1 and nodes == exercise.nodes and not step.running,
+        running=step.running,
         command=fill(step.run, variables),
     )
+
+
+def printed_steps(
+    exercise: Exercise, steps: Iterable[ExplainedStep], variables: Mapping[str, str]
+) -> list[results.SolutionStep]:
+    """The steps as a person types them."""
+    return [solution_step(exercise, step, variables) for step in steps if step.printed]
+
+
+def filled(words: str, variables: Mapping[str, str]) -> Text:
+    return MappedText(words, lambda translated: fill(translated, variables, shell=False))
 
 
 def lesson(exercise: Exercise, fill_text: Callable[[str], Text]) -> results.Lesson | None:

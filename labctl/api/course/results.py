@@ -11,7 +11,7 @@ from pydantic import Field, PlainSerializer
 from labctl.api.result import CheckReport, Message, Result, internal, optional
 from labctl.base.events import Event
 from labctl.base.language import Code, load
-from labctl.base.text import translate
+from labctl.base.text import Text, translate
 from labctl.course.exam_record import Sitting
 from labctl.course.experiment import Measurements
 from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
@@ -106,6 +106,7 @@ class Assignment(Result):
     access: Literal["ssh", "exec", "console"] = Field(description="The command that opens a shell there.")
     on_host: bool = Field(description="Whether most of the work is done with labctl, outside the nodes.")
     guide: str | None = Field(description="Argument of `labctl guide` for the background.")
+    example: str | None = optional(description="The command that prints the worked example, if there is one.")
     experiment: ExperimentInfo | None = optional(description="Only in a lesson.")
 
 
@@ -278,8 +279,37 @@ class SolutionStep(Result):
     why: Message
     nodes: list[str] = Field(description="Node names, or `host`.")
     all_nodes: bool = Field(description="It runs on each of the exercise's several nodes.")
+    running: str | None = optional(description="Only for those of `nodes` on which this resource is active.")
     command: str
     outputs: list[StepOutput] = Field(default=[], description="Empty if the step was not run.")
+
+    @property
+    def place(self) -> Text:
+        """Where to type the command."""
+        if self.running and len(self.nodes) > 1:
+            return Text(
+                "Run on the node that runs `{resource}`; `pcs status` shows it.", resource=self.running
+            )
+        return Text("Run on: {nodes}", nodes=", ".join(self.nodes))
+
+
+class DemonstratedStep(SolutionStep):
+    """A step of a worked example."""
+
+    output: str = Field(description="As recorded, with stderr; each line after its node if they differ.")
+    look: Message | None = Field(description="What to notice in the output.")
+    fails: bool = Field(description="The command ends with an error.")
+
+
+class Example(Result):
+    """A worked example: the commands that an exercise needs, shown on a similar task."""
+
+    name: str
+    title: Message
+    intro: Message
+    recorded_on: Message | None = Field(description="Names the family of the output; null if there is none.")
+    steps: list[DemonstratedStep]
+    failure: list[DemonstratedStep] = Field(description="A typical failure, and how to find its cause.")
 
 
 class Solution(Result):
@@ -411,7 +441,7 @@ class LintReport(Result):
 
     exercises: list[str] = Field(description="Ids of the exercises without errors.")
     mistakes: list[Finding]
-    warnings: list[Finding] = Field(description="From ShellCheck; they do not affect the exit code.")
+    warnings: list[Finding] = Field(description="They do not affect the exit code.")
     shellcheck: bool = Field(description="Whether ShellCheck is installed.")
     titles: dict[str, Message] = internal({})
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-from labctl.api.course import convert, grading, other_labs, results, selection, starting
+from labctl.api.course import convert, examples, grading, other_labs, results, selection, starting
 from labctl.api.course.offline import valid_language
 from labctl.api.course.students import revision_of
 from labctl.api.exam_rules import refuse_during_exam
@@ -19,6 +19,7 @@ from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, gradebook, hints, next_exercise, progress, shell_history
 from labctl.course.check_types import Proof
+from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.course.slow_nodes import provide_pcs_timeouts
@@ -225,19 +226,35 @@ class Course:
         self._refuse_in_lesson(exercise)
         attempt.record_solution_seen(lab.paths, exercise)
         with connected(lab) as env:
-            steps = [convert.solution_step(exercise, step, env.variables) for step in exercise.solution]
             if run:
                 attempt.await_pcsd_everywhere(env)  # the learner may have just rebooted a node
                 provide_pcs_timeouts(env)
-            for index, step in enumerate(exercise.solution if run else ()):
-                self.context.emit(results.StepStarted(step.why.text, steps[index]))
-                outputs = [
-                    results.StepOutput(**vars(done)) for done in run_solution_step(env, exercise, step)
-                ]
-                for output in outputs:
-                    self.context.emit(results.StepFinished(step.why.text, output))
-                steps[index] = steps[index].model_copy(update={"outputs": outputs})
+                steps = list(self._run_solution(env, exercise))
+            else:
+                steps = convert.printed_steps(exercise, exercise.solution, env.variables)
         return results.Solution(lab=lab.name, exercise=exercise.id, executed=run, steps=steps)
+
+    def _run_solution(self, env: ExerciseEnv, exercise: Exercise) -> Iterator[results.SolutionStep]:
+        """Yields the steps with their output. One that is not printed appears only if it had work to do."""
+        for step in exercise.solution:
+            shown = convert.solution_step(exercise, step, env.variables)
+            if step.printed:
+                self.context.emit(results.StepStarted(shown.why, shown))
+            outputs = [results.StepOutput(**vars(done)) for done in run_solution_step(env, exercise, step)]
+            if not step.printed:
+                if all(output.skipped for output in outputs):
+                    continue
+                self.context.emit(results.StepStarted(shown.why, shown))
+            for output in outputs:
+                self.context.emit(results.StepFinished(shown.why, output))
+            yield shown.model_copy(update={"outputs": outputs})
+
+    @operation
+    def example(self) -> results.Example | None:
+        """The worked example of the active exercise, if it has one. Reading it is not recorded as help."""
+        lab, exercise = self._active()
+        folders = selection.directories_for(self.directories, selection.load_record(lab))
+        return examples.of_exercise(exercise, folders, environment_of(lab).variables)
 
     @operation
     def debrief(self, name: str | None = None) -> results.Debrief:
@@ -260,7 +277,7 @@ class Course:
             exercise=exercise.id,
             title=exercise.title.text,
             history=history,
-            solution=[convert.solution_step(exercise, step, env.variables) for step in exercise.solution],
+            solution=convert.printed_steps(exercise, exercise.solution, env.variables),
             lesson=convert.lesson(exercise, env.fill_text),
         )
 

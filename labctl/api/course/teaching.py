@@ -7,16 +7,15 @@ from pathlib import Path
 
 from pydantic import Field
 
-from labctl.api.course import convert, results
+from labctl.api.course import convert, examples, results
 from labctl.api.course.selection import load_catalog
 from labctl.api.exercise_env import described_variables, printed_variables
-from labctl.api.result import Message, Result, optional
+from labctl.api.result import Message, Result, internal, optional
 from labctl.base.context import Context, current
-from labctl.base.text import MappedText, Text
+from labctl.base.text import Text
 from labctl.course import catalog, sizes, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.needs import NEED_SCENARIO, needs_vms, unmet
-from labctl.course.variables import fill
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec
 
@@ -76,6 +75,8 @@ class Sheet(Result):
     question: Message | None
     needs: Message = Field(description="What the default lab of containers lacks for it; may be empty.")
     links: list[str]
+    has_example: bool = internal(False)
+    example: results.Example | None = optional(description="Only with --example.")
     answers: Answers | None = optional(description="Only with --answers.")
 
 
@@ -123,15 +124,23 @@ def handout(
     return handout_of(chosen, family, answers=answers)
 
 
-def handout_of(exercises: Sequence[Exercise], family: str, *, answers: bool) -> Handout:
-    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family."""
+def handout_of(
+    exercises: Sequence[Exercise], family: str, *, answers: bool, examples_in: Sequence[Path] | None = None
+) -> Handout:
+    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family.
+
+    examples_in: add the worked examples, from these directories of a teacher or the built-in ones.
+    """
     family = load_family(family.lower()).name
     scenarios = {_scenario(exercise) for exercise in exercises}
     variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
     unique = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
     return Handout(
         family=family,
-        sheets=[_sheet(exercise, variables[_scenario(exercise)], answers=answers) for exercise in unique],
+        sheets=[
+            _sheet(exercise, variables[_scenario(exercise)], answers=answers, examples_in=examples_in)
+            for exercise in unique
+        ],
     )
 
 
@@ -153,7 +162,9 @@ def outline(name: str, lab: LabSpec, courses: Iterable[Path | str] = ()) -> Exer
     exercise = course.find(name)
     exercise = sizes.smallest(exercise) if unmet(exercise, lab) else sizes.fitted(exercise, lab)
     variables = _with_cases(exercise, described_variables(lab))
-    points: dict[str, str] = {check.id: _filled(check.point.text, variables) for check in exercise.checks}
+    points: dict[str, str] = {
+        check.id: convert.filled(check.point.text, variables) for check in exercise.checks
+    }
     return ExerciseOutline(title=exercise.title.text, points=points)
 
 
@@ -183,26 +194,22 @@ def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, s
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
 
-def _filled(words: str, variables: Mapping[str, str]) -> Text:
-    return MappedText(words, lambda translated: fill(translated, variables, shell=False))
-
-
-def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -> Sheet:
+def _sheet(
+    exercise: Exercise, variables: Mapping[str, str], *, answers: bool, examples_in: Sequence[Path] | None
+) -> Sheet:
     variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
-        return _filled(words, variables)
+        return convert.filled(words, variables)
 
-    def step(source: ExplainedStep) -> results.SolutionStep:
-        return convert.solution_step(exercise, source, variables).model_copy(
-            update={"why": text(source.why.text)}
-        )
+    def steps(source: Iterable[ExplainedStep]) -> list[results.SolutionStep]:
+        return convert.printed_steps(exercise, source, variables)
 
     lesson, modes = convert.lesson(exercise, text), ("any", "vm" if needs_vms(exercise) else "container")
     key = Answers(
         hints=[text(hint.text) for hint in exercise.hints],
-        solution=[*map(step, exercise.solution)],
-        cases={name: [*map(step, case.solution)] for name, case in exercise.cases.items() if case.solution},
+        solution=steps(exercise.solution),
+        cases={name: steps(case.solution) for name, case in exercise.cases.items() if case.solution},
         lesson=lesson,
         choice=exercise.experiment.answer if exercise.experiment else None,
     )
@@ -218,5 +225,7 @@ def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool) -
         question=lesson.question if lesson else None,
         needs=_needs(exercise),
         links=list(exercise.links),
+        has_example=bool(exercise.worked_example),
+        example=None if examples_in is None else examples.of_exercise(exercise, examples_in, variables),
         answers=key if answers else None,
     )

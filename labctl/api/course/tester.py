@@ -8,6 +8,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
 
+from labctl.api.course import examples
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.testing_results import TestedExercise, TestedStep
@@ -85,6 +86,7 @@ class ExerciseTester:
         self._lab = lab.with_context(student=STUDENT, students_dir=lab.paths.logs / "students")
         self._temporary = TemporaryLab(self._lab)
         self._baselines: dict[str, Fingerprint] = {}
+        self._examples: set[str] = set()
 
     def __enter__(self) -> Self:
         return self
@@ -112,8 +114,11 @@ class ExerciseTester:
                 self.context.note(note)
 
     @operation
-    def test(self, exercise: Exercise, depth: Depth = "solution") -> TestedExercise:
-        """Test an exercise in one of its variants. An error of the exercise or the lab is in the result."""
+    def test(self, exercise: Exercise, depth: Depth | None = "solution") -> TestedExercise:
+        """Test an exercise in one of its variants. An error of the exercise or the lab is in the result.
+
+        depth: with None, only its worked example is run, and the output is recorded.
+        """
         if reason := self._choice.obstacle(exercise):
             return TestedExercise(id=exercise.word, status="skipped", message=reason)
         steps: list[TestedStep] = []
@@ -127,12 +132,24 @@ class ExerciseTester:
                 return result.model_copy(update={"status": "skipped", "message": reason})
             fitted = sizes.fitted(exercise, self._lab.description())
             contract = Contract(Course(self._lab, self._directories), fitted, self._baselines)
-            errors = (self._verify(exercise, clause, steps) for clause in contract.clauses(depth))
+            clauses = self._example_clauses(fitted, record=depth is None)
+            if depth is not None:
+                clauses += contract.clauses(depth)
+            errors = (self._verify(exercise, clause, steps) for clause in clauses)
             error = next(filter(None, errors), None)
         seconds = round(sum(step.seconds for step in steps), 1)
         journal = self._save_journals(exercise)
         result = result.model_copy(update={"steps": steps, "seconds": seconds, "journal": journal})
         return result if error is None else _failed(result, error)
+
+    def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
+        """An example that several exercises share runs only with the first."""
+        name = exercise.worked_example
+        if name is None or name in self._examples:
+            return []
+        self._examples.add(name)
+        run = partial(examples.run, self._lab, exercise, name, self._directories, record=record)
+        return [Clause("example", Text("running the worked example {name}", name=name), run)]
 
     def _verify(self, exercise: Exercise, clause: Clause, steps: list[TestedStep]) -> LabError | None:
         self.context.stage(exercise.word)

@@ -20,6 +20,7 @@ from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.paths import exercise_tests_root
 from labctl.base.text import Text
+from labctl.course import worked_example
 from labctl.course.exercise import Exercise
 from labctl.lab.options import Mode, Storage
 
@@ -33,6 +34,7 @@ def run_tests(
     *,
     directories: Iterable[Path | str] = (),
     depth: Depth = "solution",
+    record: bool = False,
     family: str | None = None,
     mode: Mode | None = None,
     storage: Storage | None = None,
@@ -41,6 +43,7 @@ def run_tests(
 ) -> ExerciseTestReport:
     """Test exercises in temporary labs. The context receives an ExerciseTested event for each.
 
+    record: run only their worked examples, and save the output beside the examples' files.
     Raises UsageError, BadFile, and the errors of `up` if the first lab cannot be started.
     """
     began = time.monotonic()
@@ -48,14 +51,15 @@ def run_tests(
     names = list(names)
     output_file.require_paths(junit, inputs=[*names, *folders])
     choice = LabChoice.checked(family=family, mode=mode, storage=storage)
-    exercises = _by_lab(select(names, folders), choice)
+    chosen = select(names, folders)
+    exercises = _by_lab(_to_record(chosen, folders) if record else chosen, choice)
     target = _given_directory(Path(journals)) if journals else _default_directory()
     results = []
     with ExerciseTester(context, choice, target, folders) as tester:
         if first := next((exercise for exercise in exercises if not choice.obstacle(exercise)), None):
             tester.provide_lab(first)  # a host that cannot run a lab is not the exercises' fault
         for exercise in exercises:
-            results.append(result := tester.test(exercise, depth))
+            results.append(result := tester.test(exercise, None if record else depth))
             context.emit(ExerciseTested(result.message, result))
     counts = Counter(result.status for result in results)
     report = ExerciseTestReport(
@@ -89,6 +93,22 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
             code="course.empty",
         )
     return list({variant.word: variant for exercise in chosen for variant in exercise.variants()}.values())
+
+
+def _to_record(exercises: Sequence[Exercise], directories: Sequence[Path]) -> list[Exercise]:
+    """One exercise for each example. With a teacher's directories, the built-in examples are left alone."""
+    by_example: dict[str, Exercise] = {}
+    added = {name for directory in directories for name in worked_example.paths_by_name(directory)}
+    for exercise in exercises:
+        if exercise.worked_example and (not directories or exercise.worked_example in added):
+            by_example.setdefault(exercise.worked_example, exercise)
+    if not by_example:
+        raise UsageError(
+            Text("None of these exercises has a worked example to record."),
+            fix=Text("Name an example with the key `worked_example` of an exercise."),
+            code="exercise.no_example",
+        )
+    return list(by_example.values())
 
 
 def _by_lab(exercises: Sequence[Exercise], choice: LabChoice) -> list[Exercise]:

@@ -16,7 +16,7 @@ from labctl.diagnose.checks.result import CheckResult, CheckStatus
 
 
 class TestedStep(Result):
-    id: str = Field(description="lab, start, at-start, solve, check, near-miss-N, also-right-N, …")
+    id: str = Field(description="lab, example, start, at-start, solve, check, near-miss-N, also-right-N, …")
     title: Message
     status: Literal["passed", "failed"]
     seconds: float

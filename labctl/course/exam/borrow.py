@@ -20,7 +20,7 @@ from labctl.course import catalog
 KEY: Final = "use"
 REFERENCE: Final = re.compile(r"([^:\s]+)(?::(\S+))?")
 # They refer to the rest of the exercise, or explain its solution.
-NOT_BORROWED: Final = frozenset({"task", "requires", "why", "graded", "examples"})
+NOT_BORROWED: Final = frozenset({"task", "requires", "why", "graded", "printed", "examples"})
 
 Entries = Mapping[str, MappingEntry]
 

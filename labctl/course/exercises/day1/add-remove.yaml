@@ -14,6 +14,7 @@ aim:
     클러스터를 멈추지 않고 서버를 교체할 때가 있습니다. 노드를 추가하거나 제거한 뒤에는 모든 구성원의 노드 목록이
     같아야 하며, 그렇지 않으면 투표수를 잘못 계산합니다. pcs는 모든 노드의 목록을 한꺼번에 바꿉니다. 클러스터의
     구성원인 노드에서 실행하세요.
+worked_example: members
 tasks:
   - en: >-
       The cluster {cluster.name} is running on node1, node2 and node3. First add node4 by its full name, and start

@@ -13,6 +13,7 @@ aim:
   ko: >-
     pcs는 클러스터를 구성하고 관리하는 명령입니다. 각 노드의 pcsd 데몬(TCP 포트 2224)과 통신하며, hacluster 사용자로 한 번
     인증합니다. 노드가 세 개면 하나를 잃어도 나머지 둘이 과반수이므로 쿼럼을 유지합니다.
+worked_example: cluster-setup
 tasks:
   - en: >-
       On node1, node2 and node3, set the password of the existing system user hacluster to {password.hacluster}; the

@@ -15,6 +15,7 @@ aim:
     클러스터 노드끼리는 통신할 수 있어야 하고, 그 밖의 접속은 필요한 만큼만 허용해야 합니다. firewalld에는
     클러스터용으로 미리 정의된 high-availability 서비스가 있습니다. 실행 중인 방화벽에만 추가한 규칙은 다음 reload
     때 사라지고, 영구 설정에만 추가한 규칙은 아직 적용되지 않습니다.
+worked_example: firewall
 tasks:
   - en: On all nodes, start firewalld and make it start at boot.
     ko: 모든 노드에서 firewalld를 시작하고, 부팅할 때도 시작되게 하세요.

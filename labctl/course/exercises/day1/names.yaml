@@ -14,6 +14,7 @@ aim:
     클러스터는 구성원을 이름으로 구분합니다. 한 노드만 이름을 다른 주소로 해석해도 corosync가 엉뚱한 네트워크를
     쓰거나 아예 시작하지 못합니다. 랩에는 DNS 서버가 없으므로 모든 노드의 /etc/hosts에 같은 이름과 주소 목록이 있어야
     합니다.
+worked_example: names
 tasks:
   - en: >-
       Set the host name of each node to its full name, node1.example.com to node4.example.com, so that it stays

@@ -12,6 +12,7 @@ aim:
   ko: >-
     앞으로 며칠 동안 일부러 여러 가지를 망가뜨리게 됩니다. 스냅샷은 같은 시점의 모든 노드를 저장하므로 어떤 실수든
     몇 초 만에 되돌릴 수 있습니다. 순서가 중요합니다. 먼저 스냅샷을 만들고, 그다음에 바꾸세요.
+worked_example: snapshot
 tasks:
   - en: With labctl, outside the nodes, take a snapshot of the lab and name it before-change.
     ko: 노드 밖에서 labctl로 before-change라는 이름의 랩 스냅샷을 만드세요.

@@ -14,6 +14,7 @@ aim:
     관리자는 흔히 한 서버에서 작업하며, 여기서는 node4를 씁니다. SSH 키가 있으면 node4에서 암호 없이 모든 노드에 접속할 수 있어, 모든
     노드에서 실행할 명령을 한 줄로 끝낼 수 있습니다. 키는 한 사람 것만 폐기할 수 있지만, 함께 쓰는 암호는 모두가
     바꿔야 합니다.
+worked_example: ssh-key
 tasks:
   - en: On node4, create an SSH key without a passphrase for root. The recommended type is ed25519.
     ko: node4의 root 사용자에게 암호(passphrase) 없는 SSH 키를 만드세요. 형식은 ed25519를 권장합니다.

@@ -14,6 +14,7 @@ aim:
   ko: >-
     클러스터를 모니터링하기만 하는 사람에게는 변경 권한이 필요 없습니다. haclient 그룹의 사용자는 Pacemaker의
     설정(CIB)에 접근할 수 있으며, 접근 제어 목록(ACL)을 켜기 전에는 누구나 모든 것을 바꿀 수 있습니다.
+worked_example: acl
 tasks:
   - en: On node4, create a user rouser without a login shell, in the group haclient.
     ko: node4에 로그인 셸이 없는 사용자 rouser를 만들고 haclient 그룹에 넣으세요.

@@ -17,6 +17,7 @@ aim:
     들어오거나 나갈 때, 리소스가 시작되거나 실패할 때, 노드가 펜싱될 때입니다. 노드의 이벤트는 모든 노드에서,
     리소스의 이벤트는 그 리소스가 있는 노드에서 스크립트를 실행합니다. 그래서 스크립트와 기록할 파일이 모든 노드에
     있어야 합니다. 스크립트는 hacluster 사용자로 실행됩니다.
+worked_example: alert
 tasks:
   - en: >-
       On all four nodes, install the sample agent alert_file.sh as /var/lib/pacemaker/alert_file.sh, so that

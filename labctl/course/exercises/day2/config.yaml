@@ -14,6 +14,7 @@ aim:
     Pacemaker는 이전 설정을 노드마다 보관합니다. pcs는 이를 checkpoint라고 부르며 1초 안에 되돌릴 수 있습니다.
     하지만 클러스터가 없어지면 checkpoint도 없어집니다. 백업은 다른 곳에 보관할 수 있는 파일입니다. corosync
     설정과 인증 키도 들어 있어 클러스터 전체를 되살릴 수 있습니다.
+worked_example: backup
 tasks:
   - en: >-
       Somebody has deleted the resource db. Bring it back as it was, with its parameter and its constraint; the

@@ -14,6 +14,7 @@ aim:
     서로 의존하는 리소스는 같은 노드에서 올바른 순서로 시작되어야 합니다. 이는 제약 조건으로만 정해지며, 리소스를
     만든 순서는 상관없습니다. 리소스가 예상과 다른 노드에 있으면 대개 잊고 지우지 않은 제약 조건 때문입니다. 예를
     들면 리소스를 옮긴 뒤에 남은 것입니다.
+worked_example: constraints
 tasks:
   - en: >-
       The resource log prefers node3, but does not run there. Find the constraint that prevents it, and delete

@@ -14,6 +14,7 @@ aim:
     응답이 없는 노드도 아직 데이터를 쓰고 있을 수 있습니다. 클러스터는 그 노드가 확실히 꺼진 뒤에 다른 노드에서
     리소스를 시작해야 합니다. 서버의 관리 컨트롤러(BMC)는 네트워크로 전원을 끌 수 있으며, 이 랩의 모든 노드에
     BMC가 있습니다.
+worked_example: fence-device
 tasks:
   - en: >-
       For each node, create a fence device (agent fence_ipmilan) that switches this node off and on through its

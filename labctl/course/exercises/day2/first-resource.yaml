@@ -14,6 +14,7 @@ aim:
     리소스는 클러스터가 시작하고 감시하고 노드 사이에서 옮기는 대상입니다. 클라이언트가 느낄 수 있는 가장 간단한
     리소스는 IP 주소입니다. 클라이언트는 노드가 아니라 주소를 알기 때문입니다. 펜싱부터 데이터베이스까지, 앞으로
     배울 내용은 모두 이런 리소스를 바탕으로 합니다.
+worked_example: resource
 tasks:
   - en: >-
       Create a resource named vip for the address {vip.nfs}. The address must answer a ping, and the cluster must

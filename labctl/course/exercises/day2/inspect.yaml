@@ -13,6 +13,7 @@ aim:
   ko: >-
     문제가 생기면 먼저 클러스터가 지금 무엇을 알고 있는지 확인해야 합니다. 링크는 corosync-cfgtool, corosync가
     메모리에 가진 값은 corosync-cmapctl, 투표는 corosync-quorumtool, 지난 이벤트는 저널(journal)로 확인합니다.
+worked_example: inspect
 tasks:
   - en: >-
       Write your answers to the questions below into /root/answers.txt on node4, one line name=value for each, with

@@ -15,6 +15,7 @@ aim:
     타깃은 이니시에이터 이름으로 노드를 구분하므로 노드마다 고유한 이름이 필요합니다. 두 노드의 이름이 같으면
     한쪽이 로그인할 때마다 다른 쪽의 세션이 닫힙니다. 재부팅 후에는 클러스터가 디스크를 쓰기 전에 디스크가
     자동으로 다시 연결되어야 합니다.
+worked_example: iscsi-login
 tasks:
   - en: >-
       Give each node its own initiator name: {node1.initiator} on node1, and so on up to {node4.initiator} on

@@ -15,6 +15,7 @@ aim:
     노드를 수리하기 전에는 standby로 바꿉니다. 클러스터가 그 노드의 리소스를 다른 노드로 옮깁니다. 클러스터의 간섭
     없이 서비스를 점검하려면 노드를 maintenance로 바꿉니다. 리소스는 계속 실행되지만 클러스터가 다시 시작하거나
     옮기지 않습니다. utilization으로 노드의 용량을 지정하면 클러스터는 그 이상을 배치하지 않습니다.
+worked_example: node-states
 tasks:
   - en: >-
       node1 is in standby. Make it available again. Then web, which prefers node1, must run there again, and

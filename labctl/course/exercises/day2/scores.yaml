@@ -16,6 +16,7 @@ aim:
     Pacemaker는 리소스마다 노드별 점수를 더해 점수가 가장 높은 노드를 고릅니다. 공동 배치(colocation)가 있으면
     의존하는 리소스의 선호 점수가 기준이 되는 리소스의 점수에도 더해지므로 결과를 잘못 짐작하기 쉽습니다. 결과를
     예측할 수 있고 crm_simulate를 쓸 줄 알면 운영 중인 클러스터에서 테스트할 필요가 없습니다.
+worked_example: scores
 tasks:
   - en: >-
       The cluster has two resources: A with priority 5, and B with priority 50. For each of the four cases below,

@@ -14,6 +14,7 @@ aim:
     두 번째 서비스가 첫 번째 서비스를 방해하면 안 됩니다. Pacemaker는 모든 노드에서 리소스가 이미 실행 중인지
     확인하므로, 두 서비스의 디렉터리, 설정, PID 파일이 서로 달라야 합니다. 두 웹 서버는 같은 포트를 씁니다. 그래서
     한 노드에서 함께 실행되지 않게 하거나, 각자의 주소에서만 접속을 받게 해야 합니다.
+worked_example: cib-file
 tasks:
   - en: >-
       The group ha_httpd already serves http://{vip.web}/ from the disk sdb. Add a second group with a web server

@@ -12,6 +12,7 @@ aim:
   ko: >-
     클러스터의 서비스는 스토리지, 주소, 데몬의 세 부분으로 이루어집니다. 셋은 같은 노드에서 실행되고, 이 순서로
     시작하고 반대 순서로 중지되어야 합니다. 그룹 하나로 이것을 모두 정할 수 있습니다.
+worked_example: web-group
 tasks:
   - en: >-
       Create an XFS file system on the disk sdb ({disk.sdb}), with a file index.html that contains Hello Pacemaker

@@ -13,6 +13,7 @@ aim:
     공유 디스크가 없으면 서비스가 옮겨 갈 때 그 노드에 이미 데이터가 있어야 합니다. DRBD는 모든 쓰기를 두 번째
     노드에 복제합니다. 클러스터는 두 사본 중 하나를 승격(promote)하며, 승격된 사본만 마운트할 수 있습니다. 파일
     시스템은 승격된 사본이 있는 노드에서 실행됩니다.
+worked_example: drbd
 tasks:
   - en: >-
       Create the DRBD resource r0 (/dev/drbd0). Make it replicate {disk.sdb} on node1 and {disk.sdc} on node2 to

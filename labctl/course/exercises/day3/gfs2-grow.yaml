@@ -13,6 +13,7 @@ aim:
     클러스터 파일 시스템은 언젠가 가득 차고, 마운트할 노드도 늘어납니다. 두 작업 모두 다른 노드가 쓰는 동안 할 수
     있습니다. 볼륨을 늘려도 파일 시스템은 그대로이므로 따로 늘려야 합니다. 또한 마운트하는 노드마다 저널이 하나씩
     필요합니다.
+worked_example: gfs2
 tasks:
   - en: >-
       All nodes except node4 have mounted the GFS2 on vg_gfs2/lv_gfs2 at /gfs2-share. On each of them, the service

@@ -13,6 +13,7 @@ aim:
     XFS나 ext4를 두 노드에서 동시에 마운트하면 데이터를 잃습니다. GFS2는 동시에 마운트할 수 있는 파일
     시스템입니다. 블록을 바꾸기 전에 분산 잠금 관리자(DLM)에 묻고, 노드마다 저널을 하나씩 둡니다. 한 노드에 장애가
     나면 나머지 노드는 그 노드가 펜싱될 때까지 기다렸다가 저널을 재생하고 계속합니다.
+worked_example: gfs2
 tasks:
   - en: >-
       Run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start them. Configure

@@ -13,6 +13,7 @@ aim:
     공유 디스크의 일반 파일 시스템은 한 노드에서만 마운트해야 합니다. LVM이 이를 돕습니다. 볼륨 그룹에는 소유한
     노드의 시스템 ID가 기록되고, 다른 노드는 그 볼륨 그룹을 쓰지 않습니다. 클러스터는 서비스를 옮길 때 소유자를
     바꿉니다.
+worked_example: volume-group
 tasks:
   - en: On all nodes, make LVM use the name of the node as its system ID.
     ko: 모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요.

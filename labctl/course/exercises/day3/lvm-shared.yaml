@@ -13,6 +13,7 @@ aim:
     두 노드가 같은 볼륨 그룹을 동시에 바꾸면 손상됩니다. lvmlockd를 쓰면 LVM이 바꾸기 전에 잠금을 얻고, 분산 잠금
     관리자(DLM)가 노드 사이의 잠금을 조정합니다. 그래서 한 볼륨을 모든 노드에서 동시에 활성화할 수 있으며, 이는
     클러스터 파일 시스템에 필요한 조건입니다.
+worked_example: gfs2
 tasks:
   - en: Make LVM use lvmlockd on all nodes.
     ko: 모든 노드에서 LVM이 lvmlockd를 쓰게 하세요.

@@ -12,6 +12,7 @@ aim:
   ko: >-
     커밋된 데이터는 데이터베이스의 노드에 장애가 난 뒤에도 남아 있어야 합니다. 그래서 데이터를 공유 디스크에 두고,
     한 번에 하나의 서버만 사용해야 합니다. 클러스터가 이를 관리하고, 펜싱이 보장합니다.
+worked_example: mariadb
 tasks:
   - en: >-
       Create a group with three resources: the disk sdb ({disk.sdb}) with an XFS file system, mounted at

@@ -13,6 +13,7 @@ aim:
     클라이언트는 노드가 아니라 주소를 마운트합니다. 노드에 장애가 나면 디스크, 서버, export, 주소가 함께 옮겨
     갑니다. 클라이언트는 열어 둔 파일을 계속 쓸 수 있습니다. 기다렸다가 응답받지 못한 요청을 다시 보내기
     때문입니다. 그러려면 서버가 클라이언트에 대한 정보를 함께 옮겨 가는 디스크에 저장해야 합니다.
+worked_example: nfs-export
 tasks:
   - en: >-
       On all nodes, make LVM use the name of the node as its system ID. On {disk.sdc}, create a volume group vg_nfs

@@ -12,6 +12,7 @@ aim:
   ko: >-
     ocf:heartbeat:pgsql 에이전트는 systemd 유닛보다 많은 일을 합니다. monitor 동작에서 쿼리를 실행하므로, 실행
     중이지만 응답하지 않는 서버도 찾아냅니다. 다른 데이터베이스처럼 서비스는 데이터, 주소, 서버로 이루어집니다.
+worked_example: postgresql
 tasks:
   - en: >-
       Create a group with three resources: the disk sdb ({disk.sdb}) with an XFS file system, mounted at

@@ -13,6 +13,7 @@ aim:
     애플리케이션 서버는 웹 서버보다 감시하기 어렵습니다. 시작하는 데 몇 초가 걸리고, 프로세스가 있어도
     애플리케이션은 아직 응답하지 않을 수 있습니다. 클라이언트는 하나의 주소만 압니다. 그래서 이 주소를 가질 수
     있는 모든 노드에 같은 애플리케이션이 있어야 하고, 서버에 장애가 나면 클러스터가 알아차려야 합니다.
+worked_example: systemd-service
 tasks:
   - en: >-
       Make Tomcat show node4 a page at http://{vip.web}:8080/course/ with the full name of the node that answers.

@@ -16,6 +16,7 @@ aim:
     가용성은 9의 개수로 나타내며, 페일오버를 한 번 할 때마다 1년에 허용된 중단 시간에서 몇 초씩 씁니다. 그
     대부분은 기다리는 시간입니다. corosync가 노드를 잃었다고 확신해야 하고, 그 노드를 펜싱한 다음에야 다른
     노드에서 리소스가 시작됩니다. 수치를 약속하기 전에 측정하고, 어떤 시간을 줄일 수 있는지 알아 두세요.
+worked_example: outage
 tasks:
   - en: >-
       The resource vip has the address {vip.web}. node4 is the client: it pings this address five times a second

@@ -13,6 +13,7 @@ aim:
   ko: >-
     링크가 하나뿐이면 케이블 고장도 노드 장애로 보이므로 클러스터가 멀쩡한 서버를 펜싱합니다. Corosync는 여러
     네트워크를 쓸 수 있습니다. 하나가 끊겨도 다른 네트워크로 통신을 이어 가므로 어느 노드도 클러스터를 떠나지 않습니다.
+worked_example: link
 tasks:
   - en: >-
       Add link 1 in the storage network, {subnet.storage}, with the address that each node has there. Keep link 0

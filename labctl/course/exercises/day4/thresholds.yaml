@@ -15,6 +15,7 @@ aim:
     기본 설정에서 클러스터는 실패한 서비스를 같은 노드에서 몇 번이고 다시 시작합니다. 또 클러스터의 네트워크만
     정상이면, 클라이언트가 접속할 수 없는 노드에도 서비스를 그대로 둡니다. 실패 임계값과 연결 규칙을 설정하면 두 경우
     모두 서비스가 옮겨 갑니다.
+worked_example: thresholds
 tasks:
   - en: >-
       Make the cluster restart web in place after its first failure on a node, and move it away after the second.

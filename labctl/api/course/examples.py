@@ -1,0 +1,130 @@
+"""Worked examples: as a reader gets them, and their run in a live lab."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from labctl.api.course import convert, results
+from labctl.api.exercise_env import connected
+from labctl.api.handle import LabHandle
+from labctl.base import output_file
+from labctl.base import run as programs
+from labctl.base.deadline import scaled
+from labctl.base.errors import ActionFailed
+from labctl.base.paths import DEFAULT_LAB, state_root
+from labctl.base.text import Text
+from labctl.course import attempt, worked_example
+from labctl.course.environment import ExerciseEnv
+from labctl.course.exercise import HOST, Exercise
+from labctl.course.slow_nodes import provide_pcs_timeouts
+from labctl.course.steps import run_step, run_steps
+from labctl.course.worked_example import ExampleStep, RecordedStep, Recording
+from labctl.labfile.family import load_family
+
+MAX_LINES: Final = 60  # of one command's recorded output
+COLOUR: Final = re.compile(r"\x1b\[[0-9;]*m")
+
+
+def of_exercise(
+    exercise: Exercise, folders: Sequence[Path], variables: Mapping[str, str]
+) -> results.Example | None:
+    """The commands have the reader's values; the output is the recorded one. Raises BadFile."""
+    if not exercise.worked_example:
+        return None
+    file = worked_example.load(exercise.worked_example, folders)
+    example, recording = file.content, file.recording()
+    outputs = [step.output for step in recording.steps] if recording else [{} for _ in example.all_steps]
+
+    steps: list[results.DemonstratedStep] = []
+    failure: list[results.DemonstratedStep] = []
+    for position, (step, output) in enumerate(zip(example.all_steps, outputs, strict=True)):
+        if not step.printed:
+            continue
+        shown = results.DemonstratedStep(
+            **dict(convert.solution_step(example.for_runner(exercise), step, variables)),
+            output=_joined(output),
+            look=convert.filled(step.look.text, variables) if step.look else None,
+            fails=step.fails,
+        )
+        if step.running and output:  # the node of that run, which the earlier output names
+            shown = shown.model_copy(update={"nodes": list(output)})
+        (steps if position < len(example.steps) else failure).append(shown)
+    return results.Example(
+        name=exercise.worked_example,
+        title=example.title.text,
+        intro=convert.filled(example.intro.text, variables),
+        recorded_on=Text("The output was recorded on {family}.", family=recording.title)
+        if recording
+        else None,
+        steps=steps,
+        failure=failure,
+    )
+
+
+def _joined(output: Mapping[str, str]) -> str:
+    if len(set(output.values())) <= 1:
+        return next(iter(output.values()), "")
+    return "\n".join(f"{node}: {line}" for node, text in output.items() for line in text.splitlines())
+
+
+def run(lab: LabHandle, exercise: Exercise, name: str, folders: Sequence[Path], *, record: bool) -> None:
+    """Reset the lab and run an example. record: then save its output. Raises LabError."""
+    file = worked_example.load(name, folders)
+    example, context = file.content, file.content.for_runner(exercise)
+    with connected(lab) as env:
+        env.host.go_to(example.start)
+        env.disconnect()
+        provide_pcs_timeouts(env)
+        attempt.await_pcsd_everywhere(env)
+        run_steps(env, context, example.prepare)
+        steps = [RecordedStep(run=step.run, output=_output(env, context, step)) for step in example.all_steps]
+    if record:
+        family = load_family(env.lab.family)
+        recording = Recording(family=family.name, title=family.title, steps=tuple(steps))
+        output_file.write(file.recording_path, recording.model_dump_json(indent=1) + "\n")
+
+
+def _output(env: ExerciseEnv, exercise: Exercise, step: ExampleStep) -> dict[str, str]:
+    """Run a step, and return what a terminal would show on each node. Raises LabError."""
+    if step.on == (HOST,):
+        outputs = {HOST: _on_host(env, step)}
+    else:
+        group = f"{{\n{step.run}\n}} 2>&1"
+        merged = step.model_copy(update={"run": f"! {group}" if step.fails else group})
+        outputs = {done.node: done.stdout for done in run_step(env, exercise, merged)}
+    outputs = {node: _tidied(text) for node, text in outputs.items()}
+    for node, text in outputs.items():
+        if step.shows and not re.search(env.fill(step.shows, shell=False), text, re.MULTILINE):
+            raise _unexpected(env, step, node, text)
+    return outputs
+
+
+def _on_host(env: ExerciseEnv, step: ExampleStep) -> str:
+    """The command line itself runs, because the reader must see its words. The lab gets the usual name."""
+    _, *arguments = shlex.split(env.fill(step.run))
+    argv = programs.python_module("labctl", *arguments, "--lab", env.lab.name)
+    timeout = scaled(step.timeout, env.engine)
+    env.disconnect()
+    settings = {"LABCTL_LANG": "en", "LABCTL_INVOKED_AS": "labctl", "LABCTL_STATE": str(state_root())}
+    result = programs.run(argv, timeout=timeout, check=False, env=settings)
+    text = result.stdout if result.ok else result.stderr
+    if result.ok == step.fails:
+        raise _unexpected(env, step, HOST, text)
+    return text.replace(f" --lab {env.lab.name}", "").replace(env.lab.name, DEFAULT_LAB)
+
+
+def _tidied(output: str) -> str:
+    lines = [line.rstrip() for line in COLOUR.sub("", output).strip("\n").splitlines()]
+    return "\n".join([*lines[:MAX_LINES], "…"] if len(lines) > MAX_LINES else lines)
+
+
+def _unexpected(env: ExerciseEnv, step: ExampleStep, node: str, output: str) -> ActionFailed:
+    return ActionFailed(
+        Text("A step of the worked example has another result on {node} than its file says.", node=node),
+        details=f"# {env.fill(step.run)}\n{output}",
+        code="exercise.example_differs",
+    )

@@ -1,0 +1,167 @@
+"""Worked examples: the model of NAME.example.yaml, and the recorded output in NAME.example.json (ADR 87)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Final, Literal
+
+from pydantic import AfterValidator, Field, ValidationError
+
+from labctl.base.errors import BadFile, did_you_mean
+from labctl.base.text import Text
+from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem
+from labctl.base.yamlfile.read import read_tree
+from labctl.base.yamlfile.tree import Item
+from labctl.base.yamlfile.validate import validated
+from labctl.course import catalog, crosscheck, script_files
+from labctl.course.bilingual import Bilingual, NonEmpty
+from labctl.course.check_types import Nodes
+from labctl.course.exercise import ALL, HOST, Exercise, ExerciseStep, ExplainedStep, Start
+from labctl.course.variables import unknown_variables
+from labctl.labfile.sections import Frozen
+
+HOST_COMMANDS: Final = (*crosscheck.HOST_COMMANDS, "labctl snapshot list")
+
+
+def _regular_expression(pattern: str) -> str:
+    try:
+        re.compile(pattern)
+    except re.error as error:
+        raise ValueError(Text("is not a valid regular expression: {reason}", reason=error.msg)) from None
+    return pattern
+
+
+class ExampleStep(ExplainedStep):
+    """A command that the reader sees with its output.
+
+    look: what to notice in the output.  shows: a pattern that the output must contain, so that `look` stays
+    true.  fails: the command must end with an error.
+    """
+
+    look: Bilingual | None = None
+    shows: Annotated[NonEmpty, AfterValidator(_regular_expression)] | None = None
+    fails: bool = False
+
+
+class WorkedExample(Frozen):
+    """docs/reference/exercise-file.md describes every key."""
+
+    title: Bilingual
+    intro: Bilingual
+    nodes: Nodes
+    start: Start
+    prepare: tuple[ExerciseStep, ...] = ()
+    steps: Annotated[tuple[ExampleStep, ...], Field(min_length=1)]
+    failure: tuple[ExampleStep, ...] = ()
+
+    @property
+    def all_steps(self) -> tuple[ExampleStep, ...]:
+        return (*self.steps, *self.failure)
+
+    def for_runner(self, exercise: Exercise) -> Exercise:
+        """The exercise that names this example, with the example's nodes in place of its own."""
+        return exercise.model_copy(update={"nodes": self.nodes})
+
+
+class RecordedStep(Frozen):
+    """run: the command as the file had it.  output: by node."""
+
+    run: str
+    output: Mapping[str, str]
+
+
+class Recording(Frozen):
+    """The output of an example's steps in one lab. title: that of the family."""
+
+    format: Literal[1] = 1
+    family: str
+    title: str
+    steps: tuple[RecordedStep, ...]
+
+
+@dataclass(frozen=True)
+class ExampleFile:
+    path: Path
+    content: WorkedExample
+
+    @property
+    def recording_path(self) -> Path:
+        return self.path.with_suffix(".json")
+
+    def recording(self) -> Recording | None:
+        """None if there is none, or if it is unreadable or belongs to other commands."""
+        try:
+            recording = Recording.model_validate_json(self.recording_path.read_text(encoding="utf-8-sig"))
+        except (OSError, UnicodeError, ValidationError):
+            return None
+        is_current = [step.run for step in recording.steps] == [step.run for step in self.content.all_steps]
+        return recording if is_current else None
+
+
+def paths_by_name(folder: Path) -> dict[str, Path]:
+    """The example files below a directory."""
+    files = sorted(path for path in folder.rglob("*") if catalog.is_example(path))
+    return {path.name.partition(".")[0]: path for path in files}
+
+
+def load(name: str, folders: Sequence[Path] = ()) -> ExampleFile:
+    """A teacher's example, or else the built-in one of this name. Raises BadFile."""
+    for folder in (*folders, catalog.OWN):
+        if path := paths_by_name(folder).get(name):
+            example, _, mistakes = read_file(path, folder, None)
+            if example is None or mistakes:
+                raise catalog.bad_course(mistakes)
+            return ExampleFile(path, example)
+    raise BadFile(
+        Text("There is no worked example {name!r}.", name=name),
+        fix=Text("Add the file {name}.example.yaml to the course directory.", name=name),
+        code="exercise.example_not_found",
+    )
+
+
+def read_file(
+    path: Path, course_dir: Path, variables: Collection[str] | None
+) -> tuple[WorkedExample | None, Item | None, list[Mistake]]:
+    """As catalog.read_file()."""
+    root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
+    if root is None:
+        return None, None, mistakes
+    root, in_scripts = script_files.expand(root, course_dir)
+    if mistakes := [*mistakes, *in_scripts]:
+        return None, root, mistakes
+    example, mistakes = validated(WorkedExample, root)
+    return example, root, mistakes or root.mistakes(_problems(example, variables) if example else ())
+
+
+def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iterator[Problem]:
+    steps: list[tuple[KeyPath, ExerciseStep]] = []
+    for key in ("prepare", "steps", "failure"):
+        steps += [((key, number), step) for number, step in enumerate(getattr(example, key))]
+    for where, step in steps:
+        allowed = crosscheck.HOST_COMMANDS if where[0] == "prepare" else HOST_COMMANDS
+        yield from crosscheck.host_step(where, step, allowed)
+        for node in step.on:
+            if node not in example.nodes and step.on not in ((ALL,), (HOST,)):
+                text = Text("{name!r} is not one of this exercise's nodes{near}")
+                near = did_you_mean(node, example.nodes)
+                yield (*where, "on"), "node", text.with_values(name=node, near=near)
+    if variables is not None:
+        known = frozenset(variables)
+        for where, words in _filled(example, steps):
+            yield from ((where, "variable", problem) for problem in unknown_variables(words, known))
+
+
+def _filled(
+    example: WorkedExample, steps: Sequence[tuple[KeyPath, ExerciseStep]]
+) -> Iterator[tuple[KeyPath, str]]:
+    """Every text in which variables are filled, with its key path."""
+    yield ("intro",), f"{example.intro.en} {example.intro.ko}"
+    for where, step in steps:
+        for key, value in step:
+            if isinstance(value, Bilingual):
+                yield (*where, key), f"{value.en} {value.ko}"
+            elif isinstance(value, str):
+                yield (*where, key), value

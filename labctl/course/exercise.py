@@ -35,6 +35,7 @@ class ExerciseStep(Frozen):
 
     unless: the step is skipped if this command succeeds. Learners do not see it.
     running: of the nodes of `on`, only those on which this resource is active run the step.
+    until: a command that succeeds once the step has had its effect. The runner waits, as a person would.
     settle: afterwards wait until the cluster is idle, which is faster than crm_resource --wait.
     """
 
@@ -42,13 +43,14 @@ class ExerciseStep(Frozen):
     run: NonEmpty
     unless: NonEmpty | None = None
     running: NonEmpty | None = Field(default=None, exclude_if=lambda resource: resource is None)
+    until: NonEmpty | None = Field(default=None, exclude_if=lambda command: command is None)
     settle: bool = False
     timeout: Seconds = 120
 
     @property
     def conditions(self) -> dict[str, str]:
         """The step's commands besides `run`, by their keys."""
-        return {"unless": self.unless} if self.unless else {}
+        return {key: command for key, command in (("unless", self.unless), ("until", self.until)) if command}
 
 
 class PrepareStep(ExerciseStep):
@@ -67,19 +69,13 @@ class ExplainedStep(ExerciseStep):
 
     graded: false if the exercise can be passed without it.
     examples: values in it that a task mentions, but does not require.
-    until: a command that succeeds once the step has had its effect. `solve` waits for it, as a person would.
     printed: false if only the runner needs the step, e.g. to remove what an earlier try has left.
     """
 
     why: Bilingual
-    until: NonEmpty | None = None
     graded: bool = True
     printed: bool = True
     examples: tuple[NonEmpty, ...] = ()
-
-    @property
-    def conditions(self) -> dict[str, str]:
-        return super().conditions | ({"until": self.until} if self.until else {})
 
 
 class NearMiss(Frozen):

@@ -11,7 +11,7 @@ from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import HOST, Exercise, ExerciseStep, ExplainedStep
+from labctl.course.exercise import HOST, Exercise, ExerciseStep
 from labctl.course.needs import proven_lab
 from labctl.labfile.family import load_family
 from labctl.pacemaker.idle import wait_until_idle
@@ -149,7 +149,7 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
     ):
         return StepResult(name, skipped=True)
     result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
-    if result.ok and isinstance(step, ExplainedStep) and step.until:
+    if result.ok and step.until:
         condition = env.fill(step.until)
         awaited = node.run(["bash", "-c", UNTIL, "bash", condition], timeout=step.timeout, check=False)
         if not awaited.ok:

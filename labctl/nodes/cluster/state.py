@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from labctl.base.context import cancellation
-from labctl.base.deadline import Deadline, poll_interval, scaled
+from labctl.base.deadline import Deadline, monotonic, poll_interval, scaled
 from labctl.base.errors import LabError
 from labctl.nodes.engine.base import Engine, NodeAccess, State
 from labctl.nodes.facts import TIMED_OUT, NodeFacts
@@ -18,7 +18,8 @@ TOOL_TIME_FACTOR = 2.5  # a few tools may use most of it
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")
 TOOLS, BOOT_TOOLS = ("units", "jobs", "boot", "crm_mon"), ("jobs", "boot")
 WAIT_SECONDS = 5.0  # short, so that the caller notices a node that lost power
-POLL_SECONDS = 0.2
+POLL_SECONDS, LONGEST_POLL_SECONDS = 0.2, 1.0
+PAUSE_PER_ANSWER_TIME = 3
 
 
 def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) -> NodeFacts:
@@ -36,11 +37,18 @@ def ask(node: NodeAccess, question: str = "", *, only: Iterable[str] = TOOLS) ->
 
 
 def ask_until(node: NodeAccess, done: Callable[[NodeFacts], bool], only: Iterable[str] = TOOLS) -> NodeFacts:
-    """Repeat ask() until done() is true, the node does not answer, or WAIT_SECONDS have passed."""
+    """Repeat ask() until done() is true, the node does not answer, or WAIT_SECONDS have passed.
+
+    A slow answer means that the host's CPUs are busy. The pause then grows, to leave them to the nodes.
+    """
     deadline = Deadline(WAIT_SECONDS, node)
-    while not ((member := ask(node, only=only)).failure or done(member) or deadline.expired):
-        cancellation().sleep(poll_interval(POLL_SECONDS, node))
-    return member
+    while True:
+        began = monotonic()
+        member = ask(node, only=only)
+        if member.failure or done(member) or deadline.expired:
+            return member
+        pause = min(PAUSE_PER_ANSWER_TIME * (monotonic() - began), LONGEST_POLL_SECONDS)
+        cancellation().sleep(max(pause, poll_interval(POLL_SECONDS, node)))
 
 
 def membership(node: NodeAccess) -> Membership | None:

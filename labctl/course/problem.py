@@ -8,12 +8,12 @@ from labctl.base.text import InlineTranslation
 
 # `problem ENGLISH [KOREAN]`; the control characters separate the message from other output.
 PROBLEM = 'problem() { printf "\\036%s\\037%s\\036\\n" "$1" "${2:-$1}" >&2; exit 1; }\n'
-PROBLEM_OUTPUT = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
+MESSAGE = re.compile("\x1e([^\x1e\x1f]+)\x1f([^\x1e\x1f]+)\x1e")
 
 
 def reported(stderr: str) -> str:
     """The message that a script passed to `problem`; "" if it did not call it."""
-    said = PROBLEM_OUTPUT.search(stderr)
+    said = MESSAGE.search(stderr)
     return InlineTranslation(said[1], ko=said[2]) if said else ""
 
 

@@ -23,7 +23,8 @@ from labctl.course.exercise import Exercise
 from labctl.course.fact_checks import ExerciseFacts, PointResult, result
 from labctl.course.move_check import move_through_nodes
 from labctl.course.observe import gather_facts
-from labctl.course.problem import PROBLEM, reason
+from labctl.course.problem import reason
+from labctl.course.proof_progress import reports_progress, run_script
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import recovered
 from labctl.course.service_proof import ServiceProof, TooFewWrites
@@ -205,7 +206,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
         else Text("test: {point}", point=point)
     )
     try:
-        answer = env.node(node).run(["bash", "-c", PROBLEM + command], timeout=check.timeout, check=False)
+        answer = run_script(env.node(node), command, say, timeout=check.timeout)
     except LabError as error:
         found = error.message
     else:
@@ -230,8 +231,9 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
 
 
 def _short(command: str) -> str:
-    """The command if it is short enough to show, else ""."""
-    return command if "\n" not in command and len(command) <= MAX_SHOWN_COMMAND else ""
+    """The command if it is short enough to show and does not describe its own steps, else ""."""
+    is_short = "\n" not in command and len(command) <= MAX_SHOWN_COMMAND
+    return command if is_short and not reports_progress(command) else ""
 
 
 def _after(env: ExerciseEnv, check: Proof) -> str:

@@ -24,11 +24,12 @@ COMMAND = re.compile(
 )
 FUNCTION = re.compile(r"(\w+) ?\(\)")
 OPTIONAL = re.compile(r"command -v ([\w.-]+)")
-# bash's keywords and builtins, and the function that labctl.course.problem defines for checks.
+# bash's keywords and builtins, and the functions `problem` and `progress`, which labctl defines for checks.
 NO_PROGRAMS = frozenset({
     "break", "case", "cd", "command", "continue", "declare", "do", "done", "echo", "else", "esac", "eval",
-    "exec", "exit", "export", "false", "fi", "for", "kill", "local", "mapfile", "printf", "problem", "read",
-    "return", "set", "shift", "shopt", "source", "test", "then", "trap", "true", "umask", "unset", "wait",
+    "exec", "exit", "export", "false", "fi", "for", "kill", "local", "mapfile", "printf", "problem",
+    "progress", "read", "return", "set", "shift", "shopt", "source", "test", "then", "trap", "true", "umask",
+    "unset", "wait",
 })  # fmt: skip
 
 

@@ -18,7 +18,7 @@ from labctl.course import attempt, progress
 from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
-from labctl.course.proofs import PROBLEM
+from labctl.course.problem import PROBLEM
 from labctl.course.steps import UNTIL, run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.diagnose import intent

@@ -11,7 +11,7 @@ from labctl.base.language import load
 from labctl.base.run import run
 from labctl.base.text import translate
 from labctl.course import catalog, lint, script_files
-from labctl.course.proofs import PROBLEM, reason
+from labctl.course.problem import PROBLEM, reason
 from labctl.course.variables import fill
 
 TEXT = {"en": "words"}

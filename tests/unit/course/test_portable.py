@@ -21,8 +21,10 @@ DEPRECATED = {
     r"(resource|stonith) (?!move|restart).*--wait": "pcs resource enable a --wait=60",
     r"resource (delete|remove) .*--force": "pcs resource delete a --force",
     r"location add .* [-+]?(\d+|INFINITY)\b": "pcs constraint colocation add a with b -INFINITY",
-    r"""location \S+ rule (?>(\S+=\S+ )*)(?!('[^']*'|"[^"]*")$)""": (
-        "pcs constraint location a rule score=1 '#uname' eq n"
+    # The reverse: pcs 0.11 rejects a rule in one argument (pcs/rule.py, TokenPreprocessor), while 0.12 only
+    # warns of several (pcs/cli/common/parse_args.py, get_rule_str).
+    r"""location \S+ rule (\S+=\S+ )*('[^']* [^']*'|"[^"]* [^"]*")$""": (
+        "pcs constraint location a rule score=1 '#uname eq n'"
     ),
     r"(destroy|confirm|unblock|device setup)\b.*--force": "pcs stonith confirm n --force",
     r"(acl|alert|constraint|location|order|property|tag) (show|list)\b": "pcs property list",

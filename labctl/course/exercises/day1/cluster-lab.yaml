@@ -77,16 +77,17 @@ solution:
       ko: node4의 root 사용자에게 키를 만듭니다.
   - on: node4
     run: |
-      for i in 1 2 3; do
-        sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@node$i 2>&1 | tail -n 1
+      for node in node1 node2 node3; do
+        sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@$node
       done
     why:
       en: Copies the public key to the members.
       ko: 공개 키를 구성원들에 복사합니다.
   - on: node4
     run: |
-      for i in 1 2 3; do
-        echo hacluster:{password.hacluster} | ssh root@node$i "chpasswd; systemctl enable --now {unit.pcsd}" 2>&1
+      for node in node1 node2 node3; do
+        echo hacluster:{password.hacluster} | ssh root@$node chpasswd
+        ssh root@$node systemctl enable --now {unit.pcsd}
       done
     why:
       en: With the key in place, one loop sets the password and starts pcsd on all members.

@@ -52,6 +52,7 @@ solution:
   - on: host
     run: labctl snapshot delete before-change
     graded: false
+    printed: false
     why:
       en: Deletes a snapshot of this name, if an earlier attempt left one.
       ko: 전에 만든 같은 이름의 스냅샷이 있으면 지웁니다.

@@ -58,10 +58,9 @@ solution:
       ko: 암호 없는 ed25519 키를 만듭니다. 슬라이드의 RSA도 되지만 더 길고 느립니다.
   - on: node4
     run: |
-      for i in 1 2 3 4; do
-        for name in node$i node$i.example.com; do
-          sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@$name 2>&1 | tail -n 1
-        done
+      for node in node1 node2 node3 node4; do
+        sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@$node
+        sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@$node.example.com
       done
     why:
       en: Copies the public key to every node, including node4. Both names of each node are added to known_hosts.

@@ -135,10 +135,10 @@ solution:
     why:
       en: >-
         Runs the agent on every node. Without allow-unhealthy-nodes it would stop on a red node, nothing would
-        measure there any more, and the node would stay red. web then moves away from node2.
+        measure there any more, and the node would stay red. Wait until `pcs status` shows that web has left node2.
       ko: >-
         에이전트를 모든 노드에서 실행합니다. allow-unhealthy-nodes가 없으면 red인 노드에서 중지되어 더는 측정하지
-        않으므로, 노드가 계속 red로 남습니다. 곧 web은 다른 노드로 옮겨 갑니다.
+        않으므로, 노드가 계속 red로 남습니다. `pcs status` 명령에서 web이 node2를 떠난 것이 보일 때까지 기다리세요.
   - on: node2
     run: rm -f /srv/spool/old.log
     until: crm_resource --resource web --locate | grep {node2.hostname}

@@ -63,17 +63,17 @@ solution:
       pcs quorum update last_man_standing=1 last_man_standing_window=5000 auto_tie_breaker=1 wait_for_all=1 \
         --request-timeout=300
       pcs cluster start --all --wait={pace.start}
-    unless: corosync-quorumtool -s | grep -q '^Flags:.*LastManStanding'
     timeout: 600
     settle: true
     why:
       en: >-
         last_man_standing alone ends with two nodes, because one of two votes is no majority. auto_tie_breaker lets the
         node with the lowest ID continue, here node1. wait_for_all prevents a node that starts alone from forming a
-        cluster of its own.
+        cluster of its own. --request-timeout gives busy nodes more time to confirm that corosync is stopped.
       ko: >-
         last_man_standing만으로는 노드 두 대까지입니다. 2표 중 1표는 과반수가 아니기 때문입니다. auto_tie_breaker는 ID가 가장
         낮은 노드, 여기에서는 node1이 계속 동작하게 합니다. wait_for_all은 혼자 시작한 노드가 따로 클러스터를 만들지 못하게 합니다.
+        --request-timeout 옵션은 바쁜 노드가 corosync가 멈췄다고 응답할 시간을 늘립니다.
   - on: node1
     run: corosync-quorumtool -s
     why:

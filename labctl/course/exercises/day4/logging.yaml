@@ -87,15 +87,16 @@ prepare:
 solution:
   - on: node1
     run: |
-      journalctl --identifier pacemaker-attrd | grep -E 'Setting fail-count-[a-z]+#' | sed -n 1p |
-        sed -E 's/.*fail-count-([^#]*)#[^[]*\[([^]]*)\].*/\1 \2/' | tee /root/failure
+      journalctl --identifier pacemaker-attrd | grep 'Setting fail-count'
+      journalctl --identifier pacemaker-attrd | sed -nE 's/.*Setting fail-count-([a-z]+)#.*\[(.*)\].*/\1 \2/p' |
+        sed -n 1p >/root/failure
     why:
       en: >-
         pacemaker-attrd logs each change of a fail-count on every node. The attribute's name contains the resource,
-        and the node follows in brackets.
+        and the node follows in brackets. Both differ from one attempt to the next, so the second command copies them from the first line; you can simply type them.
       ko: >-
         pacemaker-attrd는 fail-count가 바뀔 때마다 모든 노드에 기록합니다. 속성 이름에 리소스가 들어 있고, 노드는 그 뒤의
-        대괄호 안에 나옵니다.
+        대괄호 안에 나옵니다. 둘 다 시도할 때마다 달라지므로 둘째 명령이 첫 줄에서 옮겨 적습니다. 직접 입력해도 됩니다.
   - on: all
     run: install -d -m 770 -o hacluster -g haclient /var/log/ha
     why:
@@ -110,14 +111,17 @@ solution:
       ko: 한 노드에서 Corosync의 파일을 고쳐 다른 노드에 복사합니다. to_logfile과 to_syslog는 켜 둡니다.
   - on: all
     run: |
-      sed -i -E '/^PCMK_(logfile|debug)=/d' {path.sysconfig}/pacemaker
-      echo PCMK_logfile=/var/log/ha/pacemaker.log >>{path.sysconfig}/pacemaker
-      echo PCMK_debug=pacemaker-schedulerd >>{path.sysconfig}/pacemaker
+      cat >>{path.sysconfig}/pacemaker <<END
+      PCMK_logfile=/var/log/ha/pacemaker.log
+      PCMK_debug=pacemaker-schedulerd
+      END
     why:
       en: Only the DC's scheduler works, but any node can become the DC. So every node needs the setting.
       ko: 스케줄러는 DC에서만 일하지만 어느 노드든 DC가 될 수 있습니다. 그래서 모든 노드에 설정합니다.
   - on: node1
-    run: pcs cluster stop --all && pcs cluster start --all --wait={pace.start}
+    run: |
+      pcs cluster stop --all
+      pcs cluster start --all --wait={pace.start}
     settle: true
     timeout: 300
     why:

@@ -116,21 +116,31 @@ prepare:
       systemctl enable --now probe.service 2>&1
 solution:
   - on: node4
-    script: scripts/nines-write-measure.sh
+    run: |
+      {include:scripts/nines-fail-node.sh}
+      echo before=$seconds >/root/downtime
+    until: &rejoined >-
+      test "$(crm_mon -1 --show-detail --group-by-node | grep -c 'Node .*: online')" = 4 &&
+      test "$(pcs status pcsd | grep -c ': Online')" = 4
+    settle: true
     unless: grep -q before= /root/downtime
     timeout: 300
     why:
       en: >-
-        Switches the power off through the BMC of the node, like `labctl power off NODE`. The downtime is the
-        interruption in the log: what a client notices, not what the cluster reports.
+        Switches off the node that runs vip through its BMC, like `labctl power off NODE`, and waits until the address
+        answers again. `uniq` shows where the answers stop and resume, and `awk` subtracts the times of the two answers
+        around this gap; you can also do that by hand. This is the downtime that a client notices. Before you go on,
+        wait until `pcs status` and `pcs status pcsd` show all four nodes online.
       ko: >-
-        `labctl power off NODE` 명령처럼 노드의 BMC로 전원을 끕니다. 로그에서 응답이 없던 구간이 중단 시간입니다.
-        클러스터가 알려 주는 시간이 아니라 클라이언트가 겪은 시간입니다.
+        `labctl power off NODE` 명령처럼 vip가 실행 중인 노드의 전원을 BMC로 끄고, 주소가 다시 응답할 때까지 기다립니다.
+        `uniq` 명령은 응답이 끊긴 곳과 다시 시작된 곳을 보여 주고, `awk` 명령은 그 앞뒤 두 응답의 시각 차이를 계산합니다.
+        직접 계산해도 됩니다. 이것이 클라이언트가 겪은 중단 시간입니다. `pcs status` 명령과 `pcs status pcsd` 명령에서
+        네 노드가 모두 online이 된 뒤에 다음 단계로 넘어가세요.
   - on: node4
     run: |
-      until test "$(pcs status pcsd | grep -c ': Online')" = 4; do sleep 1; done
       pcs cluster config update totem token=1000
       corosync-cmapctl runtime.config.totem. | grep -E 'totem.(token|consensus) '
+    settle: true
     unless: grep -qE '^\s*token:\s*1000$' /etc/corosync/corosync.conf
     timeout: 300
     why:
@@ -144,8 +154,9 @@ solution:
         9.5초가 아니라 5.1초입니다.
   - on: node4
     run: |
-      echo "after=$(timeout 240 bash /root/measure)" >>/root/downtime
-      cat /root/downtime
+      {include:scripts/nines-fail-node.sh}
+      echo after=$seconds >>/root/downtime
+    until: *rejoined
     unless: grep -q after= /root/downtime
     timeout: 300
     why:
@@ -155,21 +166,21 @@ solution:
       ko: 같은 방법으로 다시 측정합니다. corosync의 5초 외에 남는 것은 펜싱과 주소의 시작에 걸리는 시간입니다.
   - on: node4
     run: |
-      awk -F = '/^after=/ {
+      class=$(awk -F = '/^after=/ {
         year = 52 * $2
-        print "class=" (year <= 31.5 ? "99.9999" : year <= 315 ? "99.999" : year <= 3153 ? "99.99" : year <= 31536 ? "99.9" : "99")
-      }' /root/downtime >/root/class
-      cat /root/class >>/root/downtime
+        if (year <= 315) print "99.999"; else if (year <= 3153) print "99.99"; else print "99.9"
+      }' /root/downtime)
+      echo class=$class >>/root/downtime
       cat /root/downtime
     unless: grep -q class= /root/downtime
     examples: ["52"]  # a class covers a factor of ten
     why:
       en: >-
-        52 failovers of 6 seconds each take 5 minutes a year, the limit for 99.999 %. So one second more or less
-        in a failover can decide the class.
+        Multiply the new time by 52. 99.999 % allows 315 seconds a year, and 99.99 % allows 3153. So the limit for
+        99.999 % is 6 seconds per failover, and one second more or less can decide the class.
       ko: >-
-        6초짜리 페일오버 52번이면 1년에 5분이며, 이는 99.999 % 등급의 한계입니다. 페일오버 한 번에 1초가 늘거나
-        줄면 등급이 달라질 수 있습니다.
+        새로 측정한 시간에 52를 곱합니다. 99.999 %는 1년에 315초, 99.99 %는 3153초까지 허용합니다. 따라서 99.999 %의
+        한계는 페일오버 한 번에 6초이고, 1초가 늘거나 줄면 등급이 달라질 수 있습니다.
 checks:
   - id: outage
     type: events

@@ -60,18 +60,18 @@ solution:
     run: |
       pcs cluster link add {node1.hostname}={node1.storage} {node2.hostname}={node2.storage} \
         {node3.hostname}={node3.storage} {node4.hostname}={node4.storage}
+    until: >-
+      links=$(corosync-cfgtool -s) && [[ $links == *'LINK ID 1'* && $links != *disconnected* ]]
     unless: grep -q ring1_addr /etc/corosync/corosync.conf
     why:
       en: pcs writes the addresses into corosync.conf on all nodes, and Corosync reloads the file without a restart.
       ko: pcs가 모든 노드의 corosync.conf에 주소를 적고, Corosync는 재시작 없이 이 파일을 다시 읽습니다.
   - on: all
-    run: |
-      while corosync-cfgtool -s | grep disconnected >/dev/null; do sleep 1; done
-      corosync-cfgtool -s
+    run: corosync-cfgtool -s
     graded: false
     why:
-      en: A new link is connected after a few seconds. Corosync tests all links continuously, but sends over one.
-      ko: 새 링크는 몇 초 뒤에 연결됩니다. Corosync는 모든 링크를 계속 점검하지만 메시지는 한 링크로만 보냅니다.
+      en: A new link takes a few seconds; repeat the command until every node is connected. Corosync tests all links continuously, but sends over only one.
+      ko: 새 링크는 몇 초 뒤에 연결되므로 모든 노드가 connected가 될 때까지 명령을 다시 실행하세요. Corosync는 모든 링크를 계속 점검하지만 메시지는 한 링크로만 보냅니다.
 checks:
   - id: links
     type: links

@@ -119,19 +119,29 @@ solution:
         chain out { type filter hook output priority -10; ip daddr {node1.internal} drop; }
       }
       END
-      until stonith_admin --history {node1.hostname} | grep successful && ! crm_mon -1 | grep UNCLEAN; do sleep 1; done
-      nft delete table ip split
-    until: test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2
-    settle: true
+    until: stonith_admin --history {node1.hostname} | grep successful && ! crm_mon -1 | grep UNCLEAN
     unless: journalctl --no-pager -t pacemaker-controld | grep 'Peer '{node1.hostname}' was terminated'
     timeout: 300
     why:
       en: >-
-        These rules drop all packets between the two, as `labctl fault inject cut --between node1/node2` does from the host. The
-        fenced node boots and waits for the other one (wait_for_all), so it does no harm until the link is back.
+        These rules drop all packets between the two nodes, as `labctl fault inject cut --between node1/node2` does from the host.
+        Watch `crm_mon` on node2, and wait until node1 has changed from UNCLEAN to OFFLINE: then it has been fenced.
       ko: >-
-        두 노드 사이의 패킷을 모두 버리는 규칙입니다. 호스트의 `labctl fault inject cut --between node1/node2` 명령과 같습니다. 펜싱된
-        노드는 부팅한 뒤 상대를 볼 때까지 기다리므로(wait_for_all) 연결이 돌아올 때까지 문제를 일으키지 않습니다.
+        두 노드 사이의 패킷을 모두 버리는 규칙입니다. 호스트의 `labctl fault inject cut --between node1/node2` 명령과 같습니다.
+        node2에서 `crm_mon` 명령을 실행하고, node1이 UNCLEAN에서 OFFLINE으로 바뀔 때까지 기다리세요. 그러면 펜싱이 끝난 것입니다.
+  - on: node2
+    run: nft delete table ip split
+    until: test "$(crm_mon -1 --output-as=xml | grep '<node name' | grep 'online="true"' | grep -c 'pending="false"')" = 2
+    settle: true
+    unless: "! nft list table ip split"
+    timeout: 300
+    why:
+      en: >-
+        Reconnects the nodes; wait until both are online. After its boot, the fenced node waits for the other one
+        (wait_for_all), so it does no harm while the link is down.
+      ko: >-
+        두 노드를 다시 연결합니다. 둘 다 online이 될 때까지 기다리세요. 펜싱된 노드는 부팅한 뒤 상대를 볼 때까지
+        기다리므로(wait_for_all) 연결이 끊긴 동안 문제를 일으키지 않습니다.
 checks:
   - id: members
     type: cluster
@@ -248,7 +258,12 @@ also_right:
           pcs resource meta db priority=10
           crm_attribute --name priority-fencing-delay --update 20
           crm_resource --wait --timeout={pace.operation}
-      - {on: node2, run: *split, timeout: 300}
+      - {on: node2, run: *split}
+      - on: node2
+        run: |
+          until stonith_admin --history {node1.hostname} | grep successful && ! crm_mon -1 | grep UNCLEAN; do sleep 1; done
+          nft delete table ip split
+        timeout: 300
 near_miss:
   - why:
       en: The delay is at the device for node2, so it protects node2 instead of node1.

@@ -64,11 +64,11 @@ hints:
       -1` 명령으로 볼 수 있습니다.
     tasks: [3]
   - en: >-
-      `pcs constraint location web rule score=-INFINITY 'not_defined pingd or pingd lt 1'`. If `pcs --version`
-      shows 0.11, leave out the quotes.
+      `pcs constraint location web rule score=-INFINITY not_defined pingd or pingd lt 1`. pcs 0.12 accepts this with a
+      warning, because it prefers the condition in quotes.
     ko: >-
-      `pcs constraint location web rule score=-INFINITY 'not_defined pingd or pingd lt 1'` 명령을 실행하세요. `pcs
-      --version` 명령의 결과가 0.11이면 따옴표를 빼세요.
+      `pcs constraint location web rule score=-INFINITY not_defined pingd or pingd lt 1` 명령을 실행하세요. pcs 0.12는
+      조건을 따옴표로 묶으라고 경고하지만 그대로 실행합니다.
     tasks: [4]
 notes:
   - text:
@@ -108,24 +108,27 @@ solution:
         없습니다.
   - on: node2
     run: |
-      failures() { crm_failcount --query --resource web --quiet; }
-      crm_resource --cleanup --resource web
-      crm_resource --wait --timeout={pace.operation}
-      for count in $(seq 2); do
-        until rm /run/Dummy-web.state 2>/dev/null; do sleep 0.5; done
-        until [ "$(failures)" -ge "$count" ]; do sleep 0.5; done
-        crm_resource --wait --timeout={pace.operation}
-        crm_resource --resource web --locate
-      done
+      pcs resource cleanup web
+      crm_resource --wait
+      rm /run/Dummy-web.state
+      sleep {pace.grace}
+      crm_resource --wait
+      pcs resource failcount show web
+      rm /run/Dummy-web.state
+      sleep {pace.grace}
+      crm_resource --wait
+      pcs status resources
       pcs resource cleanup web
     settle: true
+    timeout: 300
     why:
       en: >-
-        Without its state file, web fails at the next monitor operation. It restarts on node2 the first time, and
-        moves the second time. After the cleanup it returns.
+        The first cleanup resets the count. Without its state file, web fails at the next monitor operation, so give
+        the cluster a few seconds. web restarts on node2 the first time, and moves the second time. After the last
+        cleanup it returns.
       ko: >-
-        상태 파일이 없으면 web은 다음 monitor 때 실패합니다. 처음에는 node2에서 재시작되고 두 번째에는 옮겨 갑니다.
-        cleanup을 하면 돌아옵니다.
+        처음의 cleanup은 실패 횟수를 0으로 만듭니다. 상태 파일이 없으면 web은 다음 monitor 때 실패하므로 몇 초
+        기다립니다. 처음에는 node2에서 재시작되고 두 번째에는 옮겨 갑니다. 마지막 cleanup을 하면 돌아옵니다.
   - on: node1
     run: |
       pcs resource create router ocf:pacemaker:ping host_list={bmc.address} dampen=3s attempts=2 timeout=2 \
@@ -137,26 +140,21 @@ solution:
     why:
       en: >-
         The clone sets pingd on every node. dampen delays a change, so that all nodes have measured before the
-        cluster reacts to a router that has failed for all of them.
+        cluster reacts to a router that has failed for all of them. Wait until `crm_mon --show-node-attributes` shows pingd on all four nodes.
       ko: >-
         클론이 모든 노드에 pingd를 설정합니다. dampen은 값의 변경을 늦춥니다. 라우터 자체가 고장 났을 때 모든 노드의 측정이
-        끝난 뒤에 클러스터가 반응하게 하기 위해서입니다.
+        끝난 뒤에 클러스터가 반응하게 하기 위해서입니다. `crm_mon --show-node-attributes` 명령에서 네 노드 모두 pingd가 보일 때까지 기다리세요.
   - on: node1
-    run: |
-      case $(pcs --version) in
-        0.11.*) condition=(not_defined pingd or pingd lt 1) ;;
-        *) condition=('not_defined pingd or pingd lt 1') ;;
-      esac
-      pcs constraint location web rule score=-INFINITY "${condition[@]}"
+    run: pcs constraint location web rule score=-INFINITY not_defined pingd or pingd lt 1
     unless: cibadmin --query --xpath "//rsc_location[@rsc='web']//expression[@operation='not_defined']"
     settle: true
     why:
       en: >-
         The rule comes last, because it would stop web while no node has the attribute. not_defined covers a node
-        on which the clone does not run.
+        on which the clone does not run. pcs 0.11 needs the condition as separate words; pcs 0.12 accepts them with a warning, and prefers one quoted string.
       ko: >-
         어느 노드에도 속성이 없을 때 규칙을 넣으면 web이 중지되므로 규칙은 마지막에 추가합니다. not_defined는 클론이
-        실행되지 않는 노드를 위한 조건입니다.
+        실행되지 않는 노드를 위한 조건입니다. pcs 0.11에서는 조건을 따옴표 없이 적어야 합니다. pcs 0.12는 따옴표로 묶으라고 경고하지만 그대로 실행합니다.
 checks:
   - id: threshold
     type: command

@@ -100,7 +100,7 @@ solution:
         표가 같으면 노드 ID가 가장 낮은 쪽, 여기에서는 node3이 계속 동작합니다. two_node와 auto_tie_breaker는 함께 쓸
         수 없으므로 pcs는 two_node를 설정하지 않습니다.
   - on: [node1, node3]
-    run: corosync-quorumtool -s || true
+    run: corosync-quorumtool -s
     why:
       en: >-
         The line Flags shows the options in use: 2Node and WaitForAll in the first cluster, AutoTieBreaker and

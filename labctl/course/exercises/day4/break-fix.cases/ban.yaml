@@ -10,7 +10,8 @@ prepare:
     settle: true
 solution:
   - on: node1
-    run: pcs resource clear vip && crm_resource --wait --timeout={pace.operation}
+    run: pcs resource clear vip
+    settle: true
     unless: "! cibadmin --query --xpath '//rsc_location[starts-with(@id, \"cli-\")]'"
     why:
       en: Someone emptied node1 with a ban, and a ban stays until it is cleared.

@@ -13,7 +13,7 @@ solution:
     run: |
       pcs constraint delete shop-with-vip
       pcs constraint colocation add shop with vip
-      crm_resource --wait --timeout={pace.operation}
+    settle: true
     unless: cibadmin --query --xpath '//rsc_colocation[@rsc="shop" and @with-rsc="vip" and @score="INFINITY"]'
     why:
       en: With -INFINITY the two may never share a node. One character was too much.

@@ -28,7 +28,8 @@ solution:
       en: The log has filled the disk, so shop could not write at its start.
       ko: 로그가 디스크를 가득 채워서 shop이 시작할 때 파일을 쓸 수 없었습니다.
   - on: node1
-    run: pcs resource cleanup shop && crm_resource --wait --timeout={pace.operation}
+    run: pcs resource cleanup shop
+    settle: true
     why:
       en: After a failed start the cluster avoids the node until somebody forgets the failure for it.
       ko: 시작에 실패하면 실패 기록을 지울 때까지 클러스터가 그 노드를 피합니다.

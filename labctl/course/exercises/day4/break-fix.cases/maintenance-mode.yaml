@@ -11,9 +11,8 @@ prepare:
   - {on: node1, run: systemctl stop shop, volatile: false}
 solution:
   - on: node1
-    run: |
-      pcs property set maintenance-mode=false
-      until systemctl is-active shop; do sleep 1; done
+    run: pcs property set maintenance-mode=false
+    until: systemctl is-active shop
     why:
       en: In maintenance the cluster neither watches nor repairs. Now it looks again, and finds that shop has died.
       ko: maintenance 상태에서는 클러스터가 감시하지도 복구하지도 않습니다. 이제 다시 검사하여 shop이 죽은 것을 발견합니다.

@@ -15,7 +15,8 @@ prepare:
     settle: true
 solution:
   - on: node1
-    run: pcs constraint delete shop-only-on-node5 && crm_resource --wait --timeout={pace.operation}
+    run: pcs constraint delete shop-only-on-node5
+    settle: true
     unless: "! cibadmin --query --xpath '//*[@id=\"shop-only-on-node5\"]'"
     why:
       en: Removing a node leaves the constraints that name it. This one forbids every node but node5, which is gone.

@@ -10,7 +10,8 @@ prepare:
     settle: true
 solution:
   - on: node1
-    run: pcs node unstandby {node1.hostname} && crm_resource --wait --timeout={pace.operation}
+    run: pcs node unstandby {node1.hostname}
+    settle: true
     why:
       en: A node in standby is a member, but may run nothing. It stays so over a reboot.
       ko: standby 노드는 구성원이지만 아무것도 실행하지 않으며, 재부팅해도 그대로입니다.

@@ -10,7 +10,8 @@ prepare:
     settle: true
 solution:
   - on: node1
-    run: pcs property set stop-all-resources=false && crm_resource --wait --timeout={pace.operation}
+    run: pcs property set stop-all-resources=false
+    settle: true
     why:
       en: The cluster did what the property said, and stopped every resource. Back at its default, it starts them all.
       ko: 클러스터가 속성대로 모든 리소스를 중지했습니다. 기본값으로 되돌리면 모두 시작합니다.

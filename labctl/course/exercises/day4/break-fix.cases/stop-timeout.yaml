@@ -26,7 +26,7 @@ solution:
     run: |
       pcs stonith history
       pcs resource update shop op stop timeout=60s
-      crm_resource --wait --timeout={pace.operation}
+    settle: true
     why:
       en: >-
         shop was to leave that node, and needed 4 seconds. After 2 the cluster took the stop for failed. It could not know

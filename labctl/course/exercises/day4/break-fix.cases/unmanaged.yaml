@@ -11,9 +11,8 @@ prepare:
   - {on: node1, run: systemctl stop shop, volatile: false}
 solution:
   - on: node1
-    run: |
-      pcs resource manage shop
-      until systemctl is-active shop; do sleep 1; done
+    run: pcs resource manage shop
+    until: systemctl is-active shop
     why:
       en: The cluster sees that shop has died, but may not touch an unmanaged resource.
       ko: 클러스터는 shop이 죽은 것을 알지만 unmanaged 리소스는 건드리지 않습니다.

@@ -10,7 +10,8 @@ prepare:
     settle: true
 solution:
   - on: node1
-    run: pcs resource update vip ip={vip.web} && crm_resource --wait --timeout={pace.operation}
+    run: pcs resource update vip ip={vip.web}
+    settle: true
     why:
       en: The agent checks that its address is there, and any address will do for that.
       ko: 에이전트는 설정된 주소가 있는지만 확인하므로 어떤 주소든 정상으로 봅니다.

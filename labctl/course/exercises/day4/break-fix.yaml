@@ -153,7 +153,8 @@ checks:
       cibadmin --query >"$copy/cib"
       CIB_file="$copy/cib" crm_attribute --name stop-all-resources --update true
       crm_simulate --xml-file "$copy/cib" --simulate --save-graph "$copy/plan" >/dev/null
-      ! grep -A 2 'operation_key="shop_stop_0"' "$copy/plan" | grep -qE 'CRM_meta_timeout="([0-4][0-9]{3}|[0-9]{1,3})"'
+      too_short="//action_set/rsc_op[@operation_key='shop_stop_0']/attributes[@CRM_meta_timeout < 5000]"
+      ! xmllint --xpath "$too_short" "$copy/plan" >/dev/null 2>&1
     found:
       en: a stop of shop would fail
       ko: shop을 중지하면 실패합니다

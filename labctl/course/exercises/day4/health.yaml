@@ -191,19 +191,14 @@ checks:
     type: command
     task: 2
     on: node1
-    run: |
-      # a copy of the configuration in which the node of web is red
-      copy=$(mktemp -d); trap 'rm -r "$copy"' EXIT
-      at=$(crm_resource --resource web --locate --quiet)
-      cibadmin --query >"$copy/cib"
-      CIB_file="$copy/cib" crm_attribute --node "$at" --name '#health-try' --update red
-      crm_simulate --xml-file "$copy/cib" --simulate | sed '1,/^Revised/d' | grep -w web | grep Started | grep -vwF "$at"
+    script: scripts/health-check-obeyed.sh
+    timeout: 30
     found:
       en: web would stay on a node with red health
       ko: 노드의 상태가 red여도 web이 그 노드에 남습니다
     point:
-      en: web would move away from a node with red health
-      ko: 노드의 상태가 red가 되면 web이 다른 노드로 옮겨 갑니다
+      en: web and db would move away from a node with red health
+      ko: 노드의 상태가 red가 되면 web과 db가 다른 노드로 옮겨 갑니다
     look: labctl exec node1 -- pcs property
   - id: away
     type: events
@@ -314,11 +309,30 @@ near_miss:
     fails: interval
     says: every 25 s
   - why:
+      en: allow-unhealthy-nodes is a resource default from which only web is exempt. db was moved with a ban.
+      ko: allow-unhealthy-nodes를 리소스 기본값으로 정하고 web만 예외로 두었습니다. db는 ban으로 옮겼습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs resource ban db {node3.hostname}
+          pcs resource meta web allow-unhealthy-nodes=false
+          pcs resource defaults update allow-unhealthy-nodes=true
+        settle: true
+    fails: obeyed
+    says: db would stay on a node with red health
+  - why:
       en: The health is measured, but no strategy is set, so the cluster ignores it.
       ko: 상태를 측정하지만 전략을 설정하지 않아서 클러스터가 무시합니다.
     after: solution
     steps:
-      - {on: node1, run: pcs property set node-health-strategy=, settle: true}
+      - {on: node1, run: pcs property set node-health-strategy=}
+      # Another resource's name contains that of web, and it runs on another node.
+      - on: node1
+        run: |
+          pcs resource create web-log ocf:pacemaker:Dummy
+          pcs constraint location web-log avoids {node2.hostname}
+        settle: true
     fails: obeyed
     says: web would stay on a node with red health
   - why:

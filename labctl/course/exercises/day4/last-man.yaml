@@ -164,8 +164,8 @@ checks:
       do sleep 1; done
     checks: [quorate]
     found:
-      en: the votes were not counted again
-      ko: 표를 다시 세지 않았습니다
+      en: the votes were not counted again after 5 seconds
+      ko: 5초 뒤에 표를 다시 세지 않았습니다
     point:
       en: node4, node3 and node2 leave one after the other, and node1 keeps the quorum
       ko: node4, node3, node2가 차례로 나가도 node1이 쿼럼을 유지합니다
@@ -219,6 +219,22 @@ near_miss:
           pcs cluster reload corosync
     fails: recount
     says: last_man_standing is not in force
+  - why:
+      en: The cluster was started with the default window of 10 seconds. The window was added later, and only reloaded.
+      ko: 기본 window인 10초로 클러스터를 시작했습니다. window는 나중에 추가하고 설정만 다시 읽게 했습니다.
+    steps:
+      - on: node1
+        timeout: 600
+        run: |
+          pcs cluster stop --all
+          pcs quorum update last_man_standing=1 auto_tie_breaker=1 wait_for_all=1 --request-timeout=300
+          pcs cluster start --all --wait={pace.start}
+          sed -i 's/last_man_standing: 1/&\n    last_man_standing_window: 5000/' /etc/corosync/corosync.conf
+          pcs cluster sync
+          pcs cluster reload corosync
+        settle: true
+    fails: last
+    says: has another window
 debrief:
   remember:
     en: last_man_standing helps when nodes fail one by one. When two of four fail within the window, only auto_tie_breaker decides.

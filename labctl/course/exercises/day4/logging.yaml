@@ -210,8 +210,10 @@ checks:
     on: node1
     timeout: 300
     run: |
-      pcs cluster stop --all && pcs cluster start --all --wait={pace.start} &&
-        crm_resource --wait --timeout={pace.operation}
+      progress "stopping the cluster" "클러스터 중지 중"
+      pcs cluster stop --all || exit
+      progress "starting the cluster" "클러스터 시작 중"
+      pcs cluster start --all --wait={pace.start} && crm_resource --wait --timeout={pace.operation}
     checks: [members, corosync, pacemaker, debug, journal]
     found:
       en: the cluster did not start again; can every node open its log files?

@@ -251,7 +251,7 @@ also_right:
           CIB_file=/root/x.xml cibadmin --delete --xpath "//rsc_location[rule][@rsc='web']"
           pcs -f /root/x.xml resource meta web migration-threshold= failure-timeout=
           pcs -f /root/x.xml resource defaults update migration-threshold=2 failure-timeout=600
-          pcs -f /root/x.xml resource meta db migration-threshold=INFINITY
+          pcs -f /root/x.xml resource meta db migration-threshold=INFINITY failure-timeout=0
           pcs -f /root/x.xml resource update router name=uplink multiplier=1000
           pcs -f /root/x.xml constraint location web rule score=-INFINITY uplink lte 0 or not_defined uplink
           pcs cluster cib-push /root/x.xml --config
@@ -296,6 +296,19 @@ near_miss:
       - {on: node1, run: "pcs resource update router host_list={bmc.address}' '{node4.internal}", settle: true}
     fails: measured
     says: not only the router
+  - why:
+      en: Only web has the threshold, but failure-timeout is a resource default, so the failures of db expire, too.
+      ko: 임계값은 web에만 있지만 failure-timeout을 리소스 기본값으로 정해서 db의 실패 기록도 만료됩니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs resource defaults update migration-threshold= failure-timeout=10min
+          pcs resource meta web migration-threshold=2 failure-timeout=
+          pcs resource meta db failure-timeout=
+        settle: true
+    fails: threshold
+    says: failure-timeout also applies to db
 debrief:
   remember:
     en: >-

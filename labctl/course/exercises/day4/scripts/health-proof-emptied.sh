@@ -9,9 +9,11 @@ leave() { fallocate --length "$(($(df --output=avail --block-size=1M /srv/spool 
 if crm_mon --output-as=xml | grep -q ':SysInfo"'; then limit={pace.operation}; else limit=$((10 + {pace.grace})); fi
 within() { local end=$((SECONDS + limit)); until test "$(reds)" "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
 before=$(reds)
+progress "filling /srv/spool on $node" "$node 노드의 /srv/spool 채우는 중"
 leave 14 || exit
 within -gt "$before" ||
   problem "$node is not red after $limit s with 14 MB free" "남은 공간이 14 MB인데 $limit초가 지나도 $node 노드가 red가 아닙니다"
+progress "freeing space on $node" "$node 노드의 공간 확보 중"
 truncate --size=-4M $filler
 within -le "$before" ||
   problem "$node is still red after $limit s with 18 MB free" "남은 공간이 18 MB인데 $limit초가 지나도 $node 노드가 red입니다"

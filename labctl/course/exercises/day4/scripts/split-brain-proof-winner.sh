@@ -12,6 +12,7 @@ survives() {  # $1 without $2, whose address is $3, while db is $4
   local before=$(pid $1)
   on $1 touch /run/labctl-proof && on $2 touch /run/labctl-proof ||
     problem "$1 or $2 does not answer" "$1 노드나 $2 노드가 응답하지 않습니다"
+  progress "cutting the link while db is $4, and waiting for the fencing" "db가 $4 상태일 때 연결을 끊고 펜싱을 기다리는 중"
   on $1 "nft '
     table ip labctl_proof {
       chain in { type filter hook input priority -10; ip saddr $3 drop; }
@@ -22,6 +23,7 @@ survives() {  # $1 without $2, whose address is $3, while db is $4
   on $1 test -e /run/labctl-proof || problem "with db $4, $1 was fenced" "db가 $4 상태일 때 $1 노드가 펜싱되었습니다"
   [ "$(pid $1)" = "$before" ] || problem "db was interrupted on $1" "$1에서 db가 중단되었습니다"
   within sure $1 || problem "$1 does not know whether $2 is off" "$1 노드는 $2 노드가 꺼졌는지 모릅니다"
+  progress "waiting for $2 to rejoin" "$2 노드가 돌아오기를 기다리는 중"
   on $1 nft delete table ip labctl_proof && within whole $1 ||
     problem "$2 did not come back" "$2 노드가 돌아오지 않았습니다"
 }

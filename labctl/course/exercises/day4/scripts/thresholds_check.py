@@ -12,6 +12,8 @@ from xml.etree import ElementTree as Tree
 
 EXPIRY = 600
 MARGIN = 20
+INFINITY = 1_000_000
+DECADE = 10 * 365 * 24 * 3600
 
 
 def problem(english, korean):
@@ -69,13 +71,19 @@ def failures(web, db):
         problem("the failures would be forgotten in less than 10 minutes", "10분이 되기 전에 실패를 잊습니다")
     if not stays("web", web, 2, EXPIRY + MARGIN):
         problem("the failures would still count after 10 minutes", "10분이 지나도 실패가 남아 있습니다")
-    if not stays("db", db, 1000):
+    if not stays("db", db, INFINITY - 1):
         if CIB.find("configuration/rsc_defaults//nvpair[@name='migration-threshold']") is not None:
             problem(
                 "migration-threshold is a resource default, so db would also leave its node after failures",
                 "migration-threshold가 리소스 기본값이어서 db도 실패하면 노드를 떠납니다",
             )
         problem("db would also leave its node after failures", "db도 실패하면 노드를 떠납니다")
+    # A failed start counts as INFINITY, and bars the node until it expires.
+    if stays("db", db, INFINITY, DECADE):
+        problem(
+            "failure-timeout also applies to db, so its failures would be forgotten, too",
+            "failure-timeout이 db에도 적용되어 db의 실패도 잊게 됩니다",
+        )
 
 
 def ping():

@@ -9,8 +9,10 @@ members() { corosync-quorumtool -s | sed -n 's/^Nodes: *//p'; }
 within() { local end=$(($(date +%s) + {pace.operation})); until "$@"; do [ $(date +%s) -lt $end ] || return 1; sleep 0.3; done; }
 alone() { test "$(members)" = 1; }
 stop='systemctl stop pacemaker corosync'
+progress "stopping the cluster of $(uname -n)" "$(uname -n) 노드의 클러스터 중지 중"
 $stop & there "$stop"; wait
 # A cold start of one: it sees itself at once, and must not count that as a majority.
+progress "starting $(uname -n) alone" "$(uname -n) 노드만 시작하는 중"
 systemctl start corosync
 within alone || problem "corosync did not start on $(uname -n)" "$(uname -n)에서 corosync가 시작되지 않았습니다"
 sleep 3
@@ -19,6 +21,7 @@ sleep 3
 there systemctl start corosync
 within both ||
   problem "$(uname -n) and $other have no quorum together" "$(uname -n) 노드와 $other 노드가 함께 있는데 쿼럼이 없습니다"
+progress "cutting $(uname -n) off from $other" "$(uname -n) 노드와 $other 노드의 연결 끊는 중"
 # Cuts every link, whatever its address and port. ssh keeps working, because it uses TCP.
 nft -f - <<END
 table inet labctl_proof {

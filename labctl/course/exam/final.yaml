@@ -5,9 +5,9 @@ title:
   ko: 최종 시험
 intro:
   en: >-
-    Build one cluster from node1, node2 and node3. node4 is the storage server and the client; do not change it.
-    Keep root's password and its ssh login as they are. Grading reboots all nodes first, so make everything survive
-    a reboot. Each part of a task gives points of its own. You can use the manual pages and the help of pcs.
+    Build one cluster from node1, node2 and node3. node4 is the storage server and the client; do not change it. Keep
+    root's password and its ssh login as they are. Grading reboots all nodes first, so make everything survive a
+    reboot. Each part of a task is scored separately. You can use the manual pages and the help of pcs.
   ko: >-
     node1, node2, node3으로 클러스터 하나를 구성하세요. node4는 스토리지 서버이자 클라이언트이므로 바꾸지 마세요.
     root의 암호와 ssh 로그인도 그대로 두세요. 채점할 때 모든 노드를 먼저 재부팅하므로 모든 설정이 재부팅 후에도
@@ -134,11 +134,11 @@ tasks:
     objective: cluster
     text:
       en: >-
-        Run firewalld on the three nodes. In its default zone, allow the services high-availability and http, and
-        keep ssh allowed. Keep TCP port 8404 closed.
+        Run `firewalld` on the three nodes. In its default zone, allow the services `high-availability` and `http`,
+        and keep `ssh` allowed. Keep TCP port `8404` closed.
       ko: >-
-        세 노드에서 firewalld를 실행하고, 기본 zone에서 high-availability 서비스와 http 서비스를 허용하세요. ssh는
-        허용된 채로 두고, TCP 포트 8404는 닫아 두세요.
+        세 노드에서 `firewalld`를 실행하고, 기본 zone에서 `high-availability` 서비스와 `http` 서비스를 허용하세요.
+        `ssh`는 허용된 채로 두고, TCP 포트 `8404`는 닫아 두세요.
     repeat: [day1/firewall]
     replace: {--add-service=high-availability: --add-service=high-availability --add-service=http}
     solution:
@@ -188,13 +188,13 @@ tasks:
     objective: cluster
     text:
       en: >-
-        Create a cluster named {cluster.name} from {node1.hostname}, {node2.hostname} and {node3.hostname}, by these
-        full names. Set the password of hacluster to {password.hacluster}. Make pcsd and the cluster start at boot
-        on all three nodes.
+        Create a cluster named `{cluster.name}` from `{node1.hostname}`, `{node2.hostname}` and `{node3.hostname}`, by
+        these full names. Set the password of `hacluster` to `{password.hacluster}`. Make `pcsd` and the cluster start
+        at boot on all three nodes.
       ko: >-
-        {node1.hostname}, {node2.hostname}, {node3.hostname} 세 노드를 이 전체 이름으로 지정해 클러스터를 만드세요.
-        클러스터 이름은 {cluster.name}입니다. hacluster의 암호는 {password.hacluster}입니다. 세 노드 모두에서 pcsd와
-        클러스터가 부팅할 때 시작되게 하세요.
+        `{node1.hostname}`, `{node2.hostname}`, `{node3.hostname}` 세 노드를 이 전체 이름으로 지정해 클러스터를
+        만드세요. 클러스터 이름은 `{cluster.name}`입니다. `hacluster`의 암호는 `{password.hacluster}`입니다. 세 노드
+        모두에서 `pcsd`와 클러스터가 부팅할 때 시작되게 하세요.
     repeat: [day1/cluster]
     solution:
       - use: day1/cluster
@@ -227,10 +227,10 @@ tasks:
     objective: cluster
     text:
       en: >-
-        Give Corosync two links: link 0 in the network {subnet.internal}, and link 1 in the network
-        {subnet.storage}.
+        Give Corosync two links: link 0 in the network `{subnet.internal}`, and link 1 in the network
+        `{subnet.storage}`.
       ko: >-
-        Corosync가 링크 두 개를 쓰게 하세요. 링크 0은 {subnet.internal} 네트워크, 링크 1은 {subnet.storage}
+        Corosync가 링크 두 개를 쓰게 하세요. 링크 0은 `{subnet.internal}` 네트워크, 링크 1은 `{subnet.storage}`
         네트워크입니다.
     repeat: [day4/second-link]
     solution:
@@ -284,15 +284,15 @@ tasks:
     objective: fencing
     text:
       en: >-
-        Enable fencing, with one fence_ipmilan device for each node. Make each device reboot its node and no other,
-        and never let it run on that node. Do not let the cluster ignore a loss of quorum.
-        The BMCs use IPMI 2.0 at {bmc.address}, with the user {bmc.user} and the password {bmc.password}. Their
-        ports are {node1.bmc_port} for node1, {node2.bmc_port} for node2 and {node3.bmc_port} for node3.
+        Enable fencing, with one `fence_ipmilan` device for each node. Make each device reboot its node and no other,
+        and never let it run on that node. Do not let the cluster ignore a loss of quorum. The BMCs use IPMI 2.0 at
+        `{bmc.address}`, with the user `{bmc.user}` and the password `{bmc.password}`. Their ports are
+        `{node1.bmc_port}` for node1, `{node2.bmc_port}` for node2 and `{node3.bmc_port}` for node3.
       ko: >-
-        노드마다 fence_ipmilan 장치를 하나씩 만들고 펜싱을 켜세요. 각 장치는 자신이 맡은 노드만 재부팅해야 하고, 그
-        노드에서는 실행되면 안 됩니다. 클러스터가 쿼럼 상실을 무시하게 하지 마세요.
-        BMC는 IPMI 2.0을 쓰며, 주소는 {bmc.address}, 사용자는 {bmc.user}, 암호는 {bmc.password}입니다. 포트는 node1이
-        {node1.bmc_port}, node2가 {node2.bmc_port}, node3이 {node3.bmc_port}입니다.
+        노드마다 `fence_ipmilan` 장치를 하나씩 만들고 펜싱을 켜세요. 각 장치는 자신이 맡은 노드만 재부팅해야 하고, 그
+        노드에서는 실행되면 안 됩니다. 클러스터가 쿼럼 상실을 무시하게 하지 마세요. BMC는 IPMI 2.0을 쓰며, 주소는
+        `{bmc.address}`, 사용자는 `{bmc.user}`, 암호는 `{bmc.password}`입니다. 포트는 node1이 `{node1.bmc_port}`,
+        node2가 `{node2.bmc_port}`, node3이 `{node3.bmc_port}`입니다.
     repeat: [day2/fence-ipmi]
     replace:
       "device node4 {node4.hostname} {node4.bmc_port}": ""
@@ -389,11 +389,11 @@ tasks:
     objective: storage
     text:
       en: >-
-        Connect the three nodes to the iSCSI target {target.name} at {node4.storage}. It accepts the initiator names
-        {node1.initiator}, {node2.initiator} and {node3.initiator}, each for its own node.
+        Connect the three nodes to the iSCSI target `{target.name}` at `{node4.storage}`. It accepts the initiator
+        names `{node1.initiator}`, `{node2.initiator}` and `{node3.initiator}`, each for its own node.
       ko: >-
-        세 노드를 {node4.storage} 주소의 iSCSI 타깃 {target.name}에 연결하세요. 타깃이 허용하는 이니시에이터 이름은
-        노드 순서대로 {node1.initiator}, {node2.initiator}, {node3.initiator}입니다.
+        세 노드를 `{node4.storage}` 주소의 iSCSI 타깃 `{target.name}`에 연결하세요. 타깃이 허용하는 이니시에이터
+        이름은 노드 순서대로 `{node1.initiator}`, `{node2.initiator}`, `{node3.initiator}`입니다.
     repeat: [day2/iscsi-initiator]
     solution:
       - use: day2/iscsi-initiator
@@ -419,11 +419,11 @@ tasks:
     objective: storage
     text:
       en: >-
-        On LUN {exam.lun} of this target ({exam.disk}), create an XFS file system with the label {exam.label}. Do not
-        let the nodes mount it at boot.
+        On LUN {exam.lun} of this target (`{exam.disk}`), create an XFS file system with the label `{exam.label}`. Do
+        not let the nodes mount it at boot.
       ko: >-
-        이 타깃의 LUN {exam.lun}({exam.disk})에 XFS 파일 시스템을 만드세요. 레이블은 {exam.label}입니다. 노드가 부팅할
-        때 이 파일 시스템을 마운트하면 안 됩니다.
+        이 타깃의 LUN {exam.lun}(`{exam.disk}`)에 XFS 파일 시스템을 만드세요. 레이블은 `{exam.label}`입니다. 노드가
+        부팅할 때 이 파일 시스템을 마운트하면 안 됩니다.
     repeat: [day3/apache]
     replace:
       "{disk.sdb}": "{exam.disk}"
@@ -474,17 +474,17 @@ tasks:
     objective: services
     text:
       en: >-
-        Create a resource group {exam.site} with these resources, in this order: {exam.site}-fs mounts that file
-        system at {path.web_root}, {exam.site}-ip has the address {vip.web}, and {exam.site}-web is Apache
-        (ocf:heartbeat:apache). Whichever of the three nodes runs the group, http://{vip.web}/ must show the text
+        Create a resource group `{exam.site}` with these resources, in this order: `{exam.site}-fs` mounts that file
+        system at `{path.web_root}`, `{exam.site}-ip` has the address `{vip.web}`, and `{exam.site}-web` is Apache
+        (`ocf:heartbeat:apache`). Whichever of the three nodes runs the group, `http://{vip.web}/` must show the text
         `Welcome to {exam.site}`, from a file on the shared disk. Mount that disk nowhere else. Let only the cluster
-        start Apache, and make it monitor the server through the status page {value.web_status_url}.
+        start Apache, and make it monitor the server through the status page `{value.web_status_url}`.
       ko: >-
-        {exam.site} 리소스 그룹을 만드세요. 리소스는 순서대로 앞의 파일 시스템을 {path.web_root}에 마운트하는
-        {exam.site}-fs, {vip.web} 주소를 가진 {exam.site}-ip, Apache(ocf:heartbeat:apache)인 {exam.site}-web입니다.
-        그룹이 세 노드 중 어디에서 실행되든 http://{vip.web}/ 페이지에 공유 디스크의 파일에 적힌
-        `Welcome to {exam.site}` 문구가 나와야 합니다. 이 디스크를 다른 곳에는 마운트하지 마세요. Apache는
-        클러스터만 시작하고, 클러스터가 상태 페이지 {value.web_status_url}로 감시하게 하세요.
+        `{exam.site}` 리소스 그룹을 만드세요. 리소스는 순서대로 앞의 파일 시스템을 `{path.web_root}`에 마운트하는
+        `{exam.site}-fs`, `{vip.web}` 주소를 가진 `{exam.site}-ip`, Apache(`ocf:heartbeat:apache`)인
+        `{exam.site}-web`입니다. 그룹이 세 노드 중 어디에서 실행되든 `http://{vip.web}/` 페이지에 공유 디스크의 파일에
+        적힌 `Welcome to {exam.site}` 문구가 나와야 합니다. 이 디스크를 다른 곳에는 마운트하지 마세요. Apache는
+        클러스터만 시작하고, 클러스터가 상태 페이지 `{value.web_status_url}`로 감시하게 하세요.
     repeat: [day3/apache]
     replace:
       "{disk.sdb}": "{exam.disk}"
@@ -674,11 +674,11 @@ tasks:
     objective: services
     text:
       en: >-
-        Create a resource {exam.extra} (ocf:heartbeat:IPaddr2) for the address {exam.address}, outside the group.
-        Monitor it every 20 seconds, and make it leave a node after {exam.failures} failures there.
+        Create a resource `{exam.extra}` (`ocf:heartbeat:IPaddr2`) for the address `{exam.address}`, outside the
+        group. Monitor it every 20 seconds, and make it leave a node after {exam.failures} failures there.
       ko: >-
-        그룹 밖에 {exam.address} 주소를 위한 {exam.extra} 리소스(ocf:heartbeat:IPaddr2)를 만드세요. 20초마다 감시하고,
-        한 노드에서 {exam.failures}번 실패하면 그 노드를 떠나게 하세요.
+        그룹 밖에 `{exam.address}` 주소를 위한 `{exam.extra}` 리소스(`ocf:heartbeat:IPaddr2`)를 만드세요. 20초마다
+        감시하고, 한 노드에서 {exam.failures}번 실패하면 그 노드를 떠나게 하세요.
     repeat: [day2/first-resource, day4/thresholds]
     replace: {"{vip.nfs}": "{exam.address}", vip: "{exam.extra}"}
     solution:
@@ -770,11 +770,11 @@ tasks:
     objective: services
     text:
       en: >-
-        Make {exam.extra} prefer {exam.home}, and {exam.spare} while {exam.home} is not available. It must still be
+        Make `{exam.extra}` prefer {exam.home}, and {exam.spare} while {exam.home} is not available. It must still be
         able to run on all three nodes.
       ko: >-
-        {exam.extra} 리소스가 {exam.home} 노드를 가장 선호하고, 그 노드를 쓸 수 없을 때는 {exam.spare} 노드를 선호하게
-        하세요. 세 노드 어디에서나 실행될 수 있어야 합니다.
+        `{exam.extra}` 리소스가 {exam.home} 노드를 가장 선호하고, 그 노드를 쓸 수 없을 때는 {exam.spare} 노드를
+        선호하게 하세요. 세 노드 어디에서나 실행될 수 있어야 합니다.
     repeat: [day2/constraints, day2/scores]
     solution:
       - on: node1
@@ -822,11 +822,11 @@ tasks:
     objective: services
     text:
       en: >-
-        With constraints, make {exam.extra} run on the same node as the group {exam.site}, and start after the whole
-        group. The group must keep running when {exam.extra} is stopped.
+        With constraints, make `{exam.extra}` run on the same node as the group `{exam.site}`, and start after the
+        whole group. The group must keep running when `{exam.extra}` is stopped.
       ko: >-
-        제약 조건으로 {exam.extra} 리소스가 {exam.site} 그룹과 같은 노드에서 실행되고, 그룹 전체가 시작된 뒤에
-        시작되게 하세요. {exam.extra} 리소스가 중지되어도 그룹은 계속 실행되어야 합니다.
+        제약 조건으로 `{exam.extra}` 리소스가 `{exam.site}` 그룹과 같은 노드에서 실행되고, 그룹 전체가 시작된 뒤에
+        시작되게 하세요. `{exam.extra}` 리소스가 중지되어도 그룹은 계속 실행되어야 합니다.
     repeat: [day2/constraints]
     solution:
       - on: node1
@@ -892,13 +892,13 @@ tasks:
     objective: operations
     text:
       en: >-
-        Make each node record all events of nodes, fencing and resources in its file /var/log/{exam.log}.log, which
-        hacluster can write and other users can neither read nor write. Use Pacemaker's sample alert agent
-        alert_file.sh, installed as /var/lib/pacemaker/alert_file.sh.
+        Make each node record all events of nodes, fencing and resources in its file `/var/log/{exam.log}.log`, which
+        `hacluster` can write and other users can neither read nor write. Use Pacemaker's sample alert agent
+        `alert_file.sh`, installed as `/var/lib/pacemaker/alert_file.sh`.
       ko: >-
-        각 노드가 노드, 펜싱, 리소스 이벤트를 모두 자신의 /var/log/{exam.log}.log 파일에 기록하게 하세요. 이 파일은
-        hacluster가 쓸 수 있고 다른 사용자는 읽을 수도 쓸 수도 없어야 합니다. Pacemaker의 예제 알림 에이전트
-        alert_file.sh를 /var/lib/pacemaker/alert_file.sh로 설치해 사용하세요.
+        각 노드가 노드, 펜싱, 리소스 이벤트를 모두 자신의 `/var/log/{exam.log}.log` 파일에 기록하게 하세요. 이 파일은
+        `hacluster`가 쓸 수 있고 다른 사용자는 읽을 수도 쓸 수도 없어야 합니다. Pacemaker의 예제 알림 에이전트
+        `alert_file.sh`를 `/var/lib/pacemaker/alert_file.sh`로 설치해 사용하세요.
     repeat: [day2/alert-file]
     replace: {pcmkn_alert_file: "{exam.log}", node4: node1}
     solution:
@@ -933,11 +933,11 @@ tasks:
     objective: operations
     text:
       en: >-
-        On node1, create a user {exam.user} in the group haclient, without a login shell. Through an ACL role named
-        {exam.role}, let this user read the whole configuration of the cluster, but change nothing.
+        On node1, create a user `{exam.user}` in the group `haclient`, without a login shell. Through an ACL role
+        named `{exam.role}`, let this user read the whole configuration of the cluster, but change nothing.
       ko: >-
-        node1에 로그인 셸이 없고 haclient 그룹에 속한 {exam.user} 사용자를 만드세요. {exam.role} ACL 역할을 통해 이
-        사용자가 클러스터 설정 전체를 읽을 수 있지만 아무것도 바꿀 수 없게 하세요.
+        node1에 로그인 셸이 없고 `haclient` 그룹에 속한 `{exam.user}` 사용자를 만드세요. `{exam.role}` ACL 역할을 통해
+        이 사용자가 클러스터 설정 전체를 읽을 수 있지만 아무것도 바꿀 수 없게 하세요.
     repeat: [day2/acl]
     replace: {rouser cluster-monitor: "{exam.user}", rouser: "{exam.user}", read-only: "{exam.role}", node4: node1}
     solution:

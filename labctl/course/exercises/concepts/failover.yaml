@@ -7,11 +7,11 @@ title:
   ko: 노드의 전원이 나가면
 aim:
   en: >-
-    Four machines, the nodes, form a cluster. A web shop runs on node1, and stores its orders on a disk that all
-    nodes share. Customers know only its address (vip), not its node.
+    Four machines, the nodes, form a cluster. A web shop runs on node1, and stores its orders on a disk that all nodes
+    share. Customers know only its address (`vip`), not its node.
   ko: >-
-    노드라고 부르는 서버 네 대가 클러스터를 이룹니다. 쇼핑몰(shop)은 node1에서 실행되며, 모든 노드가 공유하는
-    디스크에 주문을 저장합니다. 고객은 쇼핑몰의 주소(vip)만 알고 어느 노드인지는 모릅니다.
+    노드라고 부르는 서버 네 대가 클러스터를 이룹니다. 쇼핑몰(`shop`)은 node1에서 실행되며, 모든 노드가 공유하는
+    디스크에 주문을 저장합니다. 고객은 쇼핑몰의 주소(`vip`)만 알고 어느 노드인지는 모릅니다.
 tasks:
   - en: node1 is about to lose power. What will the customers notice?
     ko: 이제 node1의 전원이 나갑니다. 고객은 무엇을 겪을까요?
@@ -19,7 +19,7 @@ experiment:
   choices:
     - en: Nothing. Another node answers immediately.
       ko: 아무 일도 없습니다. 다른 노드가 즉시 응답합니다.
-    - en: A pause of some seconds. Then another node answers.
+    - en: A pause of a few seconds. Then another node answers.
       ko: 잠시 응답이 없다가 다른 노드가 응답합니다.
     - en: The shop is down until someone repairs node1.
       ko: 누군가 node1을 고칠 때까지 쇼핑몰이 멈춥니다.

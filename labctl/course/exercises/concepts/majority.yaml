@@ -52,7 +52,7 @@ debrief:
     en: A node without quorum stops its services by itself. Why is it still fenced?
     ko: 쿼럼을 잃은 노드는 스스로 서비스를 중지합니다. 그런데 왜 펜싱까지 할까요?
   answer:
-    en: The others cannot see whether it has done so. A node that hangs stops nothing, and may write again later.
+    en: The others cannot see whether it has done so. A hung node cannot stop anything, and may write again later.
     ko: >-
       정말 중지했는지 다른 노드들은 알 수 없습니다. 멈춘 노드는 아무것도 중지하지 못하고, 나중에 다시 디스크에 쓸
       수 있습니다.

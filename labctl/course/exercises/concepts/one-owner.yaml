@@ -61,7 +61,7 @@ debrief:
     ko: 펜싱만으로 데이터를 지켰습니다. 그런데 왜 쿼럼도 필요할까요?
   answer:
     en: >-
-      Without it, one isolated node could switch off all the healthy ones, and a fenced node would strike back
+      Without it, one isolated node could switch off all the healthy ones, and a fenced node would fence the others
       after its reboot. That is why this lesson leaves the fenced nodes off.
     ko: >-
       쿼럼이 없으면 고립된 노드 하나가 정상인 노드를 모두 끌 수 있고, 펜싱된 노드도 재부팅한 뒤 상대를

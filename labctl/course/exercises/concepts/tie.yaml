@@ -47,14 +47,14 @@ experiment:
         그래도 데이터는 안전합니다. 접수된 주문 {measured.confirmed}건 중 사라진 것은 {measured.lost}건입니다.
 debrief:
   remember:
-    en: In doubt, a cluster stops the service rather than risk its data.
+    en: When in doubt, a cluster stops the service rather than risk its data.
     ko: 확실하지 않을 때 클러스터는 데이터를 위험에 빠뜨리느니 서비스를 중지합니다.
   question:
     en: How could one of the rooms continue safely?
     ko: 한쪽 전산실이 안전하게 서비스를 이어 가려면 무엇이 필요할까요?
   answer:
     en: >-
-      With a fifth vote in a third place: another node, or a quorum device (day2/qdevice).
-    ko: 제3의 장소에 있는 다섯 번째 표입니다. 노드를 하나 더 두거나 쿼럼 장치를 씁니다(day2/qdevice).
+      With a fifth vote in a third place: another node, or a quorum device (`day2/qdevice`).
+    ko: 제3의 장소에 있는 다섯 번째 표입니다. 노드를 하나 더 두거나 쿼럼 장치를 씁니다(`day2/qdevice`).
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html

@@ -17,11 +17,11 @@ aim:
 worked_example: members
 tasks:
   - en: >-
-      The cluster {cluster.name} is running on node1, node2 and node3. First add node4 by its full name, and start
-      the cluster there. The password of hacluster is {password.hacluster}, and pcsd is already running.
+      The cluster `{cluster.name}` is running on node1, node2 and node3. First add node4 by its full name, and start
+      the cluster there. The password of `hacluster` is `{password.hacluster}`, and pcsd is already running.
     ko: >-
-      node1, node2, node3에서 {cluster.name} 클러스터가 실행 중입니다. 먼저 node4를 전체 이름으로 추가하고
-      node4에서도 클러스터를 시작하세요. hacluster 암호는 {password.hacluster}이고, pcsd는 이미 실행 중입니다.
+      node1, node2, node3에서 `{cluster.name}` 클러스터가 실행 중입니다. 먼저 node4를 전체 이름으로 추가하고
+      node4에서도 클러스터를 시작하세요. `hacluster` 암호는 `{password.hacluster}`이고, pcsd는 이미 실행 중입니다.
   - en: When all four nodes are online, remove node3 from the cluster.
     ko: 네 노드가 모두 online이 되면 클러스터에서 node3을 제거하세요.
   - en: Add node3 again. Bring all four nodes online, and make the cluster start at boot on each of them.
@@ -43,8 +43,8 @@ hints:
     tasks: [2, 3]
 notes:
   - text:
-      en: "The cluster of this exercise elects its DC faster than usual: dc-deadtime is 2 s instead of 20 s."
-      ko: 이 실습의 클러스터는 평소보다 DC를 빨리 선출합니다. dc-deadtime이 20초가 아니라 2초입니다.
+      en: "The cluster of this exercise elects its DC faster than usual: `dc-deadtime` is 2 s instead of 20 s."
+      ko: 이 실습의 클러스터는 평소보다 DC를 빨리 선출합니다. `dc-deadtime`이 20초가 아니라 2초입니다.
   - mode: slow
     text:
       en: "Without KVM the virtual machines are emulated and slow: adding or removing a node takes a minute or more."
@@ -279,7 +279,7 @@ debrief:
     ko: 다섯 노드 중 두 노드가 완전히 고장 났지만 아무도 클러스터에서 제거하지 않았습니다. 몇 대를 더 잃어도 될까요?
   answer:
     en: >-
-      None. The cluster still expects five votes, so quorum takes three, and only three nodes are left. Once the
+      None. The cluster still expects five votes, so quorum requires three, and only three nodes are left. Once the
       two are removed, one more may fail.
     ko: >-
       한 대도 안 됩니다. 전체 투표수가 여전히 5표라서 쿼럼에 3표가 필요한데, 남은 노드가 세 대뿐입니다. 고장 난 두

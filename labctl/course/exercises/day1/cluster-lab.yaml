@@ -15,40 +15,44 @@ aim:
     키로 구성원들에 접속할 수 있어야 합니다.
 tasks:
   - en: >-
-      Create a cluster named cluster-lab from node1, node2 and node3, by their full names. Start it so that it has
+      Create a cluster named `cluster-lab` from node1, node2 and node3, by their full names. Start it so that it has
       quorum, and make it start at boot.
     ko: >-
-      node1, node2, node3으로 cluster-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를
+      node1, node2, node3으로 `cluster-lab`이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를
       시작해 쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
-  - en: Make corosync use only the internal network ({subnet.internal}).
-    ko: corosync가 internal 네트워크({subnet.internal})만 사용하게 하세요.
-  - en: On the three nodes, set the password of hacluster to {password.hacluster}, and make pcsd start at boot.
-    ko: 세 노드의 hacluster 암호를 {password.hacluster}로 설정하고, pcsd가 부팅 시 시작되게 하세요.
+  - en: Make corosync use only the internal network (`{subnet.internal}`).
+    ko: corosync가 internal 네트워크(`{subnet.internal}`)만 사용하게 하세요.
+  - en: On the three nodes, set the password of `hacluster` to `{password.hacluster}`, and make `pcsd` start at boot.
+    ko: 세 노드의 `hacluster` 암호를 `{password.hacluster}`로 설정하고, `pcsd`가 부팅 시 시작되게 하세요.
   - en: >-
       Let root on node4 log in to the three members with an SSH key, by short and by full name. Until the key works,
-      use the root password {password.root}.
+      use the root password `{password.root}`.
     ko: >-
       node4의 root 사용자가 SSH 키로 세 구성원에 로그인할 수 있게 하세요. 짧은 이름과 전체 이름으로 모두 되어야
-      합니다. 키를 설정하기 전에는 root 암호 {password.root}를 쓰세요.
+      합니다. 키를 설정하기 전에는 root 암호 `{password.root}`를 쓰세요.
 hints:
-  - en: "The exercises ssh and cluster have shown every step: key, password, pcsd, host auth, setup, start, enable."
-    ko: 모든 단계를 ssh 실습과 cluster 실습에서 해 봤습니다. 키, 암호, pcsd, host auth, setup, start, enable 순서입니다.
   - en: >-
-      `pcs cluster setup` also takes an address for each node: {node1.hostname} addr={node1.internal}
-      {node2.hostname} addr={node2.internal} …
+      The exercises `day1/ssh` and `day1/cluster` show every step: key, password, pcsd, host auth, setup, start,
+      enable.
     ko: >-
-      `pcs cluster setup` 명령에는 노드마다 주소도 지정할 수 있습니다. 예: {node1.hostname}
-      addr={node1.internal} {node2.hostname} addr={node2.internal} …
+      모든 단계를 `day1/ssh` 실습과 `day1/cluster` 실습에서 해 봤습니다. 키, 암호, pcsd, host auth, setup, start,
+      enable 순서입니다.
+  - en: >-
+      `pcs cluster setup` also takes an address for each node: `{node1.hostname} addr={node1.internal}
+      {node2.hostname} addr={node2.internal}` …
+    ko: >-
+      `pcs cluster setup` 명령에는 노드마다 주소도 지정할 수 있습니다. 예: `{node1.hostname} addr={node1.internal}
+      {node2.hostname} addr={node2.internal}` …
     tasks: [1, 2]
   - en: "`corosync-cfgtool -s` shows the address that corosync uses."
     ko: "`corosync-cfgtool -s` 명령으로 corosync가 사용하는 주소를 확인할 수 있습니다."
     tasks: [2]
   - en: >-
-      If you made a mistake in the setup (cluster name, short node names, addresses), run `pcs cluster destroy
-      --all` on a member and answer yes. The nodes stay authenticated. Then run setup, start and enable again.
+      If you made a mistake in the setup (cluster name, short node names, addresses), run `pcs cluster destroy --all`
+      on a member and answer `yes`. The nodes stay authenticated. Then run setup, start and enable again.
     ko: >-
-      잘못 만들었다면(클러스터 이름, 짧은 노드 이름, 주소) 구성원 노드에서 `pcs cluster destroy --all` 명령을 실행하고,
-      확인을 물으면 yes를 입력하세요. 노드 인증은 남아 있으므로 setup, start, enable만 다시 하면 됩니다.
+      잘못 만들었다면(클러스터 이름, 짧은 노드 이름, 주소) 구성원 노드에서 `pcs cluster destroy --all` 명령을
+      실행하고, 확인을 물으면 `yes`를 입력하세요. 노드 인증은 남아 있으므로 setup, start, enable만 다시 하면 됩니다.
     tasks: [1, 2]
 notes:
   - mode: slow
@@ -105,8 +109,9 @@ solution:
     why:
       en: >-
         The addresses decide which network corosync uses. Without them, corosync uses what the names resolve to in
-        /etc/hosts.
-      ko: 주소로 corosync가 쓸 네트워크를 지정합니다. 주소를 주지 않으면 /etc/hosts에서 이름이 가리키는 주소를 씁니다.
+        `/etc/hosts`.
+      ko: >-
+        주소로 corosync가 쓸 네트워크를 지정합니다. 주소를 주지 않으면 `/etc/hosts`에서 이름이 가리키는 주소를 씁니다.
   - on: node1
     run: pcs cluster start --all --wait={pace.start} && pcs cluster enable --all
     why:
@@ -189,8 +194,8 @@ checks:
 at_start: [login, password, cluster, network, boot, pcsd]
 also_right:
   - why:
-      en: "No addresses in the setup: the names in /etc/hosts lead to the internal network. The key is of type RSA."
-      ko: 주소를 지정하지 않고 internal 네트워크를 가리키는 /etc/hosts에 맡겼으며, RSA 키를 사용했습니다.
+      en: "No addresses in the setup: the names in `/etc/hosts` lead to the internal network. The key is of type RSA."
+      ko: 주소를 지정하지 않고 internal 네트워크를 가리키는 `/etc/hosts`에 맡겼으며, RSA 키를 사용했습니다.
     steps:
       - on: [node1, node2, node3]
         run: echo hacluster:{password.hacluster} | chpasswd && systemctl enable --now {unit.pcsd}
@@ -205,8 +210,8 @@ also_right:
         timeout: 240
 near_miss:
   - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+      en: "`no-quorum-policy` was set to ignore, as old guides for two nodes suggest."
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 `no-quorum-policy`를 ignore로 설정했습니다.
     after: solution
     steps:
       - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}

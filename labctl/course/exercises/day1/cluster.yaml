@@ -7,33 +7,33 @@ minutes: 20
 path: 40
 aim:
   en: >-
-    pcs is the command that sets up and controls a cluster. It talks to the daemon pcsd on each node (TCP port
-    2224) and signs in once, as the user hacluster. A cluster of three nodes can lose one: the other two are still
-    the majority, so they keep quorum.
+    pcs is the command that sets up and controls a cluster. It talks to the daemon pcsd on each node (TCP port 2224)
+    and signs in once, as the user `hacluster`. A cluster of three nodes can lose one: the other two are still the
+    majority, so they keep quorum.
   ko: >-
-    pcs는 클러스터를 구성하고 관리하는 명령입니다. 각 노드의 pcsd 데몬(TCP 포트 2224)과 통신하며, hacluster 사용자로 한 번
-    인증합니다. 노드가 세 개면 하나를 잃어도 나머지 둘이 과반수이므로 쿼럼을 유지합니다.
+    pcs는 클러스터를 구성하고 관리하는 명령입니다. 각 노드의 pcsd 데몬(TCP 포트 2224)과 통신하며, `hacluster` 사용자로
+    한 번 인증합니다. 노드가 세 개면 하나를 잃어도 나머지 둘이 과반수이므로 쿼럼을 유지합니다.
 worked_example: cluster-setup
 tasks:
   - en: >-
-      On node1, node2 and node3, set the password of the existing system user hacluster to {password.hacluster}; the
-      nodes are authenticated with it. On the same nodes, start the service pcsd and enable it, so that it also
+      On node1, node2 and node3, set the password of the existing system user `hacluster` to `{password.hacluster}`;
+      the nodes are authenticated with it. On the same nodes, start the service `pcsd` and enable it, so that it also
       starts at boot.
     ko: >-
-      node1, node2, node3에서 시스템 사용자 hacluster의 암호를 {password.hacluster}로 설정하세요. 이 사용자는 이미
-      있으며, pcs가 노드를 인증할 때 씁니다. 세 노드에서 pcsd 서비스를 시작하고, 부팅할 때도 시작되도록
+      node1, node2, node3에서 시스템 사용자 `hacluster`의 암호를 `{password.hacluster}`로 설정하세요. 이 사용자는 이미
+      있으며, pcs가 노드를 인증할 때 씁니다. 세 노드에서 `pcsd` 서비스를 시작하고, 부팅할 때도 시작되도록
       활성화하세요.
   - en: >-
-      Authenticate the three nodes to each other in pcs, as hacluster and by their full names ({node1.hostname}
-      and so on). Do this on one node only: the setup of the cluster copies it to the others.
+      Authenticate the three nodes to each other in pcs, as `hacluster` and by their full names (`{node1.hostname}`
+      and so on). Do this on one node only: the cluster setup copies the tokens to the others.
     ko: >-
-      pcs에서 세 노드를 서로 인증하세요. 사용자는 hacluster이고, 노드는 전체 이름({node1.hostname} 등)으로 지정하세요.
-      한 노드에서만 하면 됩니다. 클러스터를 만들 때 다른 노드에도 복사됩니다.
+      pcs에서 세 노드를 서로 인증하세요. 사용자는 `hacluster`이고, 노드는 전체 이름(`{node1.hostname}` 등)으로
+      지정하세요. 한 노드에서만 하면 됩니다. 클러스터를 만들 때 다른 노드에도 복사됩니다.
   - en: >-
-      Create a cluster named {cluster.name} from node1, node2 and node3, by their full names, and start it on all
+      Create a cluster named `{cluster.name}` from node1, node2 and node3, by their full names, and start it on all
       three. It must have quorum.
     ko: >-
-      node1, node2, node3으로 {cluster.name}이라는 클러스터를 만들고 세 노드에서 모두 시작하세요. 노드는 전체
+      node1, node2, node3으로 `{cluster.name}`이라는 클러스터를 만들고 세 노드에서 모두 시작하세요. 노드는 전체
       이름으로 지정하세요. 쿼럼이 있어야 합니다.
   - en: Make the cluster start automatically on each node after a reboot.
     ko: 노드를 재부팅하면 그 노드에서 클러스터가 자동으로 시작되게 하세요.
@@ -66,11 +66,11 @@ hints:
       --all` 명령과 `pcs cluster enable --all` 명령을 차례로 실행합니다.
     tasks: [3, 4]
   - en: >-
-      If you made a mistake in the setup (cluster name, short node names, addresses), run `pcs cluster destroy
-      --all` on a member and answer yes. The nodes stay authenticated. Then run setup, start and enable again.
+      If you made a mistake in the setup (cluster name, short node names, addresses), run `pcs cluster destroy --all`
+      on a member and answer `yes`. The nodes stay authenticated. Then run setup, start and enable again.
     ko: >-
-      잘못 만들었다면(클러스터 이름, 짧은 노드 이름, 주소) 구성원 노드에서 `pcs cluster destroy --all` 명령을 실행하고,
-      확인을 물으면 yes를 입력하세요. 노드 인증은 남아 있으므로 setup, start, enable만 다시 하면 됩니다.
+      잘못 만들었다면(클러스터 이름, 짧은 노드 이름, 주소) 구성원 노드에서 `pcs cluster destroy --all` 명령을
+      실행하고, 확인을 물으면 `yes`를 입력하세요. 노드 인증은 남아 있으므로 setup, start, enable만 다시 하면 됩니다.
     tasks: [3]
 notes:
   - text:
@@ -83,15 +83,15 @@ notes:
   - mode: slow
     text:
       en: >-
-        Without KVM the virtual machines are emulated and slow: a pcs command takes many seconds, the first start
-        of the cluster several minutes, a reboot a minute or more. If members keep leaving and rejoining,
-        corosync's timeout is too short for these machines: run `pcs cluster config update totem token=10000` on a
-        member, or add totem token=10000 at the end of `pcs cluster setup`.
+        Without KVM the virtual machines are emulated and slow: a pcs command takes many seconds, the first start of
+        the cluster several minutes, a reboot a minute or more. If members keep leaving and rejoining, corosync's
+        timeout is too short for these machines: run `pcs cluster config update totem token=10000` on a member, or add
+        `totem token=10000` at the end of `pcs cluster setup`.
       ko: >-
-        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. pcs 명령 하나에 몇십 초, 클러스터를 처음 시작할 때 몇
-        분, 재부팅에 1분 이상 걸립니다. 구성원이 자꾸 빠졌다가 다시 들어오면 corosync의 제한 시간이 이 환경에 너무
-        짧은 것입니다. 구성원 노드에서 `pcs cluster config update totem token=10000` 명령을 실행하거나, `pcs
-        cluster setup` 명령 끝에 totem token=10000을 붙이세요.
+        KVM이 없으면 가상 머신을 에뮬레이션하므로 느립니다. pcs 명령 하나에 몇십 초, 클러스터를 처음 시작할 때 몇 분,
+        재부팅에 1분 이상 걸립니다. 구성원이 자꾸 빠졌다가 다시 들어오면 corosync의 제한 시간이 이 환경에 너무 짧은
+        것입니다. 구성원 노드에서 `pcs cluster config update totem token=10000` 명령을 실행하거나, `pcs cluster setup`
+        명령 끝에 `totem token=10000`을 붙이세요.
 nodes: [node1, node2, node3]
 start: nodes
 prepare:
@@ -101,8 +101,8 @@ solution:
   - on: all
     run: echo hacluster:{password.hacluster} | chpasswd
     why:
-      en: pcs signs in as hacluster. chpasswd works on every distribution; passwd --stdin works only on some.
-      ko: pcs는 hacluster로 인증합니다. chpasswd는 모든 배포판에서 되지만 passwd --stdin은 그렇지 않습니다.
+      en: pcs signs in as `hacluster`. `chpasswd` works on every distribution; `passwd --stdin` works only on some.
+      ko: pcs는 `hacluster`로 인증합니다. `chpasswd`는 모든 배포판에서 되지만 `passwd --stdin`은 그렇지 않습니다.
   - on: all
     run: systemctl enable --now {unit.pcsd}
     why:
@@ -111,19 +111,19 @@ solution:
   - on: node1
     run: pcs host auth -u hacluster -p {password.hacluster} {node1.hostname} {node2.hostname} {node3.hostname}
     why:
-      en: Signs in once. From then on the nodes talk to each other with tokens, stored in /var/lib/pcsd.
-      ko: 한 번만 인증합니다. 그 뒤에는 /var/lib/pcsd에 저장된 토큰으로 노드끼리 통신합니다.
+      en: Signs in once. From then on the nodes talk to each other with tokens, stored in `/var/lib/pcsd`.
+      ko: 한 번만 인증합니다. 그 뒤에는 `/var/lib/pcsd`에 저장된 토큰으로 노드끼리 통신합니다.
   - on: node1
     run: pcs cluster setup {cluster.name} {node1.hostname} {node2.hostname} {node3.hostname}
     unless: grep -q 'cluster_name:.*{cluster.name}' /etc/corosync/corosync.conf
     why:
-      en: Creates corosync.conf and the keys, and copies them to all three nodes.
-      ko: corosync.conf와 키를 만들어 세 노드에 배포합니다.
+      en: Creates `corosync.conf` and the keys, and copies them to all three nodes.
+      ko: "`corosync.conf`와 키를 만들어 세 노드에 배포합니다."
   - on: node1
     run: pcs cluster start --all --wait={pace.start}
     why:
-      en: Starts corosync and pacemaker on all members. --all works only on a node that is itself a member.
-      ko: 모든 구성원에서 corosync와 pacemaker를 시작합니다. --all은 구성원인 노드에서만 동작합니다.
+      en: Starts corosync and pacemaker on all members. `--all` works only on a node that is itself a member.
+      ko: 모든 구성원에서 corosync와 pacemaker를 시작합니다. `--all`은 구성원인 노드에서만 동작합니다.
     timeout: 180
   - on: node1
     run: pcs cluster enable --all
@@ -214,8 +214,8 @@ near_miss:
     fails: boot
     says: corosync is disabled at boot, not enabled
   - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+      en: "`no-quorum-policy` was set to ignore, as old guides for two nodes suggest."
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 `no-quorum-policy`를 ignore로 설정했습니다.
     after: solution
     steps:
       - {on: node1, run: crm_attribute --name no-quorum-policy --update ignore}

@@ -9,24 +9,24 @@ stage: exam
 aim:
   en: >-
     The nodes of a cluster must reach each other, but the firewall should allow nothing else that is not needed.
-    firewalld has a predefined service for clusters, high-availability. A rule that you add only to the running
+    firewalld has a predefined service for clusters, `high-availability`. A rule that you add only to the running
     firewall is lost at the next reload. A rule that you add only permanently does not apply yet.
   ko: >-
     클러스터 노드끼리는 통신할 수 있어야 하고, 그 밖의 접속은 필요한 만큼만 허용해야 합니다. firewalld에는
-    클러스터용으로 미리 정의된 high-availability 서비스가 있습니다. 실행 중인 방화벽에만 추가한 규칙은 다음 reload
+    클러스터용으로 미리 정의된 `high-availability` 서비스가 있습니다. 실행 중인 방화벽에만 추가한 규칙은 다음 reload
     때 사라지고, 영구 설정에만 추가한 규칙은 아직 적용되지 않습니다.
 worked_example: firewall
 tasks:
-  - en: On all nodes, start firewalld and make it start at boot.
-    ko: 모든 노드에서 firewalld를 시작하고, 부팅할 때도 시작되게 하세요.
+  - en: On all nodes, start `firewalld` and make it start at boot.
+    ko: 모든 노드에서 `firewalld`를 시작하고, 부팅할 때도 시작되게 하세요.
   - en: >-
-      On every node, allow the service high-availability in the default zone, both now and permanently. Leave the
+      On every node, allow the service `high-availability` in the default zone, both now and permanently. Leave the
       interfaces in that zone.
     ko: >-
-      모든 노드의 기본 zone에서 high-availability 서비스를 허용하세요. 지금 적용되고 영구 설정에도 있어야 합니다.
+      모든 노드의 기본 zone에서 `high-availability` 서비스를 허용하세요. 지금 적용되고 영구 설정에도 있어야 합니다.
       인터페이스는 그 zone에 그대로 두세요.
-  - en: Keep TCP port 8404, which the cluster does not use, closed. Keep SSH allowed.
-    ko: 클러스터가 쓰지 않는 TCP 8404 포트는 닫힌 채로 두세요. SSH는 계속 허용하세요.
+  - en: Keep TCP port `8404`, which the cluster does not use, closed. Keep SSH allowed.
+    ko: 클러스터가 쓰지 않는 TCP `8404` 포트는 닫힌 채로 두세요. SSH는 계속 허용하세요.
 hints:
   - en: >-
       `firewall-cmd --get-services` lists the predefined services. `firewall-cmd --info-service=high-availability`
@@ -211,8 +211,8 @@ near_miss:
     fails: permanent
     says: The permanent configuration allows high-availability
   - why:
-      en: On node4, from which the other nodes were tested, port 8404 is still open.
-      ko: 다른 노드를 확인할 때 쓴 node4에서 8404 포트를 닫는 것을 잊었습니다.
+      en: On node4, from which the other nodes were tested, port `8404` is still open.
+      ko: 다른 노드를 확인할 때 쓴 node4에서 `8404` 포트를 닫는 것을 잊었습니다.
     after: solution
     steps:
       - on: all
@@ -222,8 +222,8 @@ near_miss:
     fails: others
     says: TCP port 8404 is reachable from node1
   - why:
-      en: On node2 the storage interface is in the zone trusted, which allows everything.
-      ko: node2의 storage 인터페이스를 모든 접속을 허용하는 trusted zone에 넣었습니다.
+      en: On node2 the storage interface is in the zone `trusted`, which allows everything.
+      ko: node2의 storage 인터페이스를 모든 접속을 허용하는 `trusted` zone에 넣었습니다.
     after: solution
     steps:
       - on: node2
@@ -231,8 +231,8 @@ near_miss:
     fails: zone
     says: an interface is in another zone
   - why:
-      en: The service ssh was removed from the zone, because the cluster does not need it.
-      ko: 클러스터에 필요하지 않다는 이유로 zone에서 ssh 서비스를 뺐습니다.
+      en: The service `ssh` was removed from the zone, because the cluster does not need it.
+      ko: 클러스터에 필요하지 않다는 이유로 zone에서 `ssh` 서비스를 뺐습니다.
     after: solution
     steps:
       - {on: node3, run: firewall-cmd --remove-service=ssh}

@@ -7,42 +7,45 @@ minutes: 15
 path: 20
 aim:
   en: >-
-    A cluster identifies its members by name. If one node resolves a name to a different address, corosync uses
-    the wrong network or does not start at all. The lab has no DNS server, so every node needs the same table of
-    names in /etc/hosts.
+    A cluster identifies its members by name. If one node resolves a name to a different address, corosync uses the
+    wrong network or does not start at all. The lab has no DNS server, so every node needs the same table of names in
+    `/etc/hosts`.
   ko: >-
-    클러스터는 구성원을 이름으로 구분합니다. 한 노드만 이름을 다른 주소로 해석해도 corosync가 엉뚱한 네트워크를
-    쓰거나 아예 시작하지 못합니다. 랩에는 DNS 서버가 없으므로 모든 노드의 /etc/hosts에 같은 이름과 주소 목록이 있어야
+    클러스터는 구성원을 이름으로 구분합니다. 한 노드만 이름을 다른 주소로 해석해도 corosync가 엉뚱한 네트워크를 쓰거나
+    아예 시작하지 못합니다. 랩에는 DNS 서버가 없으므로 모든 노드의 `/etc/hosts`에 같은 이름과 주소 목록이 있어야
     합니다.
 worked_example: names
 tasks:
   - en: >-
-      Set the host name of each node to its full name, node1.example.com to node4.example.com, so that it stays
-      after a reboot.
+      Set the host name of each node to its full name, `node1.example.com` to `node4.example.com`, so that it persists
+      across reboots.
     ko: >-
-      각 노드의 호스트 이름을 node1.example.com부터 node4.example.com까지 전체 이름으로, 재부팅 후에도 남도록
+      각 노드의 호스트 이름을 `node1.example.com`부터 `node4.example.com`까지 전체 이름으로, 재부팅 후에도 남도록
       설정하세요.
   - en: >-
       Make every node resolve the full and the short names of all nodes to their addresses in the internal network:
-      {node1.internal}, {node2.internal}, {node3.internal} and {node4.internal}. Give node4 the additional names
-      storage and cli. No name may resolve to any other address, such as 127.0.0.1. Keep the entry for localhost.
+      `{node1.internal}`, `{node2.internal}`, `{node3.internal}` and `{node4.internal}`. Give node4 the additional
+      names `storage` and `cli`. No name may resolve to any other address, such as `127.0.0.1`. Keep the entry for
+      `localhost`.
     ko: >-
       모든 노드에서 모든 노드의 전체 이름과 짧은 이름이 internal 네트워크의 주소로 해석되게 하세요. 주소는 차례로
-      {node1.internal}, {node2.internal}, {node3.internal}, {node4.internal}입니다. node4에는 storage와 cli라는
-      이름도 붙이세요. 어떤 이름도 127.0.0.1 같은 다른 주소로 해석되면 안 됩니다. localhost 항목은 그대로 두세요.
+      `{node1.internal}`, `{node2.internal}`, `{node3.internal}`, `{node4.internal}`입니다. node4에는 `storage`와
+      `cli`라는 이름도 붙이세요. 어떤 이름도 `127.0.0.1` 같은 다른 주소로 해석되면 안 됩니다. `localhost` 항목은
+      그대로 두세요.
 hints:
-  - en: "`hostnamectl` sets a host name that stays after a reboot. The table of names is in /etc/hosts."
-    ko: 재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름과 주소 목록은 /etc/hosts에 있습니다.
+  - en: "`hostnamectl` sets a host name that persists across reboots. The table of names is in `/etc/hosts`."
+    ko: >-
+      재부팅 후에도 남는 호스트 이름은 `hostnamectl` 명령으로 설정합니다. 이름과 주소 목록은 `/etc/hosts`에 있습니다.
     tasks: [1, 2]
   - en: >-
-      If the nodes lack `man hosts`, read it at this exercise's link. A line of /etc/hosts has the address, the full
-      name and the short names, for example: {node1.internal} {node1.hostname} node1
+      If the nodes lack `man hosts`, read it at this exercise's link. A line of `/etc/hosts` has the address, the full
+      name and the short names, for example: `{node1.internal} {node1.hostname} node1`
     ko: >-
-      노드에 `man hosts` 문서가 없으면 이 실습의 링크에서 읽으세요. /etc/hosts의 한 줄은 주소, 전체 이름, 짧은 이름
-      순서입니다. 예: {node1.internal} {node1.hostname} node1
+      노드에 `man hosts` 문서가 없으면 이 실습의 링크에서 읽으세요. `/etc/hosts`의 한 줄은 주소, 전체 이름, 짧은 이름
+      순서입니다. 예: `{node1.internal} {node1.hostname} node1`
     tasks: [2]
-  - en: Write the table on node4 and copy it to the other nodes with `scp`. The root password is {password.root}.
-    ko: node4에서 표를 만들고 `scp` 명령으로 다른 노드에 복사하세요. root 암호는 {password.root}입니다.
+  - en: Write the table on node4 and copy it to the other nodes with `scp`. The root password is `{password.root}`.
+    ko: node4에서 표를 만들고 `scp` 명령으로 다른 노드에 복사하세요. root 암호는 `{password.root}`입니다.
     tasks: [2]
 nodes: [node1, node2, node3, node4]
 start: nodes
@@ -170,8 +173,8 @@ near_miss:
     fails: other
     says: an IPv6 line of /etc/hosts names a node
   - why:
-      en: The table has replaced the whole file, including the lines for localhost.
-      ko: localhost 줄까지 포함해 파일 전체를 새 목록으로 덮어썼습니다.
+      en: The table has replaced the whole file, including the lines for `localhost`.
+      ko: "`localhost` 줄까지 포함해 파일 전체를 새 목록으로 덮어썼습니다."
     after: solution
     steps:
       - {on: node4, run: 'table=$(grep -v localhost /etc/hosts) && echo "$table" >/etc/hosts'}
@@ -195,8 +198,8 @@ debrief:
       모든 노드가 모든 이름을 같은 주소로 해석해야 합니다. 프로그램이 실제로 받는 주소는 `getent hosts 이름`
       명령으로 확인합니다.
   question:
-    en: Some installers write the line "127.0.1.1 node1" to /etc/hosts on node1. Why does that harm a cluster?
-    ko: 어떤 설치 프로그램은 node1의 /etc/hosts에 "127.0.1.1 node1"이라는 줄을 씁니다. 왜 클러스터에 문제가 될까요?
+    en: Some installers write the line `127.0.1.1 node1` to `/etc/hosts` on node1. Why does that harm a cluster?
+    ko: 어떤 설치 프로그램은 node1의 `/etc/hosts`에 `127.0.1.1 node1`이라는 줄을 씁니다. 왜 클러스터에 문제가 될까요?
   answer:
     en: >-
       On node1 the name then resolves to the loopback interface. corosync uses that address, and no other node can

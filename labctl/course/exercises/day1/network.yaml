@@ -6,41 +6,41 @@ title:
 minutes: 25
 aim:
   en: >-
-    Cluster traffic and disk traffic have separate networks, so that they do not slow down each other or the
-    users. The addresses must be fixed and must return after a boot. Neither network may become the route to the
+    Cluster traffic and disk traffic have separate networks, so that they do not slow each other down, or affect the
+    users. The addresses must be fixed and must persist across reboots. Neither network may become the route to the
     outside.
   ko: >-
     클러스터 통신과 디스크 통신은 서로, 그리고 사용자 통신을 방해하지 않도록 별도의 네트워크를 씁니다. 주소는
     고정이어야 하고 부팅 후에도 자동으로 설정되어야 합니다. 두 네트워크 모두 외부로 나가는 경로가 되면 안 됩니다.
 tasks:
   - en: >-
-      On every node, give {interface.internal} its address in the internal network: node1 {node1.internal}, node2
-      {node2.internal}, node3 {node3.internal}, node4 {node4.internal}, prefix length {prefix.internal}.
+      On every node, give `{interface.internal}` its address in the internal network: node1 `{node1.internal}`, node2
+      `{node2.internal}`, node3 `{node3.internal}`, node4 `{node4.internal}`, prefix length `{prefix.internal}`.
     ko: >-
-      모든 노드의 {interface.internal}에 internal 네트워크 주소를 설정하세요. node1 {node1.internal},
-      node2 {node2.internal}, node3 {node3.internal}, node4 {node4.internal}이고, 프리픽스
-      길이는 {prefix.internal}입니다.
+      모든 노드의 `{interface.internal}`에 internal 네트워크 주소를 설정하세요. node1 `{node1.internal}`, node2
+      `{node2.internal}`, node3 `{node3.internal}`, node4 `{node4.internal}`이고, 프리픽스 길이는
+      `{prefix.internal}`입니다.
   - en: >-
-      On every node, give {interface.storage} its address in the storage network: node1 {node1.storage}, node2
-      {node2.storage}, node3 {node3.storage}, node4 {node4.storage}, prefix length {prefix.storage}.
+      On every node, give `{interface.storage}` its address in the storage network: node1 `{node1.storage}`, node2
+      `{node2.storage}`, node3 `{node3.storage}`, node4 `{node4.storage}`, prefix length `{prefix.storage}`.
     ko: >-
-      모든 노드의 {interface.storage}에 storage 네트워크 주소를 설정하세요. node1 {node1.storage},
-      node2 {node2.storage}, node3 {node3.storage}, node4 {node4.storage}이고, 프리픽스
-      길이는 {prefix.storage}입니다.
+      모든 노드의 `{interface.storage}`에 storage 네트워크 주소를 설정하세요. node1 `{node1.storage}`, node2
+      `{node2.storage}`, node3 `{node3.storage}`, node4 `{node4.storage}`이고, 프리픽스 길이는
+      `{prefix.storage}`입니다.
   - en: >-
-      Use a NetworkManager profile with a fixed (manual) address for each interface. Store the profiles on disk, and
-      make them connect automatically (autoconnect) and never set a default route (never-default).
+      Use a NetworkManager profile with a fixed (`manual`) address for each interface. Store the profiles on disk, and
+      make them connect automatically (`autoconnect`) and never set a default route (`never-default`).
     ko: >-
-      인터페이스마다 고정 주소(manual)를 쓰는 NetworkManager 프로필을 사용하세요. 프로필은 디스크에 저장하고,
-      자동으로 연결되며(autoconnect) 기본 경로는 만들지 않도록(never-default) 설정하세요.
+      인터페이스마다 고정 주소(`manual`)를 쓰는 NetworkManager 프로필을 사용하세요. 프로필은 디스크에 저장하고,
+      자동으로 연결되며(`autoconnect`) 기본 경로는 만들지 않도록(`never-default`) 설정하세요.
 hints:
-  - en: "`nmcli device` shows the interfaces, `nmcli connection add` creates a profile. Do not change eth0."
+  - en: "`nmcli device` shows the interfaces, `nmcli connection add` creates a profile. Do not change `eth0`."
     ko: >-
-      `nmcli device` 명령으로 인터페이스를 보고, `nmcli connection add` 명령으로 프로필을 만듭니다. eth0은 바꾸지
+      `nmcli device` 명령으로 인터페이스를 보고, `nmcli connection add` 명령으로 프로필을 만듭니다. `eth0`은 바꾸지
       마세요.
     tasks: [1, 2, 3]
-  - en: "The settings are: ipv4.method manual, ipv4.addresses, ipv4.never-default yes, autoconnect yes."
-    ko: "필요한 설정은 ipv4.method manual, ipv4.addresses, ipv4.never-default yes, autoconnect yes입니다."
+  - en: "The settings are: `ipv4.method manual`, `ipv4.addresses`, `ipv4.never-default yes`, `autoconnect yes`."
+    ko: 필요한 설정은 `ipv4.method manual`, `ipv4.addresses`, `ipv4.never-default yes`, `autoconnect yes`입니다.
     tasks: [1, 2, 3]
   - en: "`nmcli connection up NAME` activates a profile. After a change to a profile, run it again."
     ko: "`nmcli connection up 이름` 명령으로 프로필을 활성화합니다. 프로필을 바꾼 뒤에도 다시 실행해야 반영됩니다."
@@ -57,9 +57,9 @@ notes:
   - text:
       en: >-
         `labctl ssh node1` uses the internal network, in which the nodes have no address yet, so it cannot reach them.
-        The address of eth0 does not change that.
+        The address of `eth0` does not change that.
       ko: >-
-        `labctl ssh node1` 명령은 internal 네트워크로 접속하는데 노드에 아직 그 주소가 없어서 쓸 수 없습니다. eth0에
+        `labctl ssh node1` 명령은 internal 네트워크로 접속하는데 노드에 아직 그 주소가 없어서 쓸 수 없습니다. `eth0`에
         주소가 있어도 마찬가지입니다.
   - mode: container
     text:
@@ -74,14 +74,14 @@ notes:
   - mode: vm
     text:
       en: >-
-        A shell on a node needs ssh. Until the addresses are set, `labctl exec node1 -- COMMAND` first tries ssh
-        for some seconds, then runs the one command through the guest agent and shows its output when it has
-        ended. Or use the console of the machine: `labctl console node1` (user root, password {password.root};
-        Ctrl-] leaves it).
+        A shell on a node needs ssh. Until the addresses are set, `labctl exec node1 -- COMMAND` first tries ssh for
+        a few seconds, then runs the one command through the guest agent and shows its output when it has ended. Or use
+        the console of the machine: `labctl console node1` (user `root`, password `{password.root}`; Ctrl-] leaves
+        it).
       ko: >-
         노드의 셸은 ssh가 있어야 쓸 수 있습니다. 주소를 설정하기 전에는 `labctl exec node1 -- 명령` 명령이 몇 초 동안
         ssh를 시도한 뒤 게스트 에이전트로 명령 하나를 실행하고, 명령이 끝나면 출력을 보여 줍니다. 또는 `labctl console
-        node1` 명령으로 가상 머신의 콘솔을 사용하세요(사용자 root, 암호 {password.root}, 나갈 때는 Ctrl-]).
+        node1` 명령으로 가상 머신의 콘솔을 사용하세요(사용자 `root`, 암호 `{password.root}`, 나갈 때는 Ctrl-]).
 nodes: [node1, node2, node3, node4]
 enter: exec
 start: nodes

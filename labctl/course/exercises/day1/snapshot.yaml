@@ -14,13 +14,13 @@ aim:
     몇 초 만에 되돌릴 수 있습니다. 순서가 중요합니다. 먼저 스냅샷을 만들고, 그다음에 바꾸세요.
 worked_example: snapshot
 tasks:
-  - en: With labctl, outside the nodes, take a snapshot of the lab and name it before-change.
-    ko: 노드 밖에서 labctl로 before-change라는 이름의 랩 스냅샷을 만드세요.
+  - en: With labctl, outside the nodes, take a snapshot of the lab and name it `before-change`.
+    ko: 노드 밖에서 labctl로 `before-change`라는 이름의 랩 스냅샷을 만드세요.
   - en: >-
-      Restore the lab from this snapshot. To see the effect, delete /root/notes.txt on node1 first: the restore must
+      Restore the lab from this snapshot. To see the effect, delete `/root/notes.txt` on node1 first: the restore must
       bring it back.
     ko: >-
-      랩을 이 스냅샷으로 되돌리세요. 효과를 확인하려면 먼저 node1의 /root/notes.txt를 지워 보세요. 되돌린 뒤에는
+      랩을 이 스냅샷으로 되돌리세요. 효과를 확인하려면 먼저 node1의 `/root/notes.txt`를 지워 보세요. 되돌린 뒤에는
       파일이 다시 있어야 합니다.
 hints:
   - en: Snapshots are made on the host by labctl, not inside the nodes. `labctl snapshot --help` lists the commands.
@@ -37,7 +37,7 @@ hints:
     ko: "`labctl snapshot restore before-change` 명령을 실행하면 노드가 종료되고 스냅샷 상태에서 다시 시작합니다."
     tasks: [2]
   - en: >-
-      If you took the snapshot after deleting the file, the file is missing in the snapshot, too. `labctl exercise
+      If you took the snapshot after deleting the file, the file is missing from the snapshot, too. `labctl exercise
       day1/snapshot --reset` starts the exercise again and brings the file back.
     ko: >-
       파일을 지운 뒤에 만든 스냅샷에는 파일이 없습니다. `labctl exercise day1/snapshot --reset` 명령으로 실습을

@@ -7,23 +7,23 @@ minutes: 10
 path: 30
 aim:
   en: >-
-    Administrators often work from one machine, here node4. With an SSH key, node4 reaches every node without a password, so one
-    line can run a command on all nodes. You can revoke a key for one person; a shared password you would have to
-    change for everybody.
+    Administrators often work from one machine, here node4. With an SSH key, node4 reaches every node without a
+    password, so one line can run a command on all nodes. You can revoke one person's key, whereas a shared password
+    must be changed for everybody.
   ko: >-
     관리자는 흔히 한 서버에서 작업하며, 여기서는 node4를 씁니다. SSH 키가 있으면 node4에서 암호 없이 모든 노드에 접속할 수 있어, 모든
     노드에서 실행할 명령을 한 줄로 끝낼 수 있습니다. 키는 한 사람 것만 폐기할 수 있지만, 함께 쓰는 암호는 모두가
     바꿔야 합니다.
 worked_example: ssh-key
 tasks:
-  - en: On node4, create an SSH key without a passphrase for root. The recommended type is ed25519.
-    ko: node4의 root 사용자에게 암호(passphrase) 없는 SSH 키를 만드세요. 형식은 ed25519를 권장합니다.
+  - en: On node4, create an SSH key without a passphrase for root. The recommended type is `ed25519`.
+    ko: node4의 root 사용자에게 암호(passphrase) 없는 SSH 키를 만드세요. 형식은 `ed25519`를 권장합니다.
   - en: >-
-      Let root on node4 log in with this key to node1, node2, node3 and node4 itself, by short and by full name.
-      Until the key works, use the root password {password.root}.
+      Let root on node4 log in with this key to node1, node2, node3 and node4 itself, by short and by full name. Until
+      the key works, use the root password `{password.root}`.
     ko: >-
       node4의 root 사용자가 이 키로 node1, node2, node3과 node4 자신에 로그인할 수 있게 하세요. 짧은 이름과 전체
-      이름으로 모두 되어야 합니다. 키를 설정하기 전에는 root 암호 {password.root}를 쓰세요.
+      이름으로 모두 되어야 합니다. 키를 설정하기 전에는 root 암호 `{password.root}`를 쓰세요.
 hints:
   - en: "`ssh-keygen` creates the key, `ssh-copy-id` copies the public key to a node."
     ko: 키는 `ssh-keygen` 명령으로 만들고, 공개 키는 `ssh-copy-id` 명령으로 각 노드에 복사합니다.
@@ -34,9 +34,9 @@ hints:
       암호(passphrase)라는 뜻입니다.
     tasks: [1]
   - en: >-
-      `sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@node1` enters the password
-      for you and accepts node1's host key on the first connection. Without that option sshpass ends without any
-      message. Do the same for the other nodes and for node4 itself.
+      `sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@node1` enters the password for
+      you and accepts node1's host key on the first connection. Without that option sshpass exits without a message.
+      Do the same for the other nodes and for node4 itself.
     ko: >-
       `sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new
       root@node1` 명령은 암호를 대신 입력하고, 처음 접속할 때 node1의 호스트 키를 받아들입니다. 이 옵션이 없으면 sshpass는
@@ -53,9 +53,9 @@ solution:
     unless: test -s ~/.ssh/id_ed25519
     why:
       en: >-
-        Creates an ed25519 key without a passphrase. The RSA key of the slides also works, but it is longer and
+        Creates an `ed25519` key without a passphrase. The RSA key of the slides also works, but it is longer and
         slower.
-      ko: 암호 없는 ed25519 키를 만듭니다. 슬라이드의 RSA도 되지만 더 길고 느립니다.
+      ko: 암호 없는 `ed25519` 키를 만듭니다. 슬라이드의 RSA도 되지만 더 길고 느립니다.
   - on: node4
     run: |
       for node in node1 node2 node3 node4; do
@@ -63,8 +63,8 @@ solution:
         sshpass -p {password.root} ssh-copy-id -o StrictHostKeyChecking=accept-new root@$node.example.com
       done
     why:
-      en: Copies the public key to every node, including node4. Both names of each node are added to known_hosts.
-      ko: 공개 키를 node4를 포함한 모든 노드에 복사합니다. 각 노드의 두 이름이 모두 known_hosts에 등록됩니다.
+      en: Copies the public key to every node, including node4. Both names of each node are added to `known_hosts`.
+      ko: 공개 키를 node4를 포함한 모든 노드에 복사합니다. 각 노드의 두 이름이 모두 `known_hosts`에 등록됩니다.
 checks:
   - id: key
     type: command
@@ -113,8 +113,8 @@ also_right:
           rm ~/.ssh/course.pub
 near_miss:
   - why:
-      en: The key is in place, but other users can write to ~/.ssh, so sshd does not accept it.
-      ko: 키는 있지만 다른 사용자가 ~/.ssh에 쓸 수 있어서 sshd가 키를 받아들이지 않습니다.
+      en: The key is in place, but other users can write to `~/.ssh`, so sshd does not accept it.
+      ko: 키는 있지만 다른 사용자가 `~/.ssh`에 쓸 수 있어서 sshd가 키를 받아들이지 않습니다.
     after: solution
     steps:
       - {on: node2, run: chmod 0777 /root/.ssh}
@@ -123,20 +123,20 @@ near_miss:
 debrief:
   remember:
     en: >-
-      sshd ignores a key if other users can write to the home directory, ~/.ssh or authorized_keys. Only the log
+      sshd ignores a key if other users can write to the home directory, `~/.ssh` or `authorized_keys`. Only the log
       of sshd gives the reason.
     ko: >-
-      홈 디렉터리, ~/.ssh, authorized_keys에 다른 사용자의 쓰기 권한이 있으면 sshd는 키를 무시합니다. 그 이유는
+      홈 디렉터리, `~/.ssh`, `authorized_keys`에 다른 사용자의 쓰기 권한이 있으면 sshd는 키를 무시합니다. 그 이유는
       sshd의 로그에만 나옵니다.
   question:
     en: Somebody has copied the private key of node4. What do you have to do?
     ko: 누군가 node4의 개인 키를 복사해 갔습니다. 무엇을 해야 할까요?
   answer:
     en: >-
-      Remove the key's line from authorized_keys on every node, and create a new key. The passwords stay the same,
+      Remove the key's line from `authorized_keys` on every node, and create a new key. The passwords stay the same,
       and all other keys keep working.
     ko: >-
-      모든 노드의 authorized_keys에서 그 키의 줄을 지우고 새 키를 만듭니다. 암호는 바꾸지 않아도 되고 다른 키도
+      모든 노드의 `authorized_keys`에서 그 키의 줄을 지우고 새 키를 만듭니다. 암호는 바꾸지 않아도 되고 다른 키도
       그대로 쓸 수 있습니다.
 slide: PACEMAKER, SSH keys (SSH키를 생성 후 배포)
 links:

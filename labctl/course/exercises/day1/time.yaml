@@ -6,45 +6,47 @@ title:
 minutes: 10
 aim:
   en: >-
-    You can compare the logs of several nodes only if their clocks agree. Certificates and tokens also expire by
-    the clock. A closed network needs a time server inside it; in this lab that is {node4.hostname}, which is
-    already set up.
+    You can compare the logs of several nodes only if their clocks agree. Certificates and tokens also expire by the
+    clock. A closed network needs a time server inside it; in this lab that is `{node4.hostname}`, which is already
+    set up.
   ko: >-
-    여러 노드의 로그를 비교하려면 시계가 맞아야 합니다. 인증서와 토큰도 시계에 따라 만료됩니다. 폐쇄망에는 내부
-    시간 서버가 필요하며, 이 랩에서는 이미 설정된 {node4.hostname}이 그 역할을 합니다.
+    여러 노드의 로그를 비교하려면 시계가 맞아야 합니다. 인증서와 토큰도 시계에 따라 만료됩니다. 폐쇄망에는 내부 시간
+    서버가 필요하며, 이 랩에서는 이미 설정된 `{node4.hostname}`이 그 역할을 합니다.
 tasks:
   - en: >-
-      Configure chrony on node1, node2 and node3 to get the time from {node4.hostname} only. Remove every other
-      server and pool from the configuration.
+      Configure chrony on node1, node2 and node3 to get the time from `{node4.hostname}` only. Remove every other
+      `server` and `pool` from the configuration.
     ko: >-
-      node1, node2, node3이 chrony로 {node4.hostname}에서만 시간을 받게 하세요. 다른 server나 pool은 설정에서 모두
-      지우세요.
+      node1, node2, node3이 chrony로 `{node4.hostname}`에서만 시간을 받게 하세요. 다른 `server`나 `pool`은 설정에서
+      모두 지우세요.
   - en: >-
-      On these nodes, run chronyd with the new configuration, make it start at boot, and wait until it is
-      synchronised to {node4.hostname}.
+      On these nodes, run chronyd with the new configuration, make it start at boot, and wait until it is synchronised
+      to `{node4.hostname}`.
     ko: >-
-      세 노드에서 chronyd를 새 설정으로 실행하고 부팅할 때도 시작되게 하세요. 그런 다음 {node4.hostname}에 동기화될
+      세 노드에서 chronyd를 새 설정으로 실행하고 부팅할 때도 시작되게 하세요. 그런 다음 `{node4.hostname}`에 동기화될
       때까지 기다리세요.
 hints:
   - en: >-
-      The configuration file is {path.chrony_conf}. Remove the pool in it: its servers are on the internet, which
-      a closed network cannot reach.
-    ko: 설정 파일은 {path.chrony_conf}입니다. 거기에 있는 pool은 지우세요. 폐쇄망에서 접속할 수 없는 인터넷 서버입니다.
+      The configuration file is `{path.chrony_conf}`. Remove the pool in it: its servers are on the internet, which a
+      closed network cannot reach.
+    ko: >-
+      설정 파일은 `{path.chrony_conf}`입니다. 거기에 있는 pool은 지우세요. 폐쇄망에서 접속할 수 없는 인터넷
+      서버입니다.
     tasks: [1]
-  - en: "One line is enough: `server {node4.hostname} iburst`. Then restart the service {unit.chrony}."
-    ko: "`server {node4.hostname} iburst` 한 줄이면 충분합니다. 그런 다음 {unit.chrony} 서비스를 다시 시작하세요."
+  - en: "One line is enough: `server {node4.hostname} iburst`. Then restart the service `{unit.chrony}`."
+    ko: "`server {node4.hostname} iburst` 한 줄이면 충분합니다. 그런 다음 `{unit.chrony}` 서비스를 다시 시작하세요."
     tasks: [1, 2]
-  - en: "`chronyc sources` marks the source in use with ^*. This takes some seconds."
-    ko: "`chronyc sources` 명령의 출력에서 사용 중인 소스에 ^*가 표시됩니다. 표시될 때까지 몇 초 걸립니다."
+  - en: "`chronyc sources` marks the source in use with `^*`. This takes a few seconds."
+    ko: "`chronyc sources` 명령의 출력에서 사용 중인 소스에 `^*`가 표시됩니다. 표시될 때까지 몇 초 걸립니다."
     tasks: [2]
 notes:
   - mode: container
     text:
       en: >-
-        Containers share the clock of the host, so chronyd only measures the time here and never sets it (chronyd
-        -x). Sources and synchronisation work as on a real machine.
+        Containers share the clock of the host, so chronyd only measures the time here and never sets it (`chronyd
+        -x`). Sources and synchronisation work as on a real machine.
       ko: >-
-        컨테이너는 호스트의 시계를 함께 쓰므로 여기서 chronyd는 측정만 하고 시계를 바꾸지 않습니다(chronyd -x).
+        컨테이너는 호스트의 시계를 함께 쓰므로 여기서 chronyd는 측정만 하고 시계를 바꾸지 않습니다(`chronyd -x`).
         소스와 동기화 상태는 실제와 같습니다.
 nodes: [node1, node2, node3, node4]
 start: nodes
@@ -73,13 +75,13 @@ solution:
       EOF
     why:
       en: >-
-        Replaces the pool by the lab's own server. iburst sends the first four requests quickly, so chronyd
+        Replaces the pool with the lab's own server. `iburst` sends the first four requests quickly, so chronyd
         synchronises faster.
-      ko: pool 대신 랩의 서버를 지정합니다. iburst는 처음 요청 네 번을 연달아 보내므로 더 빨리 동기화됩니다.
+      ko: pool 대신 랩의 서버를 지정합니다. `iburst`는 처음 요청 네 번을 연달아 보내므로 더 빨리 동기화됩니다.
   - on: [node1, node2, node3]
     run: systemctl enable {unit.chrony} && systemctl restart {unit.chrony}
     why:
-      en: chronyd reads its configuration only when it starts. enable makes it start at boot, too.
+      en: chronyd reads its configuration only when it starts. `enable` makes it start at boot, too.
       ko: chronyd는 시작할 때만 설정을 읽습니다. enable하면 부팅할 때도 시작됩니다.
 checks:
   - id: daemon
@@ -138,8 +140,8 @@ also_right:
           echo 'server {node4.internal} iburst minpoll 2' >{path.chrony_dropins}/lab.conf
           systemctl restart {unit.chrony}
   - why:
-      en: There is no iburst. chronyd was asked once by hand to send its first requests quickly.
-      ko: iburst를 쓰지 않고, 처음 요청을 빨리 보내라고 chronyd에 한 번 직접 지시했습니다.
+      en: There is no `iburst`. chronyd was asked once by hand to send its first requests quickly.
+      ko: "`iburst`를 쓰지 않고, 처음 요청을 빨리 보내라고 chronyd에 한 번 직접 지시했습니다."
     proofs: true
     steps:
       - on: [node1, node2, node3]
@@ -183,8 +185,7 @@ near_miss:
 debrief:
   remember:
     en: >-
-      `chronyc sources` marks the source in use with `^*`. A configured server does not have to be one that
-      answers.
+      `chronyc sources` marks the source in use with `^*`. A server can be configured and still not answer.
     ko: >-
       `chronyc sources` 명령의 출력에서 `^*` 표시가 있는 줄이 실제로 사용하는 소스입니다. 설정에 있는 서버가
       응답한다는 보장은 없습니다.
@@ -193,7 +194,7 @@ debrief:
     ko: 모든 노드의 시계가 똑같이 10분 빠르다면 문제가 될까요?
   answer:
     en: >-
-      Hardly for the cluster itself. But it matters for everything that is compared with the outside world:
+      Not much for the cluster itself. But it matters for everything that is compared with the outside world:
       certificates, logs of other machines, rules with dates.
     ko: >-
       클러스터 자체에는 거의 문제가 없습니다. 하지만 인증서, 다른 서버의 로그, 날짜가 들어간 규칙처럼 외부와

@@ -14,32 +14,37 @@ aim:
 tasks:
   - en: >-
       Investigate the problem, and find its cause. Then choose the word that fits it best, and write it into
-      /root/cause on node1: {case.names}.
+      `/root/cause` on node1: {case.names}.
     ko: >-
-      문제를 조사해 원인을 찾으세요. 그런 다음 원인에 가장 잘 맞는 단어를 다음 중에서 골라 node1의 /root/cause에
+      문제를 조사해 원인을 찾으세요. 그런 다음 원인에 가장 잘 맞는 단어를 다음 중에서 골라 node1의 `/root/cause`에
       쓰세요: {case.names}
   - en: >-
-      Repair it. Customers must reach http://{vip.web}:8000/orders, the service must run on node1, and the cluster
-      must start, monitor and stop it correctly. All four nodes must be members, also after a reboot, and reach each
-      other by pcs. Fencing must be enabled.
+      Repair it. Customers must reach `http://{vip.web}:8000/orders`, the service must run on node1, and the cluster
+      must start, monitor and stop it correctly. All four nodes must be members, also after a reboot, and reach
+      each other with pcs. Fencing must be enabled.
     ko: >-
-      고치세요. 고객이 http://{vip.web}:8000/orders 주소로 접속할 수 있고, 서비스는 node1에서 실행되며, 클러스터가 제대로 시작하고
-      감시하고 중지해야 합니다. 네 노드가 재부팅 후에도 모두 구성원이고, 각 노드의 pcs가 모든 노드와 통신하며, 펜싱이 켜져 있어야 합니다.
-  - en: Lose nothing. Keep all 500 orders in /var/lib/shop/orders on every node.
-    ko: 아무것도 잃지 마세요. 모든 노드의 /var/lib/shop/orders에 주문 500건이 그대로 있어야 합니다.
+      고치세요. 고객이 `http://{vip.web}:8000/orders` 주소로 접속할 수 있고, 서비스는 node1에서 실행되며, 클러스터가
+      제대로 시작하고 감시하고 중지해야 합니다. 네 노드가 재부팅 후에도 모두 구성원이고, 각 노드의 pcs가 모든 노드와
+      통신하며, 펜싱이 켜져 있어야 합니다.
+  - en: Lose nothing. Keep all 500 orders in `/var/lib/shop/orders` on every node.
+    ko: 아무것도 잃지 마세요. 모든 노드의 `/var/lib/shop/orders`에 주문 500건이 그대로 있어야 합니다.
 hints:
-  - en: "Begin with the whole picture: `pcs status --full` shows who is missing, what has failed and where, `pcs stonith history` who was fenced."
+  - en: >-
+      Begin with an overview. `pcs status --full` shows missing nodes and failed actions, and `pcs stonith history`
+      shows which nodes were fenced.
     ko: "먼저 전체를 보세요. `pcs status --full` 명령은 없는 노드와 실패한 동작을, `pcs stonith history` 명령은 펜싱 기록을 보여 줍니다."
   - en: "On the host, `labctl why shop` says why the shop runs where it does, or why not, and `labctl validate` examines the whole lab."
-    ko: "호스트에서 `labctl why shop` 명령은 shop이 왜 거기에서 실행되는지, 왜 실행되지 않는지 알려 주고, `labctl validate` 명령은 랩 전체를 검사합니다."
+    ko: >-
+      호스트에서 `labctl why shop` 명령은 `shop`이 왜 거기에서 실행되는지, 왜 실행되지 않는지 알려 주고, `labctl
+      validate` 명령은 랩 전체를 검사합니다.
 notes:
   - text:
       en: >-
-        The shop has two resources. vip is the address {vip.web}, and shop a web server on the same node, which needs 4 seconds to
-        stop because it finishes open orders. vip prefers node1.
+        The shop has two resources. `vip` is the address `{vip.web}`, and `shop` is a web server on the same node,
+        which needs 4 seconds to stop because it finishes open orders. `vip` prefers node1.
       ko: >-
-        쇼핑몰의 리소스는 두 개입니다. vip는 {vip.web} 주소이고, shop은 같은 노드에서 실행되는 웹 서버입니다. shop은 진행 중인 주문을
-        끝내느라 중지하는 데 4초가 걸립니다. vip는 node1을 선호합니다.
+        쇼핑몰의 리소스는 두 개입니다. `vip`는 `{vip.web}` 주소이고, `shop`은 같은 노드에서 실행되는 웹 서버입니다.
+        `shop`은 진행 중인 주문을 끝내느라 중지하는 데 4초가 걸립니다. `vip`는 node1을 선호합니다.
   - text:
       en: >-
         The problem has a single cause. To practise with another fault, run `labctl finish` and then `labctl
@@ -94,7 +99,7 @@ solution:
   - on: node1
     run: echo {case.name} >/root/cause
     why:
-      en: The cause, in a word. The repair follows.
+      en: Records the cause. The next steps repair it.
       ko: 원인을 한 단어로 씁니다. 이제 고칩니다.
 checks:
   - id: cause
@@ -254,7 +259,7 @@ also_right:
         run: sed -i 's/.*/"\u&"/' /root/cause
 near_miss:
   - why:
-      en: All is repaired, but the named cause is a symptom.
+      en: Everything is repaired, but the named cause is a symptom.
       ko: 모두 고쳤지만 원인이 아니라 증상을 적었습니다.
     after: solution
     steps:
@@ -263,13 +268,15 @@ near_miss:
     says: that is not what was wrong
 debrief:
   remember:
-    en: Write down what you see before you change anything. Afterwards remove what caused it, not only what it did.
+    en: Write down what you see before you change anything. Then remove the cause, not only the symptom.
     ko: 무엇이든 바꾸기 전에 본 것을 적어 두세요. 그리고 결과만이 아니라 원인을 없애세요.
   question:
-    en: You restart the whole cluster, and the fault is gone. Why is that no repair?
+    en: You restart the whole cluster, and the fault is gone. Why is that not a repair?
     ko: 클러스터 전체를 다시 시작했더니 문제가 사라졌습니다. 왜 고친 것이 아닐까요?
   answer:
-    en: You do not know what it was, so you cannot tell when it comes back. And failed actions, counters and half of the traces are gone.
+    en: >-
+      You do not know the cause, so you cannot tell when it will recur. The restart has also erased the failed
+      actions, the fail counts and other evidence.
     ko: 원인을 모르므로 언제 다시 생길지 알 수 없습니다. 게다가 실패 기록과 카운터 같은 단서도 대부분 사라졌습니다.
 slide: Looking at the state of the cluster (STATUS COMMAND, 노드 상태 확인하기)
 links:

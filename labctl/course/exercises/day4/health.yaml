@@ -6,56 +6,56 @@ title:
 minutes: 25
 aim:
   en: >-
-    A node with a full disk or an overheating processor still answers, so the cluster keeps running resources
-    there until something fails. With node health, the cluster moves the resources away before that, and they can
-    return when the node has recovered. ScanCore does the same for its clusters.
+    A node with a full disk or an overheating CPU still answers, so the cluster keeps running resources there until
+    something fails. With node health, the cluster moves the resources away before that, and they can return when the
+    node has recovered. ScanCore does the same for its clusters.
   ko: >-
     디스크가 가득 찼거나 CPU가 과열된 노드도 응답은 하므로, 클러스터는 무언가 고장 날 때까지 거기에서 리소스를
     계속 실행합니다. 노드 상태(node health)를 쓰면 그 전에 리소스를 다른 노드로 옮기고, 노드가 회복되면 리소스가
     돌아올 수 있습니다. ScanCore도 자기 클러스터에서 같은 일을 합니다.
 tasks:
   - en: >-
-      Make every node check the free space of /srv/spool every 10 seconds. With less than 16 MB its health must be
-      red, otherwise green. The check must also continue on a node that is already red.
+      Make every node check the free space of `/srv/spool` every 10 seconds. With less than 16 MB its health must be
+      `red`, otherwise `green`. The check must also continue on a node that is already red.
     ko: >-
-      모든 노드가 10초마다 /srv/spool의 남은 공간을 확인하게 하세요. 16 MB보다 적으면 노드의 상태가 red, 아니면
-      green이어야 합니다. 이미 red인 노드에서도 확인이 계속되어야 합니다.
+      모든 노드가 10초마다 `/srv/spool`의 남은 공간을 확인하게 하세요. 16 MB보다 적으면 노드의 상태가 `red`, 아니면
+      `green`이어야 합니다. 이미 red인 노드에서도 확인이 계속되어야 합니다.
   - en: >-
-      Keep the cluster from running services on a node with red health, whatever the reason for red is. web must
-      then move away from node2, where /srv/spool is full.
+      Keep the cluster from running services on a node with red health, whatever the cause. `web` must then move away
+      from node2, where `/srv/spool` is full.
     ko: >-
-      원인이 무엇이든 상태가 red인 노드에서는 클러스터가 서비스를 실행하지 않게 하세요. 그러면 /srv/spool이 가득
-      찬 node2에서 web이 다른 노드로 옮겨 가야 합니다.
+      원인이 무엇이든 상태가 red인 노드에서는 클러스터가 서비스를 실행하지 않게 하세요. 그러면 `/srv/spool`이 가득 찬
+      node2에서 `web`이 다른 노드로 옮겨 가야 합니다.
   - en: >-
-      Free the space on node2: delete /srv/spool/old.log. web prefers node2 and must return there automatically.
-    ko: node2의 /srv/spool/old.log를 지워 공간을 확보하세요. node2를 선호하는 web이 자동으로 돌아와야 합니다.
+      Free the space on node2: delete `/srv/spool/old.log`. `web` prefers node2 and must return there automatically.
+    ko: node2의 `/srv/spool/old.log`를 지워 공간을 확보하세요. node2를 선호하는 `web`이 자동으로 돌아와야 합니다.
   - en: >-
-      The data centre calls: the processor of node3 is overheating. None of your agents can detect this. Set the
-      health of node3 to red yourself, so that db moves to another node.
+      The data centre reports that the CPU of node3 is overheating. None of your agents can detect this. Set the
+      health of node3 to `red` yourself, so that `db` moves to another node.
     ko: >-
       데이터 센터에서 node3의 CPU가 과열되었다고 연락이 왔습니다. 지금 있는 에이전트로는 감지할 수 없습니다. 직접
-      node3의 상태를 red로 설정해서 db가 다른 노드로 옮겨 가게 하세요.
+      node3의 상태를 `red`로 설정해서 `db`가 다른 노드로 옮겨 가게 하세요.
 hints:
   - en: >-
-      The health of a node is a node attribute whose name starts with #health. The agent ocf:pacemaker:SysInfo
+      The health of a node is a node attribute whose name starts with `#health`. The agent `ocf:pacemaker:SysInfo`
       sets one depending on the free disk space: `pcs resource describe ocf:pacemaker:SysInfo`.
     ko: >-
-      노드 상태는 이름이 #health로 시작하는 노드 속성입니다. ocf:pacemaker:SysInfo 에이전트는 디스크의 남은 공간에 따라
-      이 속성을 설정합니다. `pcs resource describe ocf:pacemaker:SysInfo` 명령으로 옵션을 확인하세요.
+      노드 상태는 이름이 `#health`로 시작하는 노드 속성입니다. `ocf:pacemaker:SysInfo` 에이전트는 디스크의 남은 공간에
+      따라 이 속성을 설정합니다. `pcs resource describe ocf:pacemaker:SysInfo` 명령으로 옵션을 확인하세요.
     tasks: [1]
   - en: >-
-      The property node-health-strategy defines how the cluster reacts to these attributes. `crm_mon
+      The property `node-health-strategy` defines how the cluster reacts to these attributes. `crm_mon
       --show-node-attributes -1` shows them.
     ko: >-
-      클러스터가 이 속성에 어떻게 반응할지는 node-health-strategy 속성으로 정합니다. 노드 속성은 `crm_mon
+      클러스터가 이 속성에 어떻게 반응할지는 `node-health-strategy` 속성으로 정합니다. 노드 속성은 `crm_mon
       --show-node-attributes -1` 명령으로 볼 수 있습니다.
     tasks: [2]
   - en: >-
-      On a red node no resource may run, including the agent that checks the space. Then nothing notices the
-      recovery. Set the meta attribute allow-unhealthy-nodes=true on the clone to allow it there.
+      On a red node no resource may run, including the agent that checks the space. Then nothing notices the recovery.
+      Set the meta attribute `allow-unhealthy-nodes=true` on the clone to allow it there.
     ko: >-
-      red인 노드에서는 공간을 확인하는 에이전트를 포함해 어떤 리소스도 실행될 수 없습니다. 그러면 회복된 것을 알
-      수 없습니다. 클론에 메타 속성 allow-unhealthy-nodes=true를 설정해서 예외를 두세요.
+      red인 노드에서는 공간을 확인하는 에이전트를 포함해 어떤 리소스도 실행될 수 없습니다. 그러면 회복된 것을 알 수
+      없습니다. 클론에 메타 속성 `allow-unhealthy-nodes=true`를 설정해서 예외를 두세요.
     tasks: [1, 3]
   - en: >-
       The commands for the clone: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool disk_unit=M
@@ -67,23 +67,23 @@ hints:
       allow-unhealthy-nodes=true`, `pcs resource enable room`
     tasks: [1]
   - en: >-
-      `attrd_updater` sets an attribute of any node, with the options --name, --update and --node. In the shell, #
-      begins a comment, so put the name in quotes.
+      `attrd_updater` sets an attribute of any node, with the options `--name`, `--update` and `--node`. In the shell,
+      `#` begins a comment, so put the name in quotes.
     ko: >-
-      `attrd_updater` 명령으로 어느 노드의 속성이든 설정할 수 있습니다(--name, --update, --node 옵션). 셸에서 #은
-      주석의 시작이므로 이름을 따옴표로 묶으세요.
+      `attrd_updater` 명령으로 어느 노드의 속성이든 설정할 수 있습니다(`--name`, `--update`, `--node` 옵션). 셸에서
+      `#`은 주석의 시작이므로 이름을 따옴표로 묶으세요.
     tasks: [4]
 notes:
   - text:
-      en: web and db use the agent Dummy. /srv/spool is a separate file system of 64 MB on every node.
-      ko: web과 db는 Dummy 에이전트를 씁니다. /srv/spool은 노드마다 따로 있는 64 MB 파일 시스템입니다.
+      en: "`web` and `db` use the agent `Dummy`. `/srv/spool` is a separate file system of 64 MB on every node."
+      ko: "`web`과 `db`는 `Dummy` 에이전트를 씁니다. `/srv/spool`은 노드마다 따로 있는 64 MB 파일 시스템입니다."
   - mode: container
     text:
       en: >-
-        All nodes share the processors of the host, so the agent ocf:pacemaker:HealthCPU would measure the same on
-        each of them. On real machines, it reports an overloaded processor, as you do by hand here.
+        All nodes share the host's CPUs, so the agent `ocf:pacemaker:HealthCPU` would measure the same on each of
+        them. On real machines, it reports an overloaded CPU, as you do by hand here.
       ko: >-
-        모든 노드가 호스트의 CPU를 함께 쓰므로 ocf:pacemaker:HealthCPU의 결과는 어느 노드에서나 같습니다. 실제
+        모든 노드가 호스트의 CPU를 함께 쓰므로 `ocf:pacemaker:HealthCPU`의 결과는 어느 노드에서나 같습니다. 실제
         서버에서는 여기에서 직접 하는 것처럼 CPU 과부하를 알려 줍니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -134,28 +134,28 @@ solution:
     unless: crm_resource --resource room-clone --query-xml
     why:
       en: >-
-        Runs the agent on every node. Without allow-unhealthy-nodes it would stop on a red node, nothing would
-        measure there any more, and the node would stay red. Wait until `pcs status` shows that web has left node2.
+        Runs the agent on every node. Without `allow-unhealthy-nodes` it would stop on a red node, nothing would
+        measure there any more, and the node would stay red. Wait until `pcs status` shows that `web` has left node2.
       ko: >-
-        에이전트를 모든 노드에서 실행합니다. allow-unhealthy-nodes가 없으면 red인 노드에서 중지되어 더는 측정하지
-        않으므로, 노드가 계속 red로 남습니다. `pcs status` 명령에서 web이 node2를 떠난 것이 보일 때까지 기다리세요.
+        에이전트를 모든 노드에서 실행합니다. `allow-unhealthy-nodes`가 없으면 red인 노드에서 중지되어 더는 측정하지
+        않으므로, 노드가 계속 red로 남습니다. `pcs status` 명령에서 `web`이 node2를 떠난 것이 보일 때까지 기다리세요.
   - on: node2
     run: rm -f /srv/spool/old.log
     until: crm_resource --resource web --locate | grep {node2.hostname}
     why:
-      en: At the next monitor operation, the health of node2 becomes green. web prefers node2, so it returns.
-      ko: 다음 monitor 때 node2의 상태가 green이 됩니다. web은 node2를 선호하므로 돌아옵니다.
+      en: At the next monitor operation, the health of node2 becomes green. `web` prefers node2, so it returns.
+      ko: 다음 monitor 때 node2의 상태가 green이 됩니다. `web`은 node2를 선호하므로 돌아옵니다.
   - on: node1
     run: |
       attrd_updater --name '#health-cpu' --update red --node {node3.hostname}
     until: crm_resource --resource db --locate | grep -v {node3.hostname}
     why:
       en: >-
-        HealthCPU uses the same attribute name. Any program that can run a command can set the health in this way.
-        The value stays until the node reboots, or until you remove it with --delete.
+        `HealthCPU` uses the same attribute name. Any program that can run a command can set the health in this way.
+        The value stays until the node reboots, or until you remove it with `--delete`.
       ko: >-
-        HealthCPU도 같은 속성 이름을 씁니다. 명령을 실행할 수 있는 프로그램이면 무엇이든 이렇게 상태를 설정할 수
-        있습니다. 값은 노드를 재부팅하거나 --delete로 지울 때까지 유지됩니다.
+        `HealthCPU`도 같은 속성 이름을 씁니다. 명령을 실행할 수 있는 프로그램이면 무엇이든 이렇게 상태를 설정할 수
+        있습니다. 값은 노드를 재부팅하거나 `--delete`로 지울 때까지 유지됩니다.
 checks:
   - id: measured
     type: command
@@ -263,10 +263,10 @@ at_start: [measured, obeyed, away, back, hot]
 also_right:
   - why:
       en: >-
-        A separate service measures the space, the strategy is progressive (scores are added up), and node3 stays
+        A separate service measures the space, the strategy is `progressive` (scores are added up), and node3 stays
         red until it is reset by hand.
       ko: >-
-        별도의 서비스로 공간을 측정하고, 점수를 더하는 progressive 전략을 썼습니다. node3은 직접 되돌릴 때까지
+        별도의 서비스로 공간을 측정하고, 점수를 더하는 `progressive` 전략을 썼습니다. node3은 직접 되돌릴 때까지
         red입니다.
     steps:
       - on: all
@@ -309,8 +309,8 @@ near_miss:
     fails: interval
     says: every 25 s
   - why:
-      en: allow-unhealthy-nodes is a resource default from which only web is exempt. db was moved with a ban.
-      ko: allow-unhealthy-nodes를 리소스 기본값으로 정하고 web만 예외로 두었습니다. db는 ban으로 옮겼습니다.
+      en: "`allow-unhealthy-nodes` is a resource default from which only `web` is exempt. `db` was moved with a ban."
+      ko: "`allow-unhealthy-nodes`를 리소스 기본값으로 정하고 `web`만 예외로 두었습니다. `db`는 ban으로 옮겼습니다."
     after: solution
     steps:
       - on: node1
@@ -336,8 +336,8 @@ near_miss:
     fails: obeyed
     says: web would stay on a node with red health
   - why:
-      en: allow-unhealthy-nodes is set on the resource instead of its clone, so nothing measures on node2 any more.
-      ko: allow-unhealthy-nodes를 클론이 아니라 리소스에 설정해서, node2에서 더는 측정하지 않습니다.
+      en: "`allow-unhealthy-nodes` is set on the resource instead of its clone, so nothing measures on node2 any more."
+      ko: "`allow-unhealthy-nodes`를 클론이 아니라 리소스에 설정해서, node2에서 더는 측정하지 않습니다."
     steps:
       - on: node1
         run: |
@@ -361,14 +361,14 @@ debrief:
   question:
     en: >-
       The air conditioning fails, and the health of all nodes becomes red. What does the cluster do with
-      migrate-on-red?
-    ko: 냉방이 고장 나서 모든 노드가 red가 되었습니다. migrate-on-red이면 클러스터는 어떻게 할까요?
+      `migrate-on-red`?
+    ko: 냉방이 고장 나서 모든 노드가 red가 되었습니다. `migrate-on-red`이면 클러스터는 어떻게 할까요?
   answer:
     en: >-
-      It stops all services, because no node may run them. With the strategy progressive and a finite score for
-      node-health-red, the services prefer other nodes, but keep running.
+      It stops all services, because no node may run them. With the strategy `progressive` and a finite score for
+      `node-health-red`, the services prefer other nodes, but keep running.
     ko: >-
-      어느 노드에서도 실행할 수 없으므로 모든 서비스를 중지합니다. progressive 전략과 유한한 node-health-red
+      어느 노드에서도 실행할 수 없으므로 모든 서비스를 중지합니다. `progressive` 전략과 유한한 `node-health-red`
       점수를 쓰면 서비스가 다른 노드를 선호하되 계속 실행됩니다.
 slide: ScanCore, which watches overheating, power and the state of the nodes (노드 상태 감시, ScanCore)
 links:

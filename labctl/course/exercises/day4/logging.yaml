@@ -14,24 +14,24 @@ aim:
     메시지는 시스템 저널에, 자세한 내용은 전용 파일에 씁니다. 둘의 설정은 서로 별개이며 노드마다 해야 합니다.
 tasks:
   - en: >-
-      One resource has failed, and a colleague has cleared the failure. Find it in the logs. Write its name and
-      the node on which it failed into the file /root/failure on node1.
+      One resource has failed, and a colleague has cleared the failure. Find it in the logs. Write its name and the
+      node on which it failed into the file `/root/failure` on node1.
     ko: >-
       리소스 하나가 실패했는데 동료가 실패 기록을 지웠습니다. 로그에서 찾아, 그 리소스의 이름과 실패한 노드를 node1의
-      /root/failure 파일에 적으세요.
-  - en: Make Corosync on every node write its log to /var/log/ha/corosync.log.
-    ko: 모든 노드에서 Corosync가 로그를 /var/log/ha/corosync.log에 쓰게 하세요.
-  - en: Make all of Pacemaker's daemons on every node write their detail log to /var/log/ha/pacemaker.log.
-    ko: 모든 노드에서 Pacemaker의 모든 데몬이 상세 로그를 /var/log/ha/pacemaker.log에 쓰게 하세요.
+      `/root/failure` 파일에 적으세요.
+  - en: Make Corosync on every node write its log to `/var/log/ha/corosync.log`.
+    ko: 모든 노드에서 Corosync가 로그를 `/var/log/ha/corosync.log`에 쓰게 하세요.
+  - en: Make all of Pacemaker's daemons on every node write their detail log to `/var/log/ha/pacemaker.log`.
+    ko: 모든 노드에서 Pacemaker의 모든 데몬이 상세 로그를 `/var/log/ha/pacemaker.log`에 쓰게 하세요.
   - en: >-
-      On every node, turn on the debug messages of the scheduler, pacemaker-schedulerd. Leave them off for Corosync
+      On every node, turn on the debug messages of the scheduler, `pacemaker-schedulerd`. Leave them off for Corosync
       and for Pacemaker's other daemons.
     ko: >-
-      모든 노드에서 스케줄러(pacemaker-schedulerd)의 디버그 메시지를 켜세요. Corosync와 Pacemaker의 다른 데몬에서는
+      모든 노드에서 스케줄러(`pacemaker-schedulerd`)의 디버그 메시지를 켜세요. Corosync와 Pacemaker의 다른 데몬에서는
       꺼 두세요.
   - en: >-
-      Keep the usual messages of both programs in the journal. Put the settings into effect, so that they also stay
-      after a restart of the cluster.
+      Keep the usual messages of both programs in the journal. Put the settings into effect, and make them persist
+      across a restart of the cluster.
     ko: 두 프로그램의 일반 메시지는 저널에 계속 남게 하세요. 설정을 적용하고, 클러스터를 재시작해도 유지되게 하세요.
 hints:
   - en: >-
@@ -42,25 +42,25 @@ hints:
       DC가 기록합니다. fail-count의 변화는 모든 노드가 기록합니다.
     tasks: [1]
   - en: >-
-      Corosync's settings are in the section logging of /etc/corosync/corosync.conf; see `man corosync.conf`. `pcs
+      Corosync's settings are in the section `logging` of `/etc/corosync/corosync.conf`; see `man corosync.conf`. `pcs
       cluster sync` copies the file to the other nodes.
     ko: >-
-      Corosync의 설정은 /etc/corosync/corosync.conf의 logging 섹션에 있습니다(`man corosync.conf`). `pcs cluster sync`
-      명령으로 이 파일을 다른 노드에 복사합니다.
+      Corosync의 설정은 `/etc/corosync/corosync.conf`의 `logging` 섹션에 있습니다(`man corosync.conf`). `pcs cluster
+      sync` 명령으로 이 파일을 다른 노드에 복사합니다.
     tasks: [2]
   - en: >-
-      Pacemaker's settings are in {path.sysconfig}/pacemaker, which pcs does not copy. Its comments explain
-      PCMK_logfile and PCMK_debug. The latter also takes the name of a daemon.
+      Pacemaker's settings are in `{path.sysconfig}/pacemaker`, which pcs does not copy. Its comments explain
+      `PCMK_logfile` and `PCMK_debug`. The latter also takes the name of a daemon.
     ko: >-
-      Pacemaker의 설정은 {path.sysconfig}/pacemaker에 있으며, pcs는 이 파일을 복사하지 않습니다. 파일의 주석에
-      PCMK_logfile과 PCMK_debug의 설명이 있습니다. PCMK_debug에는 데몬의 이름도 쓸 수 있습니다.
+      Pacemaker의 설정은 `{path.sysconfig}/pacemaker`에 있으며, pcs는 이 파일을 복사하지 않습니다. 파일의 주석에
+      `PCMK_logfile`과 `PCMK_debug`의 설명이 있습니다. `PCMK_debug`에는 데몬의 이름도 쓸 수 있습니다.
     tasks: [3, 4]
   - en: >-
-      Create /var/log/ha on every node first: Corosync does not start if it cannot open its log. Most of Pacemaker's
-      daemons run as hacluster, so this user must be able to enter the directory.
+      Create `/var/log/ha` on every node first: Corosync does not start if it cannot open its log. Most of Pacemaker's
+      daemons run as `hacluster`, so this user must be able to enter the directory.
     ko: >-
-      먼저 모든 노드에 /var/log/ha를 만드세요. Corosync는 로그 파일을 열지 못하면 시작되지 않습니다. Pacemaker의 데몬은
-      대부분 hacluster 사용자로 실행되므로 이 사용자가 디렉터리에 들어갈 수 있어야 합니다.
+      먼저 모든 노드에 `/var/log/ha`를 만드세요. Corosync는 로그 파일을 열지 못하면 시작되지 않습니다. Pacemaker의
+      데몬은 대부분 `hacluster` 사용자로 실행되므로 이 사용자가 디렉터리에 들어갈 수 있어야 합니다.
     tasks: [2, 3]
   - en: >-
       Pacemaker reads its settings only when it starts: `pcs cluster stop --all`, then `pcs cluster start --all`.
@@ -92,11 +92,13 @@ solution:
         sed -n 1p >/root/failure
     why:
       en: >-
-        pacemaker-attrd logs each change of a fail-count on every node. The attribute's name contains the resource,
-        and the node follows in brackets. Both differ from one attempt to the next, so the second command copies them from the first line; you can simply type them.
+        `pacemaker-attrd` logs each change of a fail-count on every node. The attribute's name contains the resource,
+        and the node follows in brackets. Both differ from one attempt to the next, so the second command copies them
+        from the first line; you can simply type them.
       ko: >-
-        pacemaker-attrd는 fail-count가 바뀔 때마다 모든 노드에 기록합니다. 속성 이름에 리소스가 들어 있고, 노드는 그 뒤의
-        대괄호 안에 나옵니다. 둘 다 시도할 때마다 달라지므로 둘째 명령이 첫 줄에서 옮겨 적습니다. 직접 입력해도 됩니다.
+        `pacemaker-attrd`는 fail-count가 바뀔 때마다 모든 노드에 기록합니다. 속성 이름에 리소스가 들어 있고, 노드는 그
+        뒤의 대괄호 안에 나옵니다. 둘 다 시도할 때마다 달라지므로 둘째 명령이 첫 줄에서 옮겨 적습니다. 직접 입력해도
+        됩니다.
   - on: all
     run: install -d -m 770 -o hacluster -g haclient /var/log/ha
     why:
@@ -107,8 +109,8 @@ solution:
       sed -i -E 's|^(\s*logfile:).*|\1 /var/log/ha/corosync.log|' /etc/corosync/corosync.conf
       pcs cluster sync
     why:
-      en: Changes Corosync's file on one node and copies it to the others. to_logfile and to_syslog stay on.
-      ko: 한 노드에서 Corosync의 파일을 고쳐 다른 노드에 복사합니다. to_logfile과 to_syslog는 켜 둡니다.
+      en: Changes Corosync's file on one node and copies it to the others. `to_logfile` and `to_syslog` stay on.
+      ko: 한 노드에서 Corosync의 파일을 고쳐 다른 노드에 복사합니다. `to_logfile`과 `to_syslog`는 켜 둡니다.
   - on: all
     run: |
       cat >>{path.sysconfig}/pacemaker <<END
@@ -116,7 +118,7 @@ solution:
       PCMK_debug=pacemaker-schedulerd
       END
     why:
-      en: Only the DC's scheduler works, but any node can become the DC. So every node needs the setting.
+      en: Only the DC's scheduler is active, but any node can become the DC. So every node needs the setting.
       ko: 스케줄러는 DC에서만 일하지만 어느 노드든 DC가 될 수 있습니다. 그래서 모든 노드에 설정합니다.
   - on: node1
     run: |
@@ -302,14 +304,14 @@ debrief:
       한 노드의 로그만으로는 전체를 알 수 없습니다. 결과는 동작이 실행된 노드에, 결정은 그때의 DC에 기록됩니다. 모든
       노드의 로그를 비교하고, 시계를 맞춰 두세요.
   question:
-    en: Months later, /var is full on one node. What has been forgotten?
-    ko: 몇 달 뒤 한 노드의 /var가 가득 찼습니다. 무엇을 빠뜨렸을까요?
+    en: Months later, `/var` is full on one node. What was overlooked?
+    ko: 몇 달 뒤 한 노드의 `/var`가 가득 찼습니다. 무엇을 빠뜨렸을까요?
   answer:
     en: >-
-      The packages' rules in /etc/logrotate.d cover only the default files. Add the new ones, and turn the debug
+      The packages' rules in `/etc/logrotate.d` cover only the default files. Add the new ones, and turn the debug
       messages off when you no longer need them.
     ko: >-
-      패키지가 /etc/logrotate.d에 넣어 둔 규칙은 기본 경로의 파일만 다룹니다. 새 파일을 추가하고, 필요 없어진 디버그
+      패키지가 `/etc/logrotate.d`에 넣어 둔 규칙은 기본 경로의 파일만 다룹니다. 새 파일을 추가하고, 필요 없어진 디버그
       메시지는 끄세요.
 slide: none, this is an additional topic (없음, 추가 주제)
 links:

@@ -8,10 +8,10 @@ path: 260
 stage: exam
 aim:
   en: >-
-    Availability is given in nines, and every failover uses up some seconds of the downtime that a year allows.
-    Most of this time is waiting: corosync must be sure that a node is lost, the cluster fences the node, and only
-    then its resources start elsewhere. So measure before you promise a figure, and know which of these times you
-    can shorten.
+    Availability is given in nines, and every failover uses up a few seconds of the downtime that a year allows. Most
+    of this time is waiting: corosync must be sure that a node is lost, the cluster fences the node, and only then do
+    its resources start elsewhere. So measure before you promise a figure, and know which of these times you can
+    shorten.
   ko: >-
     가용성은 9의 개수로 나타내며, 페일오버를 한 번 할 때마다 1년에 허용된 중단 시간에서 몇 초씩 씁니다. 그
     대부분은 기다리는 시간입니다. corosync가 노드를 잃었다고 확신해야 하고, 그 노드를 펜싱한 다음에야 다른
@@ -19,41 +19,42 @@ aim:
 worked_example: outage
 tasks:
   - en: >-
-      The resource vip has the address {vip.web}. node4 is the client: it pings this address five times a second
-      and logs the answers, with the time, in /var/log/probe.log. Switch off the power of the node that runs vip.
-      When the address answers again, write the length of the interruption, in seconds, into /root/downtime on
-      node4, for example before=20.5
+      The resource `vip` has the address `{vip.web}`. node4 is the client: it pings this address five times a second
+      and logs the answers, with the time, in `/var/log/probe.log`. Power off the node that runs `vip`. When the
+      address answers again, write the length of the interruption, in seconds, into `/root/downtime` on node4, for
+      example `before=20.5`.
     ko: >-
-      vip 리소스가 {vip.web} 주소를 가지고 있습니다. node4는 클라이언트로서 이 주소에 1초에 다섯 번 ping을 보내고, 응답을
-      시각과 함께 /var/log/probe.log에 기록합니다. vip가 실행 중인 노드의 전원을 끄세요. 주소가 다시 응답하면 중단된
-      시간(초)을 node4의 /root/downtime에 before=20.5처럼 한 줄로 쓰세요.
+      `vip` 리소스가 `{vip.web}` 주소를 가지고 있습니다. node4는 클라이언트로서 이 주소에 1초에 다섯 번 ping을 보내고,
+      응답을 시각과 함께 `/var/log/probe.log`에 기록합니다. `vip`가 실행 중인 노드의 전원을 끄세요. 주소가 다시
+      응답하면 중단된 시간(초)을 node4의 `/root/downtime`에 `before=20.5`처럼 한 줄로 쓰세요.
   - en: >-
       On all nodes, make corosync detect a lost node within 6 seconds (token and consensus timeouts together). For
       this, reduce the token timeout from its default of 3000 ms to 1000 ms.
     ko: >-
       모든 노드에서 corosync가 6초(token 시간과 consensus 시간의 합) 안에 노드를 잃은 것을 감지하게 하세요. 그러려면
       기본값이 3000 ms인 token을 1000 ms로 줄이세요.
-  - en: "Switch off the power of the node that runs vip once more, and add a second line with the new time: after=…"
-    ko: vip가 실행 중인 노드의 전원을 한 번 더 끄고, 새로 측정한 시간을 둘째 줄에 after=… 형식으로 추가하세요.
+  - en: "Power off the node that runs `vip` once more, and add a second line with the new time: `after=…`."
+    ko: "`vip`가 실행 중인 노드의 전원을 한 번 더 끄고, 새로 측정한 시간을 둘째 줄에 `after=…` 형식으로 추가하세요."
   - en: >-
-      Suppose that a node fails once a week, 52 times a year, and that nothing else causes downtime. Which is the
-      highest class of availability that you reach with the new time: 99, 99.9, 99.99, 99.999 or 99.9999 %? Add it
-      as a third line: class=…
+      Suppose that a node fails once a week, 52 times a year, and that nothing else causes downtime. What is the
+      highest availability class that you reach with the new time: 99, 99.9, 99.99, 99.999 or 99.9999 %? Add it as a
+      third line: `class=…`.
     ko: >-
       노드가 매주 한 번, 1년에 52번 고장 나고 다른 중단은 없다고 가정하세요. 새로 측정한 시간으로 99, 99.9, 99.99,
-      99.999, 99.9999 % 중 어느 등급까지 지킬 수 있나요? 가장 높은 등급을 셋째 줄에 class=… 형식으로 추가하세요.
+      99.999, 99.9999 % 중 어느 등급까지 지킬 수 있나요? 가장 높은 등급을 셋째 줄에 `class=…` 형식으로 추가하세요.
 hints:
   - en: >-
-      `labctl why vip` shows which node runs vip, and `labctl power off node2` switches off the power of node2.
-      The cluster fences this node, which switches it on again.
+      `labctl why vip` shows which node runs `vip`, and `labctl power off node2` powers off node2. The cluster fences
+      this node, which switches it on again.
     ko: >-
-      `labctl why vip` 명령으로 vip가 실행 중인 노드를 확인하고, 그 노드가 node2라면 `labctl power off
-      node2` 명령으로 전원을 끕니다. 클러스터가 그 노드를 펜싱하면서 다시 켭니다.
+      `labctl why vip` 명령으로 `vip`가 실행 중인 노드를 확인하고, 그 노드가 node2라면 `labctl power off node2`
+      명령으로 전원을 끕니다. 클러스터가 그 노드를 펜싱하면서 다시 켭니다.
     tasks: [1, 3]
   - en: >-
-      In the log, find the last answer ("bytes from") before the interruption and the first one after it. The
-      times in brackets are in seconds.
-    ko: 로그에서 중단되기 전의 마지막 응답("bytes from")과 그 뒤의 첫 응답을 찾으세요. 대괄호 안의 시각은 초 단위입니다.
+      In the log, find the last answer (`bytes from`) before the interruption and the first one after it. The times in
+      brackets are in seconds.
+    ko: >-
+      로그에서 중단되기 전의 마지막 응답(`bytes from`)과 그 뒤의 첫 응답을 찾으세요. 대괄호 안의 시각은 초 단위입니다.
     tasks: [1, 3]
   - en: >-
       When the fenced node is back and pcsd is running there, run `pcs cluster config update totem token=1000` on
@@ -127,15 +128,15 @@ solution:
     timeout: 300
     why:
       en: >-
-        Switches off the node that runs vip through its BMC, like `labctl power off NODE`, and waits until the address
-        answers again. `uniq` shows where the answers stop and resume, and `awk` subtracts the times of the two answers
-        around this gap; you can also do that by hand. This is the downtime that a client notices. Before you go on,
-        wait until `pcs status` and `pcs status pcsd` show all four nodes online.
+        Switches off the node that runs `vip` through its BMC, like `labctl power off NODE`, and waits until the
+        address answers again. `uniq` shows where the answers stop and resume, and `awk` subtracts the times of the
+        two answers around this gap; you can also do that by hand. This is the downtime that a client notices. Before
+        you go on, wait until `pcs status` and `pcs status pcsd` show all four nodes online.
       ko: >-
-        `labctl power off NODE` 명령처럼 vip가 실행 중인 노드의 전원을 BMC로 끄고, 주소가 다시 응답할 때까지 기다립니다.
-        `uniq` 명령은 응답이 끊긴 곳과 다시 시작된 곳을 보여 주고, `awk` 명령은 그 앞뒤 두 응답의 시각 차이를 계산합니다.
-        직접 계산해도 됩니다. 이것이 클라이언트가 겪은 중단 시간입니다. `pcs status` 명령과 `pcs status pcsd` 명령에서
-        네 노드가 모두 online이 된 뒤에 다음 단계로 넘어가세요.
+        `labctl power off NODE` 명령처럼 `vip`가 실행 중인 노드의 전원을 BMC로 끄고, 주소가 다시 응답할 때까지
+        기다립니다. `uniq` 명령은 응답이 끊긴 곳과 다시 시작된 곳을 보여 주고, `awk` 명령은 그 앞뒤 두 응답의 시각
+        차이를 계산합니다. 직접 계산해도 됩니다. 이것이 클라이언트가 겪은 중단 시간입니다. `pcs status` 명령과 `pcs
+        status pcsd` 명령에서 네 노드가 모두 online이 된 뒤에 다음 단계로 넘어가세요.
   - on: node4
     run: |
       pcs cluster config update totem token=1000
@@ -161,8 +162,7 @@ solution:
     timeout: 300
     why:
       en: >-
-        Measures again. Apart from corosync's 5 s, the time that is left is for fencing and for starting the
-        address.
+        Measures again. corosync takes 5 s; the rest is fencing and starting the address.
       ko: 같은 방법으로 다시 측정합니다. corosync의 5초 외에 남는 것은 펜싱과 주소의 시작에 걸리는 시간입니다.
   - on: node4
     run: |
@@ -319,7 +319,7 @@ near_miss:
     says: still needs more than 6 s
 debrief:
   remember:
-    en: Measure a failover where the client is. Most of it is waiting until the cluster may be sure.
+    en: Measure a failover from the client. Most of the time passes while the cluster makes sure that the node is off.
     ko: 페일오버는 클라이언트 쪽에서 측정하세요. 그 시간의 대부분은 클러스터가 확신할 수 있을 때까지 기다리는 시간입니다.
   question:
     en: With a token timeout of 100 ms, the failover would be faster still. Why does nobody do that?

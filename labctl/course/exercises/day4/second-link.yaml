@@ -16,10 +16,10 @@ aim:
 worked_example: link
 tasks:
   - en: >-
-      Add link 1 in the storage network, {subnet.storage}, with the address that each node has there. Keep link 0
-      in the internal network.
+      Add link 1 in the storage network, `{subnet.storage}`, with the address that each node has there. Keep link 0 in
+      the internal network.
     ko: >-
-      storage 네트워크({subnet.storage})에 있는 각 노드의 주소로 링크 1을 추가하세요. 링크 0은 internal 네트워크에
+      storage 네트워크(`{subnet.storage}`)에 있는 각 노드의 주소로 링크 1을 추가하세요. 링크 0은 internal 네트워크에
       그대로 두세요.
   - en: Make sure that every node reaches the other three over both links.
     ko: 모든 노드가 두 링크 모두로 나머지 세 노드와 연결되는지 확인하세요.
@@ -39,11 +39,11 @@ hints:
       링크는 `pcs cluster link delete 1` 명령으로 지웁니다.
     tasks: [1]
   - en: >-
-      `corosync-cfgtool -s` shows which nodes are connected over each link. Link 1 uses UDP port 5406, which a
+      `corosync-cfgtool -s` shows which nodes are connected over each link. Link 1 uses UDP port `5406`, which a
       firewall must allow.
     ko: >-
-      링크마다 연결된 노드는 `corosync-cfgtool -s` 명령으로 봅니다. 링크 1은 UDP 포트 5406을 쓰므로 방화벽이 이 포트를
-      허용해야 합니다.
+      링크마다 연결된 노드는 `corosync-cfgtool -s` 명령으로 봅니다. 링크 1은 UDP 포트 `5406`을 쓰므로 방화벽이 이
+      포트를 허용해야 합니다.
     tasks: [2]
 notes:
   - text:
@@ -64,14 +64,16 @@ solution:
       links=$(corosync-cfgtool -s) && [[ $links == *'LINK ID 1'* && $links != *disconnected* ]]
     unless: grep -q ring1_addr /etc/corosync/corosync.conf
     why:
-      en: pcs writes the addresses into corosync.conf on all nodes, and Corosync reloads the file without a restart.
-      ko: pcs가 모든 노드의 corosync.conf에 주소를 적고, Corosync는 재시작 없이 이 파일을 다시 읽습니다.
+      en: pcs writes the addresses into `corosync.conf` on all nodes, and Corosync reloads the file without a restart.
+      ko: pcs가 모든 노드의 `corosync.conf`에 주소를 적고, Corosync는 재시작 없이 이 파일을 다시 읽습니다.
   - on: all
     run: corosync-cfgtool -s
     graded: false
     why:
       en: A new link takes a few seconds; repeat the command until every node is connected. Corosync tests all links continuously, but sends over only one.
-      ko: 새 링크는 몇 초 뒤에 연결되므로 모든 노드가 connected가 될 때까지 명령을 다시 실행하세요. Corosync는 모든 링크를 계속 점검하지만 메시지는 한 링크로만 보냅니다.
+      ko: >-
+        새 링크는 몇 초 뒤에 연결되므로 모든 노드가 connected가 될 때까지 명령을 다시 실행하세요. Corosync는 모든
+        링크를 계속 점검하지만 메시지는 한 링크로만 보냅니다.
 checks:
   - id: links
     type: links
@@ -127,8 +129,8 @@ checks:
 at_start: [links]
 also_right:
   - why:
-      en: The address lines of corosync.conf are indented by hand, and the file is reloaded.
-      ko: corosync.conf의 주소 줄을 직접 들여 쓰고 파일을 다시 읽게 했습니다.
+      en: The address lines of `corosync.conf` are indented by hand, and the file is reloaded.
+      ko: "`corosync.conf`의 주소 줄을 직접 들여 쓰고 파일을 다시 읽게 했습니다."
     after: solution
     steps:
       - {on: all, run: "sed -i -E 's/^ +ring/\\tring/' /etc/corosync/corosync.conf"}
@@ -155,10 +157,10 @@ debrief:
   answer:
     en: >-
       No. The node stays a member over link 1, so the cluster sees no failure. A ping resource with a location rule
-      covers this case (day4/thresholds).
+      covers this case (`day4/thresholds`).
     ko: >-
       옮겨 가지 않습니다. 노드가 링크 1로 구성원 자격을 유지하므로 클러스터는 장애를 알지 못합니다. 이런 경우에는 ping
-      리소스와 위치 규칙을 씁니다(day4/thresholds).
+      리소스와 위치 규칙을 씁니다(`day4/thresholds`).
 slide: none, this is an additional topic (없음, 추가 주제)
 links:
   - https://manpages.debian.org/bookworm/corosync/corosync.conf.5.en.html

@@ -6,45 +6,66 @@ title:
 minutes: 35
 aim:
   en: >-
-    Two nodes that lose sight of each other both keep quorum, and each fences the other. If both are equally fast, both are
-    switched off, and the service with them. A delay for one of them decides beforehand who wins.
+    Two nodes that lose contact with each other both keep quorum, and each fences the other. If both are equally fast,
+    both are switched off, and the service with them. A delay for one of them decides in advance who wins.
   ko: >-
     노드가 두 개인 클러스터에서 서로 연결이 끊기면 양쪽 모두 쿼럼을 유지한 채 상대를 펜싱합니다. 속도가 같으면 둘 다 꺼지고
     서비스도 멈춥니다. 한쪽의 펜싱을 늦추면 누가 이길지 미리 정할 수 있습니다.
 tasks:
   - en: >-
-      While db is stopped, the nodes are equal. Make sure that node1 survives and node2 is fenced if they then lose
-      sight of each other.
-    ko: db가 중지되어 있으면 두 노드의 중요도는 같습니다. 이때 서로 연결이 끊기면 node1이 살아남고 node2가 펜싱되게 하세요.
-  - en: While db runs, make the node that runs it survive, whichever of the two it is.
-    ko: db가 실행 중이면 두 노드 중 어디에 있든 그 노드가 살아남게 하세요.
-  - en: >-
-      Try it. db runs on node2. Cut the two nodes off from each other until node1 has been fenced, then connect them
-      again. db must keep running without interruption. At the end, both nodes must be online.
+      While `db` is stopped, the nodes are equal. Make sure that node1 survives and node2 is fenced if they then lose
+      contact with each other.
     ko: >-
-      직접 확인하세요. db는 node2에서 실행 중입니다. node1이 펜싱될 때까지 두 노드의 연결을 끊었다가 다시 연결하세요. db는
-      중단 없이 계속 실행되고, 두 노드가 모두 online이어야 합니다.
+      `db`가 중지되어 있으면 두 노드의 중요도는 같습니다. 이때 서로 연결이 끊기면 node1이 살아남고 node2가 펜싱되게
+      하세요.
+  - en: While `db` runs, make the node that runs it survive, whichever of the two it is.
+    ko: "`db`가 실행 중이면 두 노드 중 어디에 있든 그 노드가 살아남게 하세요."
+  - en: >-
+      Try it. `db` runs on node2. Cut the two nodes off from each other until node1 has been fenced, then connect them
+      again. `db` must keep running without interruption. At the end, both nodes must be online.
+    ko: >-
+      직접 확인하세요. `db`는 node2에서 실행 중입니다. node1이 펜싱될 때까지 두 노드의 연결을 끊었다가 다시
+      연결하세요. `db`는 중단 없이 계속 실행되고, 두 노드가 모두 online이어야 합니다.
 hints:
-  - en: "The delay is an option of the fence device: `pcs stonith describe fence_ipmilan` explains pcmk_delay_base. It protects the node that the device would switch off."
-    ko: "지연 시간은 펜스 장치의 옵션입니다. `pcs stonith describe fence_ipmilan` 명령에서 pcmk_delay_base를 보세요. 그 장치가 끄려는 노드를 보호합니다."
+  - en: >-
+      The delay is an option of the fence device: `pcs stonith describe fence_ipmilan` explains `pcmk_delay_base`. It
+      protects the node that the device would switch off.
+    ko: >-
+      지연 시간은 펜스 장치의 옵션입니다. `pcs stonith describe fence_ipmilan` 명령에서 `pcmk_delay_base`를 보세요. 그
+      장치가 끄려는 노드를 보호합니다.
     tasks: [1]
-  - en: "`pcs stonith update fence-node1 pcmk_delay_base=10s`: a node that wants to fence node1 waits for 10 seconds, and node1 fences it in this time."
+  - en: >-
+      `pcs stonith update fence-node1 pcmk_delay_base=10s`: a node that wants to fence node1 waits for 10 seconds, and
+      node1 fences it in the meantime.
     ko: "`pcs stonith update fence-node1 pcmk_delay_base=10s` 명령을 실행하면, node1을 펜싱하려는 노드가 10초를 기다리는 동안 node1이 그 노드를 먼저 끕니다."
     tasks: [1]
-  - en: "The property priority-fencing-delay protects the node whose resources have the higher priority in total. Make it at least twice the other delay: `pcs resource meta db priority=10`, then `pcs property set priority-fencing-delay=30s`."
-    ko: "priority-fencing-delay 속성은 리소스의 priority 합계가 더 높은 노드를 보호합니다. 다른 지연 시간의 두 배 이상으로 정하세요. `pcs resource meta db priority=10` 명령과 `pcs property set priority-fencing-delay=30s` 명령을 차례로 실행합니다."
+  - en: >-
+      The property `priority-fencing-delay` protects the node whose resources have the higher priority in total. Make
+      it at least twice the other delay: `pcs resource meta db priority=10`, then `pcs property set
+      priority-fencing-delay=30s`.
+    ko: >-
+      `priority-fencing-delay` 속성은 리소스의 priority 합계가 더 높은 노드를 보호합니다. 다른 지연 시간의 두 배
+      이상으로 정하세요. `pcs resource meta db priority=10` 명령과 `pcs property set priority-fencing-delay=30s`
+      명령을 차례로 실행합니다.
     tasks: [2]
-  - en: "On the host, `labctl fault inject cut --between node1/node2` cuts the two off from each other, and `labctl fault heal` connects them again. Watch crm_mon on node2. As long as it calls node1 UNCLEAN, the fencing is not done; connect them only after that."
-    ko: "호스트에서 `labctl fault inject cut --between node1/node2` 명령은 두 노드의 연결을 끊고, `labctl fault heal` 명령은 다시 연결합니다. node2에서 crm_mon을 보세요. node1이 UNCLEAN이면 아직 펜싱이 끝나지 않은 것이니, 끝난 다음에 연결하세요."
+  - en: >-
+      On the host, `labctl fault inject cut --between node1/node2` cuts the two off from each other, and `labctl fault
+      heal` connects them again. Watch `crm_mon` on node2. Fencing is not complete while it shows node1 as UNCLEAN;
+      reconnect the nodes only afterwards.
+    ko: >-
+      호스트에서 `labctl fault inject cut --between node1/node2` 명령은 두 노드의 연결을 끊고, `labctl fault heal`
+      명령은 다시 연결합니다. node2에서 `crm_mon`을 보세요. node1이 UNCLEAN이면 아직 펜싱이 끝나지 않은 것이니, 끝난
+      다음에 연결하세요.
     tasks: [3]
 notes:
   - text:
       en: >-
-        The cluster has two nodes, node1 and node2. db writes to node3 twice a second; `tail -f /var/log/db.log` there shows which
-        node does. The check cuts the two off from each other twice, which takes some minutes.
+        The cluster has two nodes, node1 and node2. `db` writes to node3 twice a second; `tail -f /var/log/db.log`
+        there shows which node does. The check cuts the two off from each other twice, which takes a few minutes.
       ko: >-
-        클러스터의 노드는 node1과 node2입니다. db는 1초에 두 번 node3에 기록합니다. node3에서 `tail -f /var/log/db.log` 명령을 실행하면
-        어느 노드가 쓰는지 보입니다. 채점할 때 두 노드의 연결을 두 번 끊으므로 몇 분이 걸립니다.
+        클러스터의 노드는 node1과 node2입니다. `db`는 1초에 두 번 node3에 기록합니다. node3에서 `tail -f
+        /var/log/db.log` 명령을 실행하면 어느 노드가 쓰는지 보입니다. 채점할 때 두 노드의 연결을 두 번 끊으므로 몇
+        분이 걸립니다.
 nodes: [node1, node2, node3]
 start: nodes
 keep: true
@@ -95,22 +116,22 @@ solution:
     run: pcs stonith update fence-node1 pcmk_delay_base=10s
     why:
       en: >-
-        fence-node1 is what node2 uses against node1. It waits for 10 seconds, and node1 does not wait. A real failure of
-        node1 is fenced that much later, too.
+        node2 uses `fence-node1` to fence node1. It now waits for 10 seconds, while node1 does not wait. A real
+        failure of node1 is fenced that much later, too.
       ko: >-
-        fence-node1은 node2가 node1을 끌 때 쓰는 장치입니다. node2는 10초를 기다리고 node1은 기다리지 않습니다. 대신 node1에
-        실제로 장애가 났을 때도 그만큼 늦게 펜싱됩니다.
+        `fence-node1`은 node2가 node1을 끌 때 쓰는 장치입니다. node2는 10초를 기다리고 node1은 기다리지 않습니다. 대신
+        node1에 실제로 장애가 났을 때도 그만큼 늦게 펜싱됩니다.
   - on: node1
     run: |
       pcs resource meta db priority=10
       pcs property set priority-fencing-delay=30s
     why:
       en: >-
-        Whoever fences the node with db waits for 30 seconds. The delay of the device is added to that, so it must be clearly
-        shorter. With db on node2, node1 waits for 30 seconds, and node2 for 10.
+        A node that fences the one with `db` waits for 30 seconds. The delay of the device is added to that, so it
+        must be much shorter. With `db` on node2, node1 waits for 30 seconds, and node2 for 10.
       ko: >-
-        db가 있는 노드를 펜싱하려면 30초를 기다려야 합니다. 장치의 지연 시간도 더해지므로 그것은 훨씬 짧아야 합니다. db가
-        node2에 있으면 node1은 30초, node2는 10초를 기다립니다.
+        `db`가 있는 노드를 펜싱하려면 30초를 기다려야 합니다. 장치의 지연 시간도 더해지므로 그것은 훨씬 짧아야 합니다.
+        `db`가 node2에 있으면 node1은 30초, node2는 10초를 기다립니다.
   - on: node2
     run: &split |
       nft -f - <<'END'
@@ -138,10 +159,10 @@ solution:
     why:
       en: >-
         Reconnects the nodes; wait until both are online. After its boot, the fenced node waits for the other one
-        (wait_for_all), so it does no harm while the link is down.
+        (`wait_for_all`), so it does no harm while the link is down.
       ko: >-
         두 노드를 다시 연결합니다. 둘 다 online이 될 때까지 기다리세요. 펜싱된 노드는 부팅한 뒤 상대를 볼 때까지
-        기다리므로(wait_for_all) 연결이 끊긴 동안 문제를 일으키지 않습니다.
+        기다리므로(`wait_for_all`) 연결이 끊긴 동안 문제를 일으키지 않습니다.
 checks:
   - id: members
     type: cluster
@@ -247,8 +268,11 @@ checks:
 at_start: [head-start, counts, seen]
 also_right:
   - why:
-      en: No delay at any device. A resource that only node1 may run makes it a little more important than an idle node2.
-      ko: 장치에는 지연 시간이 없습니다. node1에서만 실행되는 리소스를 두어, db가 없을 때 node1이 node2보다 조금 더 중요하게 했습니다.
+      en: >-
+        No device has a delay. A resource that only node1 may run makes it a little more important than an idle node2.
+      ko: >-
+        장치에는 지연 시간이 없습니다. node1에서만 실행되는 리소스를 두어, `db`가 없을 때 node1이 node2보다 조금 더
+        중요하게 했습니다.
     proofs: true
     steps:
       - on: node1
@@ -266,7 +290,7 @@ also_right:
         timeout: 300
 near_miss:
   - why:
-      en: The delay is at the device for node2, so it protects node2 instead of node1.
+      en: The delay is set on the device for node2, so it protects node2 instead of node1.
       ko: node2를 끄는 장치를 늦춰서 node1이 아니라 node2가 보호됩니다.
     after: solution
     steps:
@@ -286,8 +310,8 @@ near_miss:
     fails: fencing
     says: fencing is disabled
   - why:
-      en: Fencing was turned off so that nobody is switched off by mistake. Now both nodes run db.
-      ko: 실수로 꺼지는 노드가 없도록 펜싱을 껐습니다. 그래서 두 노드가 모두 db를 실행합니다.
+      en: Fencing was turned off so that nobody is switched off by mistake. Now both nodes run `db`.
+      ko: 실수로 꺼지는 노드가 없도록 펜싱을 껐습니다. 그래서 두 노드가 모두 `db`를 실행합니다.
     steps:
       - on: node1
         run: |
@@ -308,11 +332,15 @@ debrief:
     en: A delay belongs to the device, and protects the node that this device would switch off.
     ko: 지연 시간은 펜스 장치에 설정하며, 그 장치가 끄려는 노드를 보호합니다.
   question:
-    en: Both devices could simply wait for a random time of up to 10 seconds (pcmk_delay_max). What is the drawback?
-    ko: 두 장치가 각각 최대 10초까지 무작위로 기다리게 할 수도 있습니다(pcmk_delay_max). 단점은 무엇일까요?
+    en: Both devices could simply wait for a random time of up to 10 seconds (`pcmk_delay_max`). What is the drawback?
+    ko: 두 장치가 각각 최대 10초까지 무작위로 기다리게 할 수도 있습니다(`pcmk_delay_max`). 단점은 무엇일까요?
   answer:
-    en: Most likely only one node is fenced, but chance decides which. If it is the one that runs db, there is a failover that nobody needed.
-    ko: 대개 한 노드만 펜싱되지만 어느 쪽일지는 운에 달려 있습니다. db가 실행 중인 노드가 꺼지면 하지 않아도 될 페일오버가 일어납니다.
+    en: >-
+      Most likely only one node is fenced, but chance decides which. If it is the one that runs `db`, there is an
+      unnecessary failover.
+    ko: >-
+      대개 한 노드만 펜싱되지만 어느 쪽일지는 운에 달려 있습니다. `db`가 실행 중인 노드가 꺼지면 하지 않아도 될
+      페일오버가 일어납니다.
 slide: Fencing, and split brain with two nodes (차단(FENCING), 스플릿 브레인)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/fencing.html

@@ -7,33 +7,33 @@ minutes: 25
 aim:
   en: >-
     One of two votes is not a majority. So if one of two nodes fails, the other one stops, too. corosync has two
-    solutions. With two_node, each node can continue alone, and fencing decides which one survives. With
-    auto_tie_breaker, you define in advance which node continues. In both cases a node that starts alone must
-    wait. Otherwise it would take over services that are still running on the other node.
+    solutions. With `two_node`, each node can continue alone, and fencing decides which one survives. With
+    `auto_tie_breaker`, you define in advance which node continues. In both cases a node that starts alone must wait.
+    Otherwise it would take over services that are still running on the other node.
   ko: >-
-    두 표 가운데 한 표는 과반수가 아닙니다. 그래서 두 노드 중 하나에 장애가 나면 나머지도 멈춥니다. corosync에는
-    두 가지 해결 방법이 있습니다. two_node를 쓰면 두 노드가 각각 혼자 계속 동작할 수 있고, 누가 살아남을지는 펜싱으로
-    결정됩니다. auto_tie_breaker를 쓰면 어느 노드가 계속 동작할지 미리 정해집니다. 어느 방법이든 혼자 시작한 노드는
+    두 표 가운데 한 표는 과반수가 아닙니다. 그래서 두 노드 중 하나에 장애가 나면 나머지도 멈춥니다. corosync에는 두
+    가지 해결 방법이 있습니다. `two_node`를 쓰면 두 노드가 각각 혼자 계속 동작할 수 있고, 누가 살아남을지는 펜싱으로
+    결정됩니다. `auto_tie_breaker`를 쓰면 어느 노드가 계속 동작할지 미리 정해집니다. 어느 방법이든 혼자 시작한 노드는
     기다려야 합니다. 그러지 않으면 다른 노드에서 아직 실행 중인 서비스를 넘겨받으려고 합니다.
 tasks:
   - en: >-
-      Create and start two clusters: the first from node1 and node2, the second from node3 and node4, by their
-      full names. The password of hacluster is {password.hacluster}, and pcsd is already running.
+      Create and start two clusters: the first from node1 and node2, the second from node3 and node4, by their full
+      names. The password of `hacluster` is `{password.hacluster}`, and pcsd is already running.
     ko: >-
       클러스터 두 개를 만들어 시작하세요. 첫째는 node1과 node2, 둘째는 node3과 node4로 만들고, 노드는 전체 이름으로
-      지정하세요. hacluster 암호는 {password.hacluster}이고 pcsd는 이미 실행 중입니다.
-  - en: In the first cluster, let either node continue when the other one fails (two_node).
-    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작하게 하세요(two_node).
+      지정하세요. `hacluster` 암호는 `{password.hacluster}`이고 pcsd는 이미 실행 중입니다.
+  - en: In the first cluster, let either node continue when the other one fails (`two_node`).
+    ko: 첫째 클러스터에서는 한 노드에 장애가 나면, 어느 쪽이든 남은 노드가 계속 동작하게 하세요(`two_node`).
   - en: >-
-      In the second cluster, let only node3 continue when the nodes lose the connection to each other; node4 must
-      not (auto_tie_breaker).
+      In the second cluster, let only node3 continue when the nodes lose the connection to each other; node4 must not
+      (`auto_tie_breaker`).
     ko: >-
       둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속 동작하고 node4는 계속 동작하지 않게
-      하세요(auto_tie_breaker).
+      하세요(`auto_tie_breaker`).
   - en: >-
       In both clusters, make a node that starts alone wait without quorum until it has seen the other node
-      (wait_for_all).
-    ko: 두 클러스터 모두, 혼자 시작한 노드는 다른 노드를 볼 때까지 쿼럼을 갖지 않게 하세요(wait_for_all).
+      (`wait_for_all`).
+    ko: 두 클러스터 모두, 혼자 시작한 노드는 다른 노드를 볼 때까지 쿼럼을 갖지 않게 하세요(`wait_for_all`).
 hints:
   - en: On one node of each pair, run `pcs host auth`, then `pcs cluster setup NAME NODE NODE --start`.
     ko: >-
@@ -41,31 +41,31 @@ hints:
       실행합니다.
     tasks: [1]
   - en: >-
-      For a cluster of two nodes, pcs sets two_node automatically, and two_node also enables wait_for_all.
-      `corosync-quorumtool` shows the options in use, in the line Flags.
+      For a cluster of two nodes, pcs sets `two_node` automatically, and `two_node` also enables `wait_for_all`.
+      `corosync-quorumtool` shows the options in use, in the line `Flags`.
     ko: >-
-      노드가 두 개이면 pcs가 two_node를 자동으로 설정하며, two_node를 쓰면 wait_for_all도 켜집니다. 적용된 옵션은
-      `corosync-quorumtool` 명령의 Flags 줄에서 볼 수 있습니다.
+      노드가 두 개이면 pcs가 `two_node`를 자동으로 설정하며, `two_node`를 쓰면 `wait_for_all`도 켜집니다. 적용된
+      옵션은 `corosync-quorumtool` 명령의 `Flags` 줄에서 볼 수 있습니다.
     tasks: [2, 4]
   - en: >-
-      Add the quorum options at the end of `pcs cluster setup`: quorum auto_tie_breaker=1 wait_for_all=1. In an
+      Add the quorum options at the end of `pcs cluster setup`: `quorum auto_tie_breaker=1 wait_for_all=1`. In an
       existing cluster, change them with `pcs quorum update` while it is stopped.
     ko: >-
-      쿼럼 옵션은 `pcs cluster setup` 명령 끝에 quorum auto_tie_breaker=1 wait_for_all=1처럼
-      추가합니다. 이미 있는 클러스터에서는 클러스터를 멈춘 상태에서 `pcs quorum update` 명령으로 바꿉니다.
+      쿼럼 옵션은 `pcs cluster setup` 명령 끝에 `quorum auto_tie_breaker=1 wait_for_all=1`처럼 추가합니다. 이미 있는
+      클러스터에서는 클러스터를 멈춘 상태에서 `pcs quorum update` 명령으로 바꿉니다.
     tasks: [3, 4]
 notes:
   - text:
       en: >-
-        These clusters have no fence devices and no resources. A real cluster with two_node is not safe without
+        These clusters have no fence devices and no resources. A real cluster with `two_node` is not safe without
         fencing.
       ko: >-
-        이 클러스터들에는 펜스 장치도 리소스도 없습니다. two_node를 쓰는 실제 클러스터는 펜싱이 없으면 안전하지
+        이 클러스터들에는 펜스 장치도 리소스도 없습니다. `two_node`를 쓰는 실제 클러스터는 펜싱이 없으면 안전하지
         않습니다.
   - text:
       en: >-
-        As a test, `labctl check` stops both clusters, starts one node of each alone, and interrupts the
-        connection between the nodes for some seconds.
+        As a test, `labctl check` stops both clusters, starts one node of each alone, and interrupts the connection
+        between the nodes for a few seconds.
       ko: >-
         `labctl check` 명령은 테스트로 두 클러스터를 멈추고, 각각 한 노드만 먼저 시작하고, 두 노드 사이의 연결을
         몇 초 동안 끊습니다.
@@ -83,8 +83,8 @@ solution:
     unless: grep -q 'cluster_name:.*first' /etc/corosync/corosync.conf
     timeout: 240
     why:
-      en: For two nodes, pcs writes two_node into corosync.conf. This also enables wait_for_all.
-      ko: 노드가 두 개이면 pcs가 corosync.conf에 two_node를 쓰며, 그러면 wait_for_all도 켜집니다.
+      en: For two nodes, pcs writes `two_node` into `corosync.conf`. This also enables `wait_for_all`.
+      ko: 노드가 두 개이면 pcs가 `corosync.conf`에 `two_node`를 쓰며, 그러면 `wait_for_all`도 켜집니다.
   - on: node3
     run: |
       pcs host auth -u hacluster -p {password.hacluster} {node3.hostname} {node4.hostname}
@@ -94,20 +94,20 @@ solution:
     timeout: 240
     why:
       en: >-
-        In a tie, the side with the lowest node ID continues: here node3. two_node and auto_tie_breaker cannot be
-        combined, so pcs does not set two_node.
+        In a tie, the side with the lowest node ID continues: here node3. `two_node` and `auto_tie_breaker` cannot be
+        combined, so pcs does not set `two_node`.
       ko: >-
-        표가 같으면 노드 ID가 가장 낮은 쪽, 여기에서는 node3이 계속 동작합니다. two_node와 auto_tie_breaker는 함께 쓸
-        수 없으므로 pcs는 two_node를 설정하지 않습니다.
+        표가 같으면 노드 ID가 가장 낮은 쪽, 여기에서는 node3이 계속 동작합니다. `two_node`와 `auto_tie_breaker`는 함께
+        쓸 수 없으므로 pcs는 `two_node`를 설정하지 않습니다.
   - on: [node1, node3]
     run: corosync-quorumtool -s
     why:
       en: >-
-        The line Flags shows the options in use: 2Node and WaitForAll in the first cluster, AutoTieBreaker and
-        WaitForAll in the second.
+        The line `Flags` shows the options in use: `2Node` and `WaitForAll` in the first cluster, `AutoTieBreaker` and
+        `WaitForAll` in the second.
       ko: >-
-        Flags 줄에 적용된 옵션이 나옵니다. 첫째 클러스터는 2Node와 WaitForAll, 둘째 클러스터는 AutoTieBreaker와
-        WaitForAll입니다.
+        `Flags` 줄에 적용된 옵션이 나옵니다. 첫째 클러스터는 `2Node`와 `WaitForAll`, 둘째 클러스터는
+        `AutoTieBreaker`와 `WaitForAll`입니다.
 checks:
   - id: first
     type: cluster
@@ -218,11 +218,11 @@ at_start: [first, second]
 also_right:
   - why:
       en: >-
-        Both clusters are set up in the same way, with a second link over the storage network. Then the file of
-        the second one is edited as on the slides, but without two_node.
+        Both clusters are set up in the same way, with a second link over the storage network. Then the file of the
+        second one is edited as on the slides, but without `two_node`.
       ko: >-
         둘 다 storage 네트워크에 두 번째 링크를 두어 같은 방법으로 만든 뒤, 둘째 클러스터의 설정 파일을 슬라이드처럼
-        직접 고쳤습니다. two_node만 뺐습니다.
+        직접 고쳤습니다. `two_node`만 뺐습니다.
     proofs: true
     steps:
       - on: [node2, node4]
@@ -242,8 +242,8 @@ also_right:
           pcs cluster start --all --wait={pace.start}
 near_miss:
   - why:
-      en: The second cluster has the options from the slides, but wait_for_all is missing.
-      ko: 둘째 클러스터에 슬라이드의 옵션을 썼지만 wait_for_all이 빠졌습니다.
+      en: The second cluster has the options from the slides, but `wait_for_all` is missing.
+      ko: 둘째 클러스터에 슬라이드의 옵션을 썼지만 `wait_for_all`이 빠졌습니다.
     after: solution
     steps:
       - on: node3
@@ -268,8 +268,8 @@ near_miss:
     fails: tie
     says: auto_tie_breaker is not enabled
   - why:
-      en: no-quorum-policy was set to ignore, as old guides for two nodes suggest.
-      ko: 오래된 2노드용 안내서가 권하는 것처럼 no-quorum-policy를 ignore로 설정했습니다.
+      en: "`no-quorum-policy` was set to ignore, as old guides for two nodes suggest."
+      ko: 오래된 2노드용 안내서가 권하는 것처럼 `no-quorum-policy`를 ignore로 설정했습니다.
     after: solution
     steps:
       - {on: node3, run: crm_attribute --name no-quorum-policy --update ignore}
@@ -284,11 +284,11 @@ debrief:
     ko: 둘째 클러스터에서 node3에 장애가 나고 복구되지 않습니다. node4의 서비스는 어떻게 될까요?
   answer:
     en: >-
-      They stop. node4 cannot know whether node3 failed or only the connection, and auto_tie_breaker decides for
-      node3 in both cases. With two_node, node4 would fence node3 and continue.
+      They stop. node4 cannot know whether node3 failed or only the connection, and `auto_tie_breaker` decides for
+      node3 in both cases. With `two_node`, node4 would fence node3 and continue.
     ko: >-
-      멈춥니다. node4는 node3에 장애가 났는지 연결만 끊겼는지 알 수 없고, auto_tie_breaker는 어느 경우든 node3을 선택하기
-      때문입니다. two_node였다면 node4가 node3을 펜싱하고 계속 동작합니다.
+      멈춥니다. node4는 node3에 장애가 났는지 연결만 끊겼는지 알 수 없고, `auto_tie_breaker`는 어느 경우든 node3을
+      선택하기 때문입니다. `two_node`였다면 node4가 node3을 펜싱하고 계속 동작합니다.
 slide: Two nodes, corosync-quorumtool, pcs quorum update (노드 두 대, TWO NODE)
 links:
   - https://manpages.debian.org/bookworm/corosync/votequorum.5.en.html

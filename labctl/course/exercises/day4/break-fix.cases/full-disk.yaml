@@ -4,7 +4,7 @@ aim:
 hints:
   - en: "`pcs status` shows a failed start on node1. `journalctl -u shop` there has the reason."
     ko: "`pcs status` 명령에서 node1의 시작 실패가 보입니다. 이유는 node1에서 `journalctl -u shop` 명령으로 볼 수 있습니다."
-  - en: "`df -h /var/lib/shop` and `ls -l /var/lib/shop` on node1. Orders are worth more than a log."
+  - en: Run `df -h /var/lib/shop` and `ls -l /var/lib/shop` on node1. Delete the log, not the orders.
     ko: "node1에서 `df -h /var/lib/shop`, `ls -l /var/lib/shop` 명령을 실행하세요. 로그보다 주문이 중요합니다."
 prepare:
   - on: node1
@@ -25,13 +25,13 @@ solution:
       df -h /var/lib/shop
       rm -f /var/lib/shop/debug.log
     why:
-      en: The log has filled the disk, so shop could not write at its start.
-      ko: 로그가 디스크를 가득 채워서 shop이 시작할 때 파일을 쓸 수 없었습니다.
+      en: The log has filled the disk, so `shop` could not write when it started.
+      ko: 로그가 디스크를 가득 채워서 `shop`이 시작할 때 파일을 쓸 수 없었습니다.
   - on: node1
     run: pcs resource cleanup shop
     settle: true
     why:
-      en: After a failed start the cluster avoids the node until somebody forgets the failure for it.
+      en: After a failed start the cluster avoids the node until the failure is cleared.
       ko: 시작에 실패하면 실패 기록을 지울 때까지 클러스터가 그 노드를 피합니다.
 at_start: [home]
 also_right:

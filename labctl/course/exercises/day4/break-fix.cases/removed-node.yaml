@@ -1,9 +1,9 @@
 aim:
-  en: The old server node5 was taken out of the cluster. Since then shop does not start.
-  ko: 오래된 서버 node5를 클러스터에서 제거했습니다. 그 뒤로 shop이 시작되지 않습니다.
+  en: The old server node5 was taken out of the cluster. Since then `shop` has not started.
+  ko: 오래된 서버 node5를 클러스터에서 제거했습니다. 그 뒤로 `shop`이 시작되지 않습니다.
 hints:
-  - en: "`pcs constraint config --full` shows where shop may run. Does that node still exist?"
-    ko: "`pcs constraint config --full` 명령으로 shop이 어디에서 실행될 수 있는지 보세요. 그 노드가 아직 있나요?"
+  - en: "`pcs constraint config --full` shows where `shop` may run. Does that node still exist?"
+    ko: "`pcs constraint config --full` 명령으로 `shop`이 어디에서 실행될 수 있는지 보세요. 그 노드가 아직 있나요?"
 prepare:
   - on: node1
     run: |

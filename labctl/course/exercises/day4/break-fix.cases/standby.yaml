@@ -1,5 +1,5 @@
 aim:
-  en: The night shift has installed updates. Since then the shop runs on another node, which is slower.
+  en: The night shift has installed updates. Since then the shop has been running on another node, which is slower.
   ko: 야간 근무자가 업데이트를 설치했습니다. 그 뒤로 쇼핑몰이 더 느린 다른 노드에서 실행됩니다.
 hints:
   - en: "`pcs status nodes` sorts the nodes by their state."
@@ -13,7 +13,7 @@ solution:
     run: pcs node unstandby {node1.hostname}
     settle: true
     why:
-      en: A node in standby is a member, but may run nothing. It stays so over a reboot.
+      en: A node in standby is a member, but runs no resources. Standby persists across reboots.
       ko: standby 노드는 구성원이지만 아무것도 실행하지 않으며, 재부팅해도 그대로입니다.
 at_start: [home, members]
 near_miss:

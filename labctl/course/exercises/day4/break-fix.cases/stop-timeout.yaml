@@ -4,10 +4,16 @@ aim:
     with it.
   ko: 지금은 모두 정상입니다. 그런데 어젯밤 아무도 건드리지 않았고 문제도 없던 노드의 전원이 꺼졌습니다.
 hints:
-  - en: "`pcs stonith history` shows which node was fenced, and when. Who decided that? Look into `journalctl -u pacemaker` on the DC before that time."
+  - en: >-
+      `pcs stonith history` shows which node was fenced, and when. To see why, read `journalctl -u pacemaker` on the
+      DC before that time.
     ko: "`pcs stonith history` 명령으로 어느 노드가 언제 펜싱되었는지 볼 수 있습니다. 왜 그랬을까요? DC에서 `journalctl -u pacemaker` 명령으로 그 직전의 로그를 보세요."
-  - en: "A resource that cannot be stopped leaves fencing as the only way. How long may shop take? See `pcs resource config shop`."
-    ko: "중지할 수 없는 리소스가 있으면 펜싱밖에 방법이 없습니다. shop은 중지하는 데 얼마나 걸려도 될까요? `pcs resource config shop` 명령을 보세요."
+  - en: >-
+      If a resource cannot be stopped, the cluster must fence its node. How long may `shop` take to stop? See `pcs
+      resource config shop`.
+    ko: >-
+      중지할 수 없는 리소스가 있으면 펜싱밖에 방법이 없습니다. `shop`은 중지하는 데 얼마나 걸려도 될까요? `pcs
+      resource config shop` 명령을 보세요.
 prepare:
   - on: node1
     # Away and back: on the way back shop has to stop, and may not take the time that it needs.
@@ -29,11 +35,11 @@ solution:
     settle: true
     why:
       en: >-
-        shop was to leave that node, and needed 4 seconds. After 2 the cluster took the stop for failed. It could not know
-        whether shop still ran, so it had the node fenced.
+        `shop` had to leave that node, and needed 4 seconds to stop. The operation timed out after 2. The cluster
+        could not know whether `shop` was still running, so it fenced the node.
       ko: >-
-        shop이 그 노드에서 나가려면 4초가 필요했지만, 클러스터는 2초 만에 중지에 실패한 것으로 보았습니다. shop이 아직 실행 중인지
-        알 수 없으므로 노드를 펜싱했습니다.
+        `shop`이 그 노드에서 나가려면 4초가 필요했지만, 클러스터는 2초 만에 중지에 실패한 것으로 보았습니다. `shop`이
+        아직 실행 중인지 알 수 없으므로 노드를 펜싱했습니다.
 at_start: [stops]
 near_miss:
   - why:

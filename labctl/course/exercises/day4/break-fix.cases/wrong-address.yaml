@@ -1,5 +1,5 @@
 aim:
-  en: The addresses were put in order. For the cluster all is well, but customers get no answer.
+  en: Somebody has reorganised the addresses. The cluster reports no problem, but customers get no answer.
   ko: 주소를 정리했습니다. 클러스터는 정상으로 보이지만 고객이 응답을 받지 못합니다.
 hints:
   - en: "Does the service have the address that the customers use? Compare the task with `pcs resource config vip`."
@@ -13,6 +13,6 @@ solution:
     run: pcs resource update vip ip={vip.web}
     settle: true
     why:
-      en: The agent checks that its address is there, and any address will do for that.
+      en: The agent only checks that the configured address is present, not that it is the right one.
       ko: 에이전트는 설정된 주소가 있는지만 확인하므로 어떤 주소든 정상으로 봅니다.
 at_start: [answers]

@@ -82,6 +82,17 @@ def documented_example(name: str = "writing-exercises.md") -> str:
     return text
 
 
+def write_worked_example(directory: Path, *replacements: tuple[str, str]) -> None:
+    """Write extra/motd with the worked example of the same page, in which some text is replaced."""
+    write_variant(directory, "motd", ("\ntasks:", "\nworked_example: banner\ntasks:"))
+    page = (ROOT / "docs" / "how-to" / "writing-exercises.md").read_text(encoding="utf-8")
+    [text] = re.findall(r"```yaml\n(title:.*?)```", page, re.DOTALL)
+    for old, new in replacements:
+        assert old in text
+        text = text.replace(old, new)
+    (directory / "banner.example.yaml").write_text(text, encoding="utf-8")
+
+
 def write_variant(directory: Path, name: str, *replacements: tuple[str, str]) -> None:
     """Write the documented example as extra/NAME, with some text replaced."""
     text = documented_example().replace("extra/motd", f"extra/{name}")

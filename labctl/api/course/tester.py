@@ -143,9 +143,9 @@ class ExerciseTester:
         return result if error is None else _failed(result, error)
 
     def _example_clauses(self, exercise: Exercise, *, record: bool) -> list[Clause]:
-        """An example that several exercises share runs only with the first."""
+        """An example that several exercises share is tested with the first of them."""
         name = exercise.worked_example
-        if name is None or name in self._examples:
+        if name is None or (name in self._examples and not record):
             return []
         self._examples.add(name)
         run = partial(examples.run, self._lab, exercise, name, self._directories, record=record)

@@ -17,7 +17,9 @@ TOOLS = re.compile(
 WORD = r" +[a-z][a-z-]*(?![\w=.])"
 # After these, pcs has a third level of commands.
 GROUPS = "acl role|acl user|alert recipient|booth ticket|cluster config|cluster link|cluster node|config checkpoint"
-GROUPS += "|constraint colocation|constraint ticket|quorum device|resource defaults|resource group|stonith level"
+GROUPS += (
+    "|constraint colocation|constraint ticket|quorum device|resource defaults|resource group|stonith level"
+)
 PCS = re.compile(rf"\bpcs(?: -f \S+)?((?: (?:{GROUPS})|{WORD})(?:{WORD})?)")
 PCS_LINE = re.compile(r"\bpcs (?:\\\n|[^\n|;&])*")
 PCS_OPTION = re.compile(r"(?<=\s)(?:--[a-z-]+|[a-z][\w-]*=)")
@@ -50,7 +52,9 @@ def code_of_guide(day: str, language: str) -> list[str]:
 
 
 def test_commands_are_told_from_their_arguments():
-    script = "pcs -f x resource group add g a && pcs status\nvgcreate v $d; echo mount\npcs node standby node1"
+    script = (
+        "pcs -f x resource group add g a && pcs status\nvgcreate v $d; echo mount\npcs node standby node1"
+    )
     assert commands(script) == {"pcs resource group add", "pcs status", "vgcreate", "pcs node standby"}
     assert with_options("pcs stonith create a b \\\n  ip=1 --force | grep --count x=") == {
         "pcs stonith create",

@@ -295,7 +295,12 @@ tasks:
         {node1.bmc_port}, node2가 {node2.bmc_port}, node3이 {node3.bmc_port}입니다.
     repeat: [day2/fence-ipmi]
     replace:
-      "device node4 {node4.hostname} {node4.bmc_port}": ""
+      ? |-
+        pcs stonith create fence-node4 fence_ipmilan ip={bmc.address} ipport={node4.bmc_port} \
+          username={bmc.user} password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list={node4.hostname}
+        pcs constraint location fence-node4 avoids {node4.hostname}
+      : ""
+      "@id='fence-node4'": "@id='fence-node3'"
       " {node4.hostname}/{node4.bmc_port}": ""
     solution:
       - use: day2/fence-ipmi

@@ -367,13 +367,6 @@ def test_every_command_can_be_read_by_bash_with_any_password(exercise: Exercise)
             assert run(["bash", "-n", "-c", filled], timeout=10, check=False).ok, command
 
 
-def test_a_password_goes_through_two_shells() -> None:
-    [step, *_] = OWN.find("day2/client-auth").solution
-    command = fill(step.run, {"password.root": "it's $$"}).replace("/usr/sbin/pcs", "echo")
-    su = 'su() { until test "$1" = -c; do shift; done; bash "$@"; }'
-    assert run(["bash", "-c", f"{su}; {command}"], timeout=10).stdout.endswith("-p it's $$\n")
-
-
 def test_an_unknown_variable_is_told_with_the_nearest() -> None:
     assert unknown_variables("{cluster.nam}", VARIABLES) == [
         "there is no variable {cluster.nam} (did you mean cluster.name?)"

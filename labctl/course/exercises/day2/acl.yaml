@@ -50,9 +50,8 @@ nodes: [node4]
 start: cluster
 solution:
   - on: node4
-    run: |
-      id rouser >/dev/null 2>&1 || useradd --create-home rouser
-      usermod --shell /usr/sbin/nologin --append --groups haclient rouser
+    run: useradd --create-home --shell /usr/sbin/nologin --groups haclient rouser
+    unless: id rouser
     why:
       en: Creates the system user. Members of haclient can connect to Pacemaker.
       ko: 시스템 사용자를 만듭니다. haclient 그룹에 속해야 Pacemaker에 접근할 수 있습니다.
@@ -71,9 +70,9 @@ solution:
       ko: 이때부터 ACL이 적용됩니다.
   - on: node4
     run: |
-      id cluster-monitor >/dev/null 2>&1 || useradd --create-home cluster-monitor
-      usermod --shell /usr/sbin/nologin --append --groups haclient cluster-monitor
+      useradd --create-home --shell /usr/sbin/nologin --groups haclient cluster-monitor
       echo cluster-monitor:readworld | chpasswd
+    unless: id cluster-monitor
     why:
       en: Creates the second system user, with its password.
       ko: 두 번째 시스템 사용자를 만들고 비밀번호를 설정합니다.
@@ -85,6 +84,19 @@ solution:
     why:
       en: The second user gets the same role.
       ko: 두 번째 사용자에게도 같은 역할을 줍니다.
+  - on: node4
+    run: |
+      usermod --shell /usr/sbin/nologin --append --groups haclient rouser
+      usermod --append --groups haclient cluster-monitor
+      echo cluster-monitor:readworld | chpasswd
+    unless: >-
+      getent passwd rouser | grep -qE '/(nologin|false)$' &&
+      id --groups --name rouser | grep -qw haclient && id --groups --name cluster-monitor | grep -qw haclient &&
+      printf 'readworld\0' | /usr/sbin/unix_chkpwd cluster-monitor nonull
+    printed: false
+    why:
+      en: Corrects the shell, the group and the password of users that already existed.
+      ko: 이미 있던 사용자의 셸, 그룹, 암호를 바로잡습니다.
 checks:
   - id: read
     type: command

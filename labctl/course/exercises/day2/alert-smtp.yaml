@@ -50,7 +50,7 @@ solution:
   - on: all
     run: |
       newaliases
-      systemctl enable --now {unit.postfix} 2>&1
+      systemctl enable --now {unit.postfix}
     why:
       en: >-
         newaliases builds the table of local mail names that postfix needs. Then postfix starts, now and at every

@@ -141,14 +141,14 @@ solution:
   - on: node1
     run: |
       pcs booth ticket grant web
-      timeout {pace.start} bash -c 'until crm_ticket --ticket web --get-attr granted | grep -qx true; do sleep 0.5; done'
       pcs booth status
     unless: "booth list | grep -q 'web, leader: [0-9]'"
+    until: crm_ticket --ticket web --get-attr granted | grep -qx true
     timeout: 240
     settle: true
     why:
-      en: The first time a person decides. From then on Booth moves the ticket when its site is lost.
-      ko: 처음에는 사람이 정합니다. 그다음부터는 티켓이 있는 사이트를 잃으면 Booth가 티켓을 옮깁니다.
+      en: You grant the ticket once; the address starts a few seconds later. From then on, Booth moves the ticket if its site is lost.
+      ko: 티켓은 처음 한 번만 직접 주며, 몇 초 뒤에 주소가 시작됩니다. 그다음부터는 티켓이 있는 사이트를 잃으면 Booth가 티켓을 옮깁니다.
 checks:
   - id: everywhere
     type: command

@@ -65,7 +65,7 @@ prepare:
     settle: true
 solution:
   - on: node4
-    run: su -s /bin/bash - rouser -c '/usr/sbin/pcs client local-auth -u rouser -p "$0"' {password.root}
+    run: runuser -u rouser -- /usr/sbin/pcs client local-auth -u rouser -p {password.root}
     why:
       en: >-
         Signs in as rouser and stores the token in rouser's home directory. Other users can see a password on the
@@ -74,7 +74,7 @@ solution:
         rouser로 로그인해서 rouser의 홈 디렉터리에 토큰을 저장합니다. 명령줄에 적은 암호는 다른 사용자가 볼 수
         있습니다(ps). 직접 입력할 때는 -p를 빼세요. 그러면 pcs가 암호를 묻습니다.
   - on: node4
-    run: su -s /bin/bash - rouser -c "/usr/sbin/pcs status"
+    run: runuser -u rouser -- /usr/sbin/pcs status
     graded: false
     why:
       en: The local pcsd runs the command as root and shows rouser what the ACLs allow.

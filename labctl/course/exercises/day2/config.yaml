@@ -87,22 +87,29 @@ prepare:
 solution:
   - on: node1
     run: |
+      pcs config checkpoint
       cd /var/lib/pacemaker/cib
-      number=$(ls -t cib-*.raw | xargs grep -l 'primitive id="db"' | sed -n '1s/[^0-9]//gp')
+      number=$(ls -tr cib-*.raw | xargs grep -l 'id="db"' | tail -n 1 | tr -dc 0-9)
       pcs config checkpoint restore $number
-      crm_resource --wait
     unless: cibadmin --query --xpath '//primitive[@id="db"]'
+    settle: true
     why:
-      en: The newest checkpoint with db contains every change made before the deletion, including the stickiness.
-      ko: db가 있는 가장 최근 checkpoint에는 stickiness를 포함하여 삭제 전의 변경이 모두 들어 있습니다.
+      en: >-
+        The newest checkpoint with db contains every change made before the deletion, including the stickiness.
+        Its number varies, so the third line looks it up; `pcs config checkpoint view NUMBER` also lets you find it.
+      ko: >-
+        db가 있는 가장 최근 checkpoint에는 stickiness를 포함하여 삭제 전의 변경이 모두 들어 있습니다. 번호는 그때마다
+        다르므로 셋째 줄에서 찾습니다. `pcs config checkpoint view 번호` 명령으로 직접 찾아도 됩니다.
   - on: all
-    run: rm -f /root/cluster.tar.bz2 && pcs config backup /root/cluster
+    run: |
+      rm -f /root/cluster.tar.bz2
+      pcs config backup /root/cluster
     unless: >-
       python3 -c 'import tarfile; read = tarfile.open("/root/cluster.tar.bz2").extractfile;
       assert b"\"db\"" in read("cib.xml").read()'
     why:
-      en: The archive contains the CIB, corosync.conf and the keys. Keep it where nobody else can read it.
-      ko: 파일에는 CIB, corosync.conf, 인증 키가 들어 있습니다. 다른 사람이 볼 수 없게 보관하세요.
+      en: pcs does not overwrite an older archive. The archive contains the CIB, corosync.conf and the keys. Keep it where nobody else can read it.
+      ko: pcs는 이미 있는 파일을 덮어쓰지 않습니다. 파일에는 CIB, corosync.conf, 인증 키가 들어 있습니다. 다른 사람이 볼 수 없게 보관하세요.
   - on: node1
     run: pcs resource delete web
     unless: "! crm_resource --resource web --query-xml"
@@ -126,14 +133,11 @@ solution:
         Restores each node from its own file. Without --local, one node sends its file to all nodes, which takes
         longer.
       ko: 노드마다 자기 파일로 되돌립니다. --local이 없으면 한 노드가 모든 노드에 파일을 보내며 더 오래 걸립니다.
-  - on: all
-    run: pcs cluster start
-    unless: systemctl --quiet is-active {unit.pacemaker}
+  - on: node1
+    run: pcs cluster start --all --wait={pace.start}
     why:
-      en: Restoring does not start the cluster. By hand you would run `pcs cluster start --all` on one node.
-      ko: >-
-        설정을 되돌려도 클러스터는 시작되지 않습니다. 직접 입력한다면 한 노드에서 `pcs cluster start --all` 명령을
-        실행하면 됩니다.
+      en: Restoring does not start the cluster.
+      ko: 설정을 되돌려도 클러스터는 시작되지 않습니다.
     timeout: 180
 checks:
   - id: db

@@ -99,20 +99,19 @@ solution:
         클러스터는 먼저 vip의 노드를 정하고 web을 같은 노드에 둡니다. 점수를 생략하면 INFINITY이며, 반드시 지켜야
         한다는 뜻입니다.
   - on: node1
-    run: pcs constraint order vip then web && crm_resource --wait
+    run: pcs constraint order vip then web
     unless: cibadmin --query --xpath '//rsc_order[@first="vip" and @then="web"]'
+    settle: true
     why:
       en: >-
         A colocation does not define an order, so this is a separate constraint. For stopping, the order is
         reversed.
       ko: 공동 배치는 순서를 정하지 않으므로 별도의 제약 조건이 필요합니다. 중지할 때는 순서가 반대가 됩니다.
   - on: node1
-    run: |
-      pcs resource restart vip
-      journalctl --no-pager -o cat -u pacemaker -g 'Result of (start|stop) operation for (vip|web)' | tail -n 4 || true
+    run: pcs resource restart vip
     why:
-      en: Restarting vip restarts web, too. If vip is running on node1, the journal there shows the four steps.
-      ko: vip를 재시작하면 web도 함께 재시작됩니다. vip가 node1에서 실행 중이면 node1의 저널에 네 단계가 보입니다.
+      en: Restarting vip restarts web, too. The cluster stops web, stops vip, starts vip, and starts web.
+      ko: vip를 재시작하면 web도 함께 재시작됩니다. 순서는 web 중지, vip 중지, vip 시작, web 시작입니다.
 checks:
   - id: log
     type: scheduler

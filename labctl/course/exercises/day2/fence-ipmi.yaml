@@ -80,15 +80,18 @@ solution:
       ko: 펜스 에이전트는 일반 프로그램이므로 직접 테스트할 수 있습니다. 이 명령이 성공하면 주소, 포트, 암호가 맞습니다.
   - on: node1
     run: |
-      device() {
-        pcs stonith create fence-$1 fence_ipmilan ip={bmc.address} ipport=$3 username={bmc.user} \
-          password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list=$2
-        pcs constraint location fence-$1 avoids $2
-      }
-      device node1 {node1.hostname} {node1.bmc_port}
-      device node2 {node2.hostname} {node2.bmc_port}
-      device node3 {node3.hostname} {node3.bmc_port}
-      device node4 {node4.hostname} {node4.bmc_port}
+      pcs stonith create fence-node1 fence_ipmilan ip={bmc.address} ipport={node1.bmc_port} \
+        username={bmc.user} password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list={node1.hostname}
+      pcs constraint location fence-node1 avoids {node1.hostname}
+      pcs stonith create fence-node2 fence_ipmilan ip={bmc.address} ipport={node2.bmc_port} \
+        username={bmc.user} password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list={node2.hostname}
+      pcs constraint location fence-node2 avoids {node2.hostname}
+      pcs stonith create fence-node3 fence_ipmilan ip={bmc.address} ipport={node3.bmc_port} \
+        username={bmc.user} password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list={node3.hostname}
+      pcs constraint location fence-node3 avoids {node3.hostname}
+      pcs stonith create fence-node4 fence_ipmilan ip={bmc.address} ipport={node4.bmc_port} \
+        username={bmc.user} password={bmc.password} lanplus=1 power_wait=0 pcmk_host_list={node4.hostname}
+      pcs constraint location fence-node4 avoids {node4.hostname}
     unless: cibadmin --query --xpath "//primitive[@id='fence-node4']"
     why:
       en: >-
@@ -99,12 +102,11 @@ solution:
         때문입니다. 이 BMC는 전원을 바로 끄므로 에이전트가 기다릴 필요가 없습니다(power_wait=0).
     timeout: 180
   - on: node1
-    run: |
-      pcs property set stonith-enabled=true
-      crm_resource --wait --timeout $((2 * {pace.operation}))
+    run: pcs property set stonith-enabled=true
+    settle: true
     why:
-      en: Enables fencing after all devices have been created.
-      ko: 장치가 모두 준비된 다음에 펜싱을 켭니다.
+      en: Enables fencing after all devices have been created. They need a few seconds to start.
+      ko: 장치가 모두 준비된 다음에 펜싱을 켭니다. 장치가 시작되기까지 몇 초 걸립니다.
     timeout: 180
   - on: node1
     run: pcs stonith status

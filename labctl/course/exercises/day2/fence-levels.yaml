@@ -80,10 +80,14 @@ solution:
   - on: node1
     run: |
       pcs stonith level clear
-      for node in {node1.hostname} {node2.hostname} {node3.hostname} {node4.hostname}; do
-        pcs stonith level add 2 "$node" "fence-${node%%.*}"
-        pcs stonith level add 1 "$node" kdump
-      done
+      pcs stonith level add 1 {node1.hostname} kdump
+      pcs stonith level add 2 {node1.hostname} fence-node1
+      pcs stonith level add 1 {node2.hostname} kdump
+      pcs stonith level add 2 {node2.hostname} fence-node2
+      pcs stonith level add 1 {node3.hostname} kdump
+      pcs stonith level add 2 {node3.hostname} fence-node3
+      pcs stonith level add 1 {node4.hostname} kdump
+      pcs stonith level add 2 {node4.hostname} fence-node4
       pcs stonith level
     settle: true
     timeout: 180
@@ -100,8 +104,8 @@ solution:
     settle: true
     timeout: 300
     why:
-      en: kdump gets no message and fails. The cluster continues with level 2, and the BMC restarts node3.
-      ko: kdump는 메시지를 받지 못해 실패합니다. 클러스터가 레벨 2로 넘어가고, BMC가 node3을 재시작합니다.
+      en: kdump gets no message and fails. The cluster continues with level 2, and the BMC restarts node3. Wait until it is online again.
+      ko: kdump는 메시지를 받지 못해 실패합니다. 클러스터가 레벨 2로 넘어가고, BMC가 node3을 재시작합니다. 다시 online이 될 때까지 기다리세요.
 checks:
   - id: device
     type: command

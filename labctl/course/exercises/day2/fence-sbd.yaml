@@ -120,12 +120,12 @@ solution:
   - on: all
     run: |
       sed -i -e '/^#*SBD_DEVICE=/d' -e '/^SBD_WATCHDOG_DEV=/d' -e '/^SBD_DELAY_START=/d' {path.sysconfig}/sbd
-      lost=$(corosync-cmapctl 2>/dev/null | awk '/^runtime.config.totem.(token|consensus) / { ms += $NF } END { print int(ms / 1000) }')
-      [ "$lost" -gt 0 ] || lost={pace.msgwait}  # where corosync does not run
+      token=$(corosync-cmapctl -g runtime.config.totem.token | cut -d= -f2)
+      consensus=$(corosync-cmapctl -g runtime.config.totem.consensus | cut -d= -f2)
       cat >>{path.sysconfig}/sbd <<END
       SBD_DEVICE={disk.sdb}
       SBD_WATCHDOG_DEV=/dev/watchdog
-      SBD_DELAY_START=$((lost + {pace.msgwait} + 10))
+      SBD_DELAY_START=$(((token + consensus) / 1000 + {pace.msgwait} + 10))
       END
     examples: ["0"]
     why:
@@ -185,7 +185,9 @@ solution:
         장치 하나로 모든 노드를 펜싱하며, 어느 노드에서나 쓸 수 있습니다. 장치는 노드의 슬롯에 "reset"을 쓰고
         msgwait만큼 기다립니다.
   - on: node4
-    run: pcs stonith level clear && pcs stonith level add 1 'regexp%node[1-4][.].*' fence-sbd
+    run: |
+      pcs stonith level clear
+      pcs stonith level add 1 'regexp%node[1-4][.].*' fence-sbd
     unless: >-
       cibadmin --query --xpath "//fencing-level[@devices='fence-sbd']" &&
       ! cibadmin --query --xpath "//fencing-level[@devices!='fence-sbd']"

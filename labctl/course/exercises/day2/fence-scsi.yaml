@@ -76,7 +76,9 @@ memory: 1GiB
 start: fresh
 solution:
   - on: node4
-    run: pcs stonith level clear && pcs stonith level add 1 'regexp%node[1-4][.].*' scsi-shooter --force
+    run: |
+      pcs stonith level clear
+      pcs stonith level add 1 'regexp%node[1-4][.].*' scsi-shooter --force
     unless: >-
       cibadmin --query --xpath "//fencing-level[@devices='scsi-shooter']" &&
       ! cibadmin --query --xpath "//fencing-level[@devices!='scsi-shooter']"
@@ -110,6 +112,7 @@ solution:
     run: pcs cluster stop --all && pcs cluster start --all --wait={pace.start} && crm_resource --wait
     unless: test "$(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')" = {cluster.size}
     graded: false
+    printed: false
     timeout: 600
     why:
       en: >-

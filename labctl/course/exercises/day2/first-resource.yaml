@@ -80,8 +80,8 @@ solution:
     run: |
       pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal} \
         op monitor interval=10s
-      crm_resource --wait --timeout={pace.operation}
     unless: crm_resource --resource vip --query-xml
+    settle: true
     why:
       en: >-
         The agent IPaddr2 adds the address to the interface of its network. The monitor operation checks every 10
@@ -106,20 +106,25 @@ solution:
       en: Resets node3 without a shutdown, like a power failure. The timer only lets this command finish first.
       ko: 전원이 끊긴 것처럼 정상 종료 없이 node3을 리셋합니다. 타이머는 이 명령이 먼저 끝나게 할 뿐입니다.
   - on: node1
-    run: |
-      until stonith_admin --history {node3.hostname} | grep successful &&
-        crm_mon -1 --include=none,nodes | grep 'Online:.*'{node3.hostname}
-      do sleep 1; done
-      crm_resource --wait --timeout={pace.operation}
-      pcs status
+    run: pcs status
+    until: >-
+      stonith_admin --history {node3.hostname} | grep successful &&
+      crm_mon -1 --include=none,nodes | grep 'Online:.*'{node3.hostname}
+    settle: true
     timeout: 300
     why:
       en: >-
         The other nodes no longer hear from node3, so the cluster switches it off and on. Only then does it start
-        the address on another node: before that, node3 might still have it.
+        the address on another node: before that, node3 might still have it. Repeat the command until node3 has
+        left and is online again.
       ko: >-
         다른 노드들은 node3이 응답하지 않으면 전원을 껐다 켭니다. 그다음에야 다른 노드에서 주소를 시작합니다. 그
-        전에는 node3이 아직 주소를 가지고 있을 수 있기 때문입니다.
+        전에는 node3이 아직 주소를 가지고 있을 수 있기 때문입니다. node3이 빠졌다가 다시 online이 될 때까지 명령을 반복하세요.
+  - on: node1
+    run: pcs status
+    why:
+      en: All four nodes are online again, and vip has stayed on its new node.
+      ko: 네 노드가 모두 다시 online이고, vip는 옮겨 간 노드에 그대로 있습니다.
 checks:
   - id: address
     type: cib

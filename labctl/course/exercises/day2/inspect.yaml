@@ -75,41 +75,43 @@ solution:
   - on: node4
     run: |
       corosync-cfgtool -s
-      corosync-cfgtool -s | sed -n 's/^Local node ID \([0-9]*\),.*/node_id=\1/p' >/root/answers.txt
-      corosync-cfgtool -s | sed -n '0,/addr/s/^[[:space:]]*addr[[:space:]]*= /ring0=/p' >>/root/answers.txt
+      echo node_id=4 >/root/answers.txt
+      echo ring0={node4.internal} >>/root/answers.txt
     why:
       en: Shows the number of this node, its links, and whether the other nodes are connected on each link.
       ko: 이 노드의 번호와 링크, 그리고 링크마다 다른 노드와 연결되어 있는지 보여 줍니다.
   - on: node4
     run: |
-      corosync-cmapctl | grep -E 'members.3|config.totem.token '
-      corosync-cmapctl -g runtime.members.3.ip | sed 's/.* r(0) ip(\([^)]*\)).*/member3=\1/' >>/root/answers.txt
-      corosync-cmapctl -g runtime.config.totem.token | sed 's/.* = /token=/' >>/root/answers.txt
+      corosync-cmapctl -g runtime.members.3.ip
+      echo member3={node3.internal} >>/root/answers.txt
+      corosync-cmapctl -g runtime.config.totem.token
+      echo "token=$(corosync-cmapctl -g runtime.config.totem.token | awk '{print $NF}')" >>/root/answers.txt
     why:
       en: >-
         The keys under runtime are the values in use. The token timeout grows with the number of nodes, so the
-        value in corosync.conf is not enough.
+        value in corosync.conf is not enough. `awk` only copies the last word of the output; you can type it instead.
       ko: >-
         runtime 아래의 키가 실제로 적용된 값입니다. 토큰 시간은 노드 수에 따라 늘어나므로 corosync.conf만
-        보고는 알 수 없습니다.
+        보고는 알 수 없습니다. `awk`는 출력의 마지막 단어를 옮겨 적을 뿐이므로 값을 직접 입력해도 됩니다.
   - on: node4
     run: |
-      corosync-quorumtool -s || true
-      corosync-quorumtool -s | sed -n 's/^Expected votes: */expected=/p; s/^Quorum: *\([0-9]*\).*/quorum=\1/p' >>/root/answers.txt
+      corosync-quorumtool -s
+      echo expected={cluster.size} >>/root/answers.txt
+      echo quorum=$(({cluster.size} / 2 + 1)) >>/root/answers.txt
     why:
       en: "Quorum is more than half of the expected votes: here three of four."
       ko: 쿼럼은 예상 투표수의 과반수입니다. 여기서는 4표 중 3표입니다.
   - on: node4
     run: |
       crmadmin --dc_lookup
-      crmadmin --dc_lookup | sed -n 's/.*: */dc=/p' >>/root/answers.txt
+      echo "dc=$(crmadmin --dc_lookup | awk '{print $NF}')" >>/root/answers.txt
     why:
       en: The DC (designated controller) decides for the whole cluster. `pcs status` also shows it.
       ko: DC(designated controller)가 클러스터 전체를 위해 결정합니다. `pcs status` 명령으로도 볼 수 있습니다.
   - on: node4
     run: |
-      journalctl --no-pager -o cat -t corosync | grep 'Sync left' | tail -n 1
-      journalctl --no-pager -o cat -t corosync | sed -n 's/.*Sync left\[[0-9]*\]: /left=/p' | tail -n 1 >>/root/answers.txt
+      journalctl -t corosync | grep 'Sync left'
+      echo "left=$(journalctl -t corosync | grep 'Sync left' | tail -n 1 | awk '{print $NF}')" >>/root/answers.txt
     why:
       en: The current state shows only that all members are there. Past events are in the journal.
       ko: 현재 상태에는 구성원이 모두 있다는 것만 보입니다. 지난 이벤트는 저널에 있습니다.

@@ -75,14 +75,15 @@ prepare:
 solution:
   - on: node4
     run: |
-      for name in {node1.initiator} {node2.initiator}; do
-        targetcli iscsi/{target.name}/tpg1/acls/$name set auth userid=username password=password
-      done
+      targetcli iscsi/{target.name}/tpg1/acls/{node1.initiator} set auth userid=username password=password
+      targetcli iscsi/{target.name}/tpg1/acls/{node2.initiator} set auth userid=username password=password
     why:
       en: Sets the user and the password in the ACL of each node.
       ko: 노드마다 있는 ACL에 사용자와 암호를 지정합니다.
   - on: node4
-    run: targetcli iscsi/{target.name}/tpg1 set attribute authentication=1 && targetcli saveconfig
+    run: |
+      targetcli iscsi/{target.name}/tpg1 set attribute authentication=1
+      targetcli saveconfig
     why:
       en: >-
         Makes the target require the password. Without this, a kernel target also accepts an initiator that offers
@@ -90,23 +91,29 @@ solution:
       ko: 타깃이 암호를 요구하게 합니다. 이 설정이 없으면 커널 타깃은 암호 없이 접속하는 이니시에이터도 받아들입니다.
   - on: [node1, node2]
     run: |
-      for setting in authmethod=CHAP username=username password=password; do
-        iscsiadm -m node -T {target.name} -p {node4.storage} -o update \
-          -n node.session.auth.${setting%%=*} -v ${setting#*=}
-      done
+      iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.session.auth.authmethod -v CHAP
+      iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.session.auth.username -v username
+      iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.session.auth.password -v password
     why:
       en: >-
         Changes the node's record of this target. The record exists already, so a change in iscsid.conf would not
         affect it.
       ko: 이 타깃에 대한 노드의 레코드를 바꿉니다. 이미 만들어진 레코드이므로 iscsid.conf를 바꿔도 적용되지 않습니다.
   - on: [node1, node2]
-    run: |
-      iscsiadm -m node -T {target.name} -p {node4.storage} --logout 2>/dev/null || true
-      iscsiadm -m node -T {target.name} -p {node4.storage} --login
-    unless: "iscsiadm -m session -P 3 | grep -q 'username: username$'"
+    run: iscsiadm -m node -T {target.name} -p {node4.storage} --login
+    unless: iscsiadm -m session | grep -q {node4.storage}
     why:
       en: Logs in with the password.
       ko: 암호로 로그인합니다.
+  - on: [node1, node2]
+    run: |
+      iscsiadm -m node -T {target.name} -p {node4.storage} --logout
+      iscsiadm -m node -T {target.name} -p {node4.storage} --login
+    unless: "iscsiadm -m session -P 3 | grep -q 'username: username$'"
+    printed: false
+    why:
+      en: Replaces a session that was opened without the password.
+      ko: 암호 없이 열었던 세션을 닫고 다시 로그인합니다.
 checks:
   - id: none
     type: command

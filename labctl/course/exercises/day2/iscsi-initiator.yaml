@@ -85,12 +85,11 @@ prepare:
 solution:
   - on: all
     run: |
-      name={node1.initiator}
-      echo "InitiatorName=${name/node1/$(hostname -s)}" >{path.initiatorname}
+      echo InitiatorName={node1.initiator} | sed "s/node1/$(hostname -s)/" >{path.initiatorname}
       systemctl restart {unit.iscsi_initiator}
     why:
-      en: Writes the node's own name into the file and restarts iscsid, which reads it.
-      ko: 노드마다 자기 이름을 파일에 쓰고, 파일을 읽도록 iscsid를 재시작합니다.
+      en: Writes the initiator name into the file; `sed` replaces node1 with the name of this node. iscsid reads the file when it restarts.
+      ko: 이니시에이터 이름을 파일에 씁니다. `sed`는 node1을 이 노드의 이름으로 바꿉니다. 그다음 파일을 읽도록 iscsid를 재시작합니다.
   - on: all
     run: |
       iscsiadm -m discovery -t sendtargets -p {node4.storage}

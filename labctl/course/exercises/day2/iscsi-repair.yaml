@@ -84,19 +84,22 @@ prepare:
       ! iscsiadm -m node -T {target.name} -p {node4.storage} --login
 solution:
   - on: node1
-    run: echo "InitiatorName={node1.initiator}" >{path.initiatorname}; systemctl restart {unit.iscsi_initiator}
+    run: |
+      echo InitiatorName={node1.initiator} >{path.initiatorname}
+      systemctl restart {unit.iscsi_initiator}
     why:
       en: The name of node1 had a typing error, so it was not in the target's list.
       ko: node1의 이름에 오타가 있어서 타깃의 목록에 없는 이름이었습니다.
   - on: node4
     run: |
-      name={node2.initiator}
-      targetcli iscsi/{target.name}/tpg1/acls/ delete ${name%?}
-      targetcli iscsi/{target.name}/tpg1/acls/ create $name
+      targetcli ls iscsi/{target.name}/tpg1/acls
+      wrong=$(targetcli ls iscsi/{target.name}/tpg1/acls | grep -o 'iqn[^ ]*' | grep -v node1)
+      targetcli iscsi/{target.name}/tpg1/acls/ delete $wrong
+      targetcli iscsi/{target.name}/tpg1/acls/ create {node2.initiator}
     unless: targetcli ls iscsi/{target.name}/tpg1/acls | grep -q {node2.initiator}
     why:
-      en: The name of node2 was right, but the target's ACL for it lacked the last letter.
-      ko: node2의 이름은 맞았지만, 타깃의 ACL에는 마지막 글자가 빠져 있었습니다.
+      en: The name of node2 was right, but the target's ACL for it lacked the last letter. The second line only copies the wrong name from the list.
+      ko: node2의 이름은 맞았지만, 타깃의 ACL에는 마지막 글자가 빠져 있었습니다. 둘째 줄은 목록에서 잘못된 이름을 옮겨 적을 뿐입니다.
   - on: node4
     run: targetcli saveconfig
     why:

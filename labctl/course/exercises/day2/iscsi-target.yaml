@@ -88,7 +88,7 @@ prepare:
       if [ "$(systemctl is-enabled {unit.target} 2>/dev/null)" = enabled ]; then systemctl disable --now {unit.target}; fi
 solution:
   - on: node4
-    run: systemctl enable --now target 2>/dev/null || systemctl enable --now {unit.target}
+    run: systemctl enable --now {unit.target}
     why:
       en: >-
         Enables the service that restores the saved target at boot. It is called target, or rtslib-fb-targetctl in

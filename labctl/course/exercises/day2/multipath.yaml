@@ -92,13 +92,13 @@ solution:
       for portal in {node2.storage} {node2.internal}; do
         iscsiadm -m discovery -t sendtargets -p "$portal"
         iscsiadm -m node -T {target.name} -p "$portal" -o update -n node.startup -v automatic
-        iscsiadm -m session 2>/dev/null | grep -F " $portal:" || iscsiadm -m node -T {target.name} -p "$portal" --login
+        iscsiadm -m session | grep -F " $portal:" || iscsiadm -m node -T {target.name} -p "$portal" --login
       done
       systemctl enable {unit.iscsi_login}
     until: test -e /dev/disk/by-path/ip-{node2.storage}:3260-iscsi-{target.name}-lun-0
     why:
-      en: Each address gets its own record and session, and each session its own disk. Both are opened at boot.
-      ko: 주소마다 레코드와 세션이 따로 생기고, 세션마다 디스크가 하나씩 나타납니다. 두 세션 모두 부팅할 때 열립니다.
+      en: Each address gets its own record and session, and each session its own disk. The login is skipped if the session exists. Both sessions are opened at boot.
+      ko: 주소마다 레코드와 세션이 따로 생기고, 세션마다 디스크가 하나씩 나타납니다. 세션이 이미 있으면 로그인은 건너뜁니다. 두 세션 모두 부팅할 때 열립니다.
   - on: node1
     run: |
       disk=/dev/disk/by-path/ip-{node2.storage}:3260-iscsi-{target.name}-lun-0

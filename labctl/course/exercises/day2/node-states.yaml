@@ -129,7 +129,7 @@ solution:
       pcs node utilization {node1.hostname} cpu=2
       pcs node utilization {node4.hostname} cpu=4
       pcs property set placement-strategy=utilization
-      crm_resource --wait
+    settle: true
     unless: >-
       cibadmin --query --xpath '/cib/configuration[crm_config//nvpair[@name="placement-strategy" and @value="utilization"] and
       nodes/node[@uname="{node1.hostname}"]/utilization/nvpair[@value="2"] and

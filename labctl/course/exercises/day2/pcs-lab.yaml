@@ -93,7 +93,7 @@ prepare:
       if [ "$(systemctl is-enabled {unit.target} 2>/dev/null)" = enabled ]; then systemctl disable --now {unit.target}; fi
 solution:
   - on: node4
-    run: systemctl enable --now target 2>/dev/null || systemctl enable --now {unit.target}
+    run: systemctl enable --now {unit.target}
     why:
       en: Enables the service that restores the saved target at boot.
       ko: 부팅할 때 저장된 타깃을 복원하는 서비스를 enable합니다.
@@ -136,7 +136,9 @@ solution:
       ko: 설정을 만들어 세 구성원에 배포합니다.
     timeout: 240
   - on: node1
-    run: pcs cluster start --all --wait={pace.start} && pcs cluster enable --all
+    run: |
+      pcs cluster start --all --wait={pace.start}
+      pcs cluster enable --all
     unless: test "$(crm_node -p | wc -w)" = 3 && systemctl is-enabled -q pacemaker
     why:
       en: Starts the cluster now, and at every boot.

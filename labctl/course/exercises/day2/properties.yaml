@@ -76,7 +76,7 @@ solution:
     run: |
       pcs property
       pcs property set stop-all-resources=false no-quorum-policy=freeze
-      crm_resource --wait
+    settle: true
     unless: >-
       test "$(crm_attribute --name no-quorum-policy --query --quiet)" = freeze &&
       crm_resource --resource db --locate --quiet | grep -q .
@@ -84,13 +84,13 @@ solution:
       en: One command can set several properties. freeze takes effect when quorum is lost.
       ko: 명령 하나로 여러 속성을 설정할 수 있습니다. freeze는 쿼럼을 잃었을 때 적용됩니다.
   - on: node1
-    run: crm_simulate --live-check --simulate --quorum no | sed -n '/^Transition/,/^Executing/p'
+    run: crm_simulate --live-check --simulate --quorum no
     graded: false
     why:
       en: >-
-        Shows that no resource would stop without quorum. crm_simulate only calculates; it does not change the
+        The `Transition Summary` shows that no resource would stop without quorum. crm_simulate only calculates; it does not change the
         cluster.
-      ko: 쿼럼이 없어도 리소스가 멈추지 않는 것을 보여 줍니다. crm_simulate는 계산만 하며 클러스터를 바꾸지 않습니다.
+      ko: 출력의 `Transition Summary`를 보면 쿼럼이 없어도 멈추는 리소스가 없습니다. crm_simulate는 계산만 하며 클러스터를 바꾸지 않습니다.
   - on: node2
     run: |
       pcs property set maintenance-mode=true
@@ -98,7 +98,7 @@ solution:
       pcs cluster stop
       pcs cluster start --wait={pace.start}
       pcs property set maintenance-mode=false
-      crm_resource --wait
+    settle: true
     unless: |
       begun=$(systemctl show --timestamp=unix --property ActiveEnterTimestamp --value pacemaker)
       test "$(stat -c %Y /run/web.state)" -lt "${begun#@}"

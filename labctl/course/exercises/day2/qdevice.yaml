@@ -125,17 +125,17 @@ solution:
       pcs cluster stop --all
       pcs quorum device update model algorithm=lms
       pcs cluster start --all
-      timeout {pace.start} bash -c 'until pcs quorum status | grep -q "Total votes: *7"; do sleep 0.5; done'
+    until: "pcs quorum status | grep -q 'Total votes: *7'"
     unless: grep -q 'algorithm. lms' /etc/corosync/corosync.conf
     timeout: 300
     settle: true
     why:
       en: >-
         With lms (last man standing) the device has three votes, one less than all nodes together. The cluster
-        expects seven votes, and one node with the device has four of them.
+        expects seven votes, and one node with the device has four of them. Wait until `pcs quorum status` shows all seven.
       ko: >-
         lms(last man standing)에서는 장치가 전체 노드보다 하나 적은 3표를 가집니다. 예상 투표수는 7표이고, 노드
-        하나와 장치를 합치면 4표입니다.
+        하나와 장치를 합치면 4표입니다. `pcs quorum status` 명령에 7표가 모두 나올 때까지 기다리세요.
 checks:
   - id: qnetd
     type: unit

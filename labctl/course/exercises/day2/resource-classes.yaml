@@ -122,7 +122,8 @@ solution:
       en: The name consists of the class systemd and the unit.
       ko: systemd 클래스와 유닛 이름입니다.
   - on: node1
-    run: pcs resource create mail service:{value.mail_server} && crm_resource --wait --timeout={pace.operation}
+    run: pcs resource create mail service:{value.mail_server}
+    settle: true
     unless: cibadmin --query --xpath '//primitive[@id="mail"]'
     why:
       en: The class service uses an init script if there is one, otherwise the systemd unit.

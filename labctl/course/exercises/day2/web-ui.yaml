@@ -71,7 +71,7 @@ solution:
   - on: node4
     run: |
       curl --silent --show-error --fail --insecure --cookie token="$(cat /root/pcsd.token)" \
-        --output /root/cluster.json "https://"{node1.hostname}":2224/remote/status?version=2&skip_auth_check=1"
+        --output /root/cluster.json "https://{node1.hostname}:2224/remote/status?version=2&skip_auth_check=1"
       python3 -m json.tool /root/cluster.json | grep -A 5 -E '"(cluster_name|username|pacemaker_online)"'
     why:
       en: >-

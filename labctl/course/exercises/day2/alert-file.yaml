@@ -106,6 +106,10 @@ checks:
       runuser -u hacluster -- test -w $file || problem "hacluster cannot write to $file" "hacluster가 $file 파일에 쓸 수 없습니다"
       ! runuser -u nobody -- test -r $file || problem "every user can read $file" "모든 사용자가 $file 파일을 읽을 수 있습니다"
       ! runuser -u nobody -- test -w $file || problem "every user can write to $file" "모든 사용자가 $file 파일에 쓸 수 있습니다"
+      read -r owner group mode < <(stat -L -c '%U %G %A' $file)
+      [[ $owner =~ ^(root|hacluster)$ ]] || problem "the user $owner owns $file" "$file 파일의 소유자가 $owner 사용자입니다"
+      [[ $group =~ ^(root|haclient)$ || $mode = ????--* ]] ||
+        problem "the group $group can access $file" "$group 그룹이 $file 파일에 접근할 수 있습니다"
     point:
       en: hacluster can write to the file, and other users can neither read nor write it
       ko: hacluster가 파일에 쓸 수 있고, 다른 사용자는 읽을 수도 쓸 수도 없습니다
@@ -202,6 +206,14 @@ also_right:
           pcs alert create path=/var/lib/pacemaker/alert_file.sh id=diary meta timeout=40s
           pcs alert recipient add diary value=/var/log/pcmkn_alert_file.log
 near_miss:
+  - why:
+      en: Like other logs, the file is readable for the group adm.
+      ko: 다른 로그처럼 adm 그룹이 파일을 읽을 수 있습니다.
+    after: solution
+    steps:
+      - {on: node2, run: chgrp adm /var/log/pcmkn_alert_file.log && chmod 640 /var/log/pcmkn_alert_file.log}
+    fails: log
+    says: the group adm can access
   - why:
       en: The file was made writable for hacluster by letting every user write to it.
       ko: hacluster가 쓸 수 있도록 모든 사용자에게 쓰기 권한을 주었습니다.

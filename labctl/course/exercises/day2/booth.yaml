@@ -287,8 +287,7 @@ checks:
     requires: [one-ticket]
     run: |
       {include:scripts/booth-conf.sh}
-      expires=$(booth list -c "$conf" | sed -n 's/^ticket: web, .*expires: \([-0-9]* [:0-9]*\).*/\1/p')
-      test $(($(date -d "$expires" +%s) - $(date +%s))) -le 31  # Booth rounds up
+      test $(($(date -d "$(expiry)" +%s) - $(date +%s))) -le 31  # Booth rounds up
     found:
       en: the ticket is valid for more than 30 seconds; restart Booth after a change of booth.conf
       ko: 티켓의 유효 시간이 30초보다 깁니다. booth.conf를 바꾼 뒤에는 Booth를 재시작하세요
@@ -345,7 +344,15 @@ checks:
     together: true
     timeout: 240
     requires: [at-boot, pause, expiry, lease, both-sites, served, only-with-ticket]
-    script: scripts/booth-proof-lost.sh
+    run: |
+      {include:scripts/booth-conf.sh}
+      [ "$(uname -n)" != {arbitrator.hostname} ] || expires=$(expiry)
+      {include:scripts/booth-proof-lost.sh}
+      # Booth reads acquire-after only when it starts, and no command shows the value in use. A site waits for that
+      # long after the expiry (src/ticket.c, set_ticket_wakeup()), so a slow lab only adds to this time.
+      [ -z "$expires" ] || [ $(($(date +%s) - $(date -d "$expires" +%s))) -ge 13 ] ||
+        problem "the other site did not wait 15 seconds after the ticket had expired; restart Booth after a change of booth.conf" \
+          "다른 사이트가 티켓이 만료된 뒤 15초를 기다리지 않았습니다. booth.conf를 바꾼 뒤에는 Booth를 재시작하세요"
     # With loss-policy=fence a node was fenced; the next proof needs it back.
     undo: &reconnect |
       [ "$(uname -n)" != {arbitrator.hostname} ] || exit 0
@@ -413,6 +420,20 @@ near_miss:
         settle: true
     fails: lost-again
     says: both sites had
+  - why:
+      en: acquire-after was added to booth.conf while Booth was already running.
+      ko: Booth가 이미 실행 중일 때 booth.conf에 acquire-after를 추가했습니다.
+    after: solution
+    steps:
+      - {on: [node1, node2, node3, node4], run: "sed -i '/acquire-after/s/^/#/' /etc/booth/booth.conf"}
+      - on: [node1, node3]
+        run: |
+          cibadmin --modify --scope constraints --xml-text "<rsc_ticket id='vip-with-web' loss-policy='stop'/>"
+          crm_ticket --ticket web --get-attr granted | grep -qx true || pcs resource restart booth-booth-service
+        settle: true
+      - {on: [node1, node2, node3, node4], run: "sed -i '/acquire-after/s/^#//' /etc/booth/booth.conf"}
+    fails: lost
+    says: did not wait 15 seconds
   - why:
       en: Without acquire-after the other site takes the ticket while the first one may still be stopping its service.
       ko: acquire-after가 없으면 원래 사이트가 아직 서비스를 멈추는 중일 수 있는데도 다른 사이트가 티켓을 가져갑니다.

@@ -131,6 +131,20 @@ checks:
       en: No constraint keeps log away from any node
       ko: log가 모든 노드에서 실행될 수 있습니다
     look: labctl exec node1 -- pcs constraint config --full
+  - id: others
+    type: cib
+    effective: true
+    task: 1
+    xpath: //primitive[@type='fence_ipmilan'][not(@id = //rsc_location[@score='-INFINITY']/@rsc)]
+    count: 0
+    found:
+      en: >-
+        the constraint of a fence device was deleted; restore it with `pcs constraint location DEVICE avoids NODE`
+      ko: 펜스 장치의 제약 조건이 삭제되었습니다. `pcs constraint location 장치 avoids 노드` 명령으로 되살리세요
+    point:
+      en: The fence devices still have the constraints that keep them away from their own nodes
+      ko: 펜스 장치가 자기 노드에서 실행되지 않게 하는 제약 조건이 그대로 있습니다
+    look: labctl exec node1 -- pcs constraint config --full
   - id: db
     type: scheduler
     task: 2
@@ -287,6 +301,14 @@ near_miss:
         settle: true
     fails: free
     says: vip cannot run on node2
+  - why:
+      en: The constraint that keeps fence-node3 away from node3 was deleted, too.
+      ko: fence-node3이 node3에서 실행되지 않게 하는 제약 조건까지 삭제했습니다.
+    after: solution
+    steps:
+      - {on: node1, run: pcs constraint delete location-fence-node3-node3, settle: true}
+    fails: others
+    says: the constraint of a fence device was deleted
 debrief:
   remember:
     en: >-

@@ -141,8 +141,13 @@ checks:
   - id: agent
     type: command
     task: 3
-    run: crm_resource --show-metadata ocf:course:greeter
-    matches: '<parameter name="file"'
+    run: |
+      crm_resource --show-metadata ocf:course:greeter | python3 -c '
+      import sys
+      from xml.etree import ElementTree as Tree
+      for parameter in Tree.parse(sys.stdin.buffer).iterfind("parameters/parameter"):
+          print(parameter.get("name"))'
+    matches: ^file$
     found:
       en: there is no agent ocf:course:greeter, or its metadata does not describe the parameter file
       ko: ocf:course:greeter 에이전트가 없거나 메타데이터에 file 매개변수가 없습니다
@@ -246,6 +251,14 @@ checks:
 at_start: [disabled, agent, greeter, web, mail]
 also_right:
   - why:
+      en: The parameter's name in the metadata is in single quotes, after other attributes.
+      ko: 메타데이터에서 매개변수 이름을 다른 속성 뒤에 작은따옴표로 적었습니다.
+    after: solution
+    steps:
+      - on: all
+        run: |
+          sed -i "s/<parameter name=\"file\"/<parameter unique='1' name = 'file'/" /usr/lib/ocf/resource.d/course/greeter
+  - why:
       en: >-
         The agent is written in Python and writes the short name of the node, the resource has a file of its own, and
         the units are given by their full names.
@@ -294,6 +307,17 @@ near_miss:
       - {on: node1, run: pcs resource clone web, settle: true}
     fails: once
     says: web is cloned
+  - why:
+      en: The metadata describes another parameter, and has file only in a comment.
+      ko: 메타데이터에는 다른 매개변수가 있고, file은 주석에만 있습니다.
+    after: solution
+    steps:
+      - on: node3
+        run: |
+          sed -i 's/<parameter .*/<!-- <parameter name="file"> --><parameter name="path">/' \
+            /usr/lib/ocf/resource.d/course/greeter
+    fails: agent
+    says: does not describe the parameter file
 debrief:
   remember:
     en: systemd must not start a service that the cluster runs. Disable the unit on every node.

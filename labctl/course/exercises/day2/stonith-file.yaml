@@ -104,7 +104,14 @@ checks:
     on: node1
     run: |
       CIB_file=/root/stonith_cfg cibadmin --query --xpath "/cib/configuration[count(nodes/node) >= 4]/resources\
-        [primitive[@id='fence-node1'] and primitive[@id='fence-node2'] and primitive[@id='fence-node3']]"
+        [primitive[@id='fence-node1'] and primitive[@id='fence-node2'] and primitive[@id='fence-node3']]" || exit
+      scores=$(crm_simulate --show-scores --xml-file /root/stonith_cfg)
+      for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
+        device=fence-${node%%.*}
+        grep -qF "$device allocation score on $node: -INFINITY" <<<"$scores" ||
+          problem "the file lacks the constraint that keeps $device away from $node" \
+            "$device 장치가 $node 노드에서 실행되지 않게 하는 제약 조건이 파일에 없습니다"
+      done
     found:
       en: /root/stonith_cfg is missing, is not a valid CIB, or lacks the nodes or the existing fence devices
       ko: /root/stonith_cfg가 없거나, 올바른 CIB가 아니거나, 노드나 기존 펜스 장치가 빠져 있습니다
@@ -224,6 +231,18 @@ near_miss:
         settle: true
     fails: only
     says: would switch off node4 instead
+  - why:
+      en: The file has lost a constraint of the existing devices, and applying it removes that from the cluster.
+      ko: 파일에서 기존 장치의 제약 조건이 빠졌고, 파일을 적용하면서 클러스터에서도 사라졌습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: |
+          pcs -f /root/stonith_cfg constraint delete location-fence-node2-node2
+          pcs cluster cib-push /root/stonith_cfg --config
+        settle: true
+    fails: copy
+    says: lacks the constraint that keeps fence-node2 away
 debrief:
   remember:
     en: >-

@@ -19,3 +19,5 @@ setting() {
     END { print found ~ /^[0-9]+ms$/ ? found / 1000 : found }
   ' "${conf:-/dev/null}"
 }
+# Prints when the ticket web expires, according to the Booth on this machine.
+expiry() { booth list -c "$conf" | sed -n 's/^ticket: web, .*expires: \([-0-9]* [:0-9]*\).*/\1/p'; }

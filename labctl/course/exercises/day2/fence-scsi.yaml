@@ -217,6 +217,7 @@ checks:
     task: 2
     on: node3
     run: |
+      progress "fencing node3, and waiting for the disk to reject its writes" "node3 노드를 펜싱하고 디스크가 쓰기를 거부하기를 기다리는 중"
       pcs stonith fence {node3.hostname} || true
       while dd if={disk.sdb} of={disk.sdb} bs=512 count=1 iflag=direct oflag=direct conv=notrunc status=none
       do sleep 1; done

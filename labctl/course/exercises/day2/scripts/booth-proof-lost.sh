@@ -26,6 +26,7 @@ old='{node1.storage} {node2.storage}' new='{node3.storage} {node4.storage}'
 if has $new; then
   old='{node3.storage} {node4.storage}' new='{node1.storage} {node2.storage}'
 fi
+progress "cutting off the site that has the ticket, and waiting for the other site to take over" "티켓이 있는 사이트를 고립시키고 다른 사이트가 이어받기를 기다리는 중"
 end=$(($(date +%s) + {pace.start}))
 until has $new; do
   [ $(date +%s) -lt $end ] ||

@@ -6,6 +6,7 @@ cibadmin --create --scope resources --xml-text '<primitive id="labctl-proof" cla
 crm_resource --wait --timeout {pace.operation} || problem "the Dummy resource could not be made" "Dummy 리소스를 만들지 못했습니다"
 crm_resource --resource labctl-proof --locate --quiet | grep -q "$victim" ||
   problem "the Dummy resource did not start on $victim" "Dummy 리소스가 $victim에서 시작되지 않았습니다"
+progress "freezing $victim, and waiting for the cluster to fence it" "$victim 노드를 멈추고 클러스터가 펜싱하기를 기다리는 중"
 there "touch /run/labctl-proof; pkill -STOP -x corosync" ||
   problem "corosync on $victim could not be frozen" "$victim의 corosync를 멈추지 못했습니다"
 look() { stonith_admin --history "$victim" --verbose --output-as=xml | grep 'status="success"' | sed -n 's/.* completed="\([^"]*\)".*/\1/p' | sort | tail -n 1; }
@@ -15,11 +16,13 @@ while test "$fenced" -lt "$before"; do
     problem "$victim was frozen, and the cluster did not fence it" "$victim 노드가 멈췄는데 클러스터가 펜싱하지 않았습니다"
   fenced=$(date -d "$(look)" +%s || echo 0); sleep 0.5
 done
+progress "waiting for $victim to boot" "$victim 노드가 부팅되기를 기다리는 중"
 until there test ! -e /run/labctl-proof; do
   test $(($(date +%s) - before)) -lt $((3 * {pace.operation})) ||
     problem "$victim was fenced, and its power was not cut" "$victim 노드가 펜싱되었는데 전원이 끊기지 않았습니다"
   sleep 0.5
 done
+progress "waiting for $victim to rejoin the cluster" "$victim 노드가 클러스터에 다시 들어오기를 기다리는 중"
 until crm_mon -1 --output-as=xml | grep "<node name=\"$victim\"" | grep 'online="true"' | grep -q 'pending="false"'; do
   test $(($(date +%s) - before)) -lt $((4 * {pace.operation})) ||
     problem "$victim did not come back into the cluster" "$victim 노드가 클러스터로 돌아오지 않았습니다"

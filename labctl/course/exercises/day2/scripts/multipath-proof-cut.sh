@@ -8,6 +8,7 @@ rewrite() {
 }
 has_failed() { rewrite; ! path_is A "$portal"; }
 for portal in {node2.storage} {node2.internal}; do
+  progress "cutting the path through $portal" "$portal 주소의 경로를 끊는 중"
   nft -f - <<END || exit
 table ip labctl_proof {
   chain output {
@@ -20,6 +21,7 @@ END
     problem "the path through $portal was cut, but still counts as active after $limit s" \
       "$portal 주소의 경로가 끊겼는데 $limit초가 지나도 정상으로 표시됩니다"
   rewrite
+  progress "waiting for the path through $portal to recover" "$portal 주소의 경로가 복구되기를 기다리는 중"
   nft delete table ip labctl_proof
   within "$limit" both_active ||
     problem "the path through $portal did not come back within $limit s" \

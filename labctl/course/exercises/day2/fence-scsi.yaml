@@ -76,7 +76,9 @@ memory: 1GiB
 start: fresh
 solution:
   - on: node4
-    run: pcs stonith level clear && pcs stonith level add 1 'regexp%node[1-4][.].*' scsi-shooter --force
+    run: |
+      pcs stonith level clear
+      pcs stonith level add 1 'regexp%node[1-4][.].*' scsi-shooter --force
     unless: >-
       cibadmin --query --xpath "//fencing-level[@devices='scsi-shooter']" &&
       ! cibadmin --query --xpath "//fencing-level[@devices!='scsi-shooter']"
@@ -110,6 +112,7 @@ solution:
     run: pcs cluster stop --all && pcs cluster start --all --wait={pace.start} && crm_resource --wait
     unless: test "$(sg_persist -n -i -k -d {disk.sdb} | grep -c '^ *0x')" = {cluster.size}
     graded: false
+    printed: false
     timeout: 600
     why:
       en: >-
@@ -214,6 +217,7 @@ checks:
     task: 2
     on: node3
     run: |
+      progress "fencing node3, and waiting for the disk to reject its writes" "node3 노드를 펜싱하고 디스크가 쓰기를 거부하기를 기다리는 중"
       pcs stonith fence {node3.hostname} || true
       while dd if={disk.sdb} of={disk.sdb} bs=512 count=1 iflag=direct oflag=direct conv=notrunc status=none
       do sleep 1; done

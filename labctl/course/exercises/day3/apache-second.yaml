@@ -137,9 +137,10 @@ solution:
         statusurl={value.web_status_url}
       pcs -f second.xml resource group add ha_apache apache_fs apache_vip apache_site
       pcs -f second.xml constraint colocation add ha_apache with ha_httpd score=-INFINITY
-      pcs cluster cib-push second.xml diff-against=second-orig.xml --wait={pace.operation}
+      pcs cluster cib-push second.xml diff-against=second-orig.xml
       rm second.xml second-orig.xml
     unless: crm_resource --resource apache_site --query-xml
+    settle: true
     why:
       en: >-
         Applies the group and the constraint together. Created one by one, the second server could start on the
@@ -151,12 +152,12 @@ solution:
         않습니다.
   - on: node4
     run: |
-      for site in {vip.web} {vip.web_exercise}; do
-        curl -s --retry 9 --retry-all-errors --retry-delay 1 http://$site/
-      done
+      curl -sS http://{vip.web}/
+      curl -sS http://{vip.web_exercise}/
     why:
-      en: Reads both pages from the client.
-      ko: 클라이언트에서 두 페이지를 읽습니다.
+      en: Reads both pages from the client, once `pcs status` shows the second group as started.
+      ko: >-
+        `pcs status` 명령에 두 번째 그룹이 시작된 것으로 나오면 클라이언트에서 두 페이지를 읽습니다.
 checks:
   - id: first
     type: command

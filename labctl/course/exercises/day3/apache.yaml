@@ -104,7 +104,7 @@ solution:
       ko: 페이지를 공유 디스크에 두어 웹 서버와 함께 옮겨 가게 합니다. 두 노드가 이 디스크를 동시에 마운트하면 안 됩니다.
   - on: [node1, node2, node3]
     run: |
-      ! systemctl --quiet is-enabled {unit.web} || systemctl disable --now {unit.web} 2>&1
+      systemctl disable --now {unit.web}
       cat >{path.web_dropins}/server-status.conf <<'END'
       <Location /server-status>
           SetHandler server-status
@@ -145,14 +145,17 @@ solution:
       en: The web server comes last, after its page and its address.
       ko: 마지막은 웹 서버입니다. 페이지와 주소가 준비된 뒤에 시작됩니다.
   - on: node1
-    run: |
-      pcs resource enable httpd_fs httpd_vip website
-      crm_resource --wait --timeout={pace.operation}
+    run: pcs resource enable httpd_fs httpd_vip website
+    settle: true
     why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
+      en: >-
+        The resources were created disabled, so that none could start on another node before it was in the group. Wait
+        until `pcs status` shows them as started.
+      ko: >-
+        그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다. `pcs status`
+        명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
-    run: curl -s --retry 9 --retry-all-errors --retry-delay 1 http://{vip.web}/
+    run: curl -sS http://{vip.web}/
     why:
       en: Reads the page from the client.
       ko: 클라이언트에서 페이지를 읽습니다.

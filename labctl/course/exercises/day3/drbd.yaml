@@ -121,7 +121,10 @@ solution:
       en: Both disks are still empty, so this marks them as identical instead of copying one to the other.
       ko: 두 디스크가 아직 비어 있으므로 복사하지 않고 서로 같은 것으로 표시합니다.
   - on: node1
-    run: drbdadm primary r0 && mkfs.xfs -K /dev/drbd0 && drbdadm secondary r0
+    run: |
+      drbdadm primary r0
+      mkfs.xfs -K /dev/drbd0
+      drbdadm secondary r0
     unless: crm_resource --resource drbd_r0 --query-xml
     timeout: 300
     why:
@@ -182,7 +185,8 @@ solution:
       en: The constraints are in place, so this starts both resources. One copy is promoted and mounted.
       ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다. 한 사본이 승격되고 마운트됩니다.
   - on: [node1, node2]
-    run: '! mountpoint -q /srv/drbd || echo Hello >/srv/drbd/hello.txt'
+    running: drbd_fs
+    run: echo Hello >/srv/drbd/hello.txt
     timeout: 60
     why:
       en: Creates a file to look for on the other node later.
@@ -357,12 +361,14 @@ checks:
     run: |
       from=$(crm_resource --resource drbd_fs --locate --quiet)
       [ -n "$from" ] || problem "drbd_fs runs nowhere" "drbd_fs가 어디에서도 실행되지 않습니다"
+      progress "moving drbd_fs away from ${from%%.*}" "drbd_fs를 ${from%%.*}에서 다른 노드로 옮기는 중"
       crm_standby --node "$from" --lifetime reboot --update on
       crm_resource --wait --timeout={pace.operation}
       to=$(crm_resource --resource drbd_fs --locate --quiet)
       [ -n "$to" ] && [ "$to" != "$from" ] ||
         problem "$from was in standby, and drbd_fs runs on ${to:-no node}" "$from 노드가 standby였는데 drbd_fs의 위치: ${to:-없음}"
       # Both copies are to be up to date again when it is judged, so the node comes back here already.
+      progress "ending the standby of ${from%%.*}" "${from%%.*}의 standby를 해제하는 중"
       crm_standby --node "$from" --lifetime reboot --delete
       crm_resource --wait --timeout={pace.operation}
     timeout: 600

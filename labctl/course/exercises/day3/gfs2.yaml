@@ -23,7 +23,9 @@ tasks:
       마세요. 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
   - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
     ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."
-  - en: Create a GFS2 file system on this volume, with a journal for every node and the lock table {cluster.name}:gfs2disk.
+  - en: >-
+      Create a GFS2 file system on this volume, with a journal for every node and the lock table
+      {cluster.name}:gfs2disk.
     ko: 이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은 {cluster.name}:gfs2disk입니다.
   - en: >-
       Make the cluster mount the file system at /gfs2-share on all nodes, with a cloned group named shared_vg. From
@@ -314,13 +316,17 @@ checks:
       log=/gfs2-share/.labctl
       victim() { sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@{node3.internal} "$@"; }
       loop="while sleep 1; do date >>$log.\$(hostname); sync -f $log.\$(hostname); done"
+      progress "writing to the file system from node3 and node4" "node3, node4에서 파일 시스템에 쓰는 중"
       victim "setsid sh -c '$loop' >/dev/null 2>&1 &"
       sh -c "$loop" & writer=$!
       trap 'kill $writer; rm -f $log.*' EXIT
       until [ -s $log.{node3.hostname} ]; do sleep 1; done
+      progress "fencing node3" "node3 노드를 펜싱하는 중"
       pcs stonith fence {node3.hostname}
+      progress "waiting until node4 writes again" "node4에서 쓰기가 재개되기를 기다리는 중"
       lines=$(wc -l <$log.{node4.hostname})
       until [ $(wc -l <$log.{node4.hostname}) -ge $((lines + 3)) ]; do sleep 1; done
+      progress "waiting until node3 has booted and mounted the file system" "node3 노드가 부팅해 파일 시스템을 마운트하기를 기다리는 중"
       until victim mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
     checks: [mounted, files]
     requires: [policy, volume, lock-table, group, ordered, fstab, boot, intact]

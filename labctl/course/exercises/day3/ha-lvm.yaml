@@ -188,7 +188,8 @@ solution:
       en: Starts the group. `pcs status` shows where each file system is mounted.
       ko: 그룹을 시작합니다. 각 파일 시스템이 마운트된 노드는 `pcs status` 명령으로 볼 수 있습니다.
   - on: all
-    run: '! mountpoint -q /home/lvm_directory || echo Hello >/home/lvm_directory/hello.txt'
+    running: ha_lvm_group
+    run: echo Hello >/home/lvm_directory/hello.txt
     timeout: 60
     why:
       en: Creates a file on the node where the file system is mounted, to look for after a failover.

@@ -86,8 +86,11 @@ prepare:
 solution:
   - on: [node1, node2, node3]
     run: |
-      ! systemctl --quiet is-enabled {unit.mariadb} || systemctl disable --now {unit.mariadb} 2>&1
-      printf '[mysqld]\nbind-address=%s\n' {vip.mariadb} >{path.mariadb_dropins}/99-cluster.cnf
+      systemctl disable {unit.mariadb}
+      cat >{path.mariadb_dropins}/99-cluster.cnf <<'END'
+      [mysqld]
+      bind-address={vip.mariadb}
+      END
     why:
       en: The server listens on the service's address, whichever node it runs on. Only the cluster starts it.
       ko: 서버는 어느 노드에서 실행되든 서비스 주소에서 접속을 받습니다. 서버는 클러스터만 시작합니다.
@@ -96,7 +99,7 @@ solution:
       mkfs.xfs -q {disk.sdb}
       mount {disk.sdb} /mnt
       chown {value.mariadb_user}: /mnt
-      mariadb-install-db --user={value.mariadb_user} --datadir=/mnt >/dev/null 2>&1
+      mariadb-install-db --user={value.mariadb_user} --datadir=/mnt
       umount /mnt
     unless: blkid --match-token TYPE=xfs {disk.sdb}
     why:
@@ -119,12 +122,15 @@ solution:
         그룹은 데이터, 주소, 서버를 이 순서로 한 노드에서 시작합니다. 슬라이드처럼 순서와 공동 배치(colocation)
         제약 조건을 따로 추가할 필요는 없습니다.
   - on: node1
-    run: |
-      pcs resource enable mariadb_fs mariadb_vip mariadb_server
-      crm_resource --wait --timeout={pace.operation}
+    run: pcs resource enable mariadb_fs mariadb_vip mariadb_server
+    settle: true
     why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
+      en: >-
+        The resources were created disabled, so that none could start on another node before it was in the group. Wait
+        until `pcs status` shows them as started.
+      ko: >-
+        그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다. `pcs status`
+        명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: [node1, node2, node3]
     run: |
       mariadb <<'END'
@@ -133,7 +139,7 @@ solution:
       CREATE USER IF NOT EXISTS course@'%' IDENTIFIED BY 'course';
       GRANT ALL ON course.* TO course@'%';
       END
-    unless: "! mountpoint --quiet {path.mariadb_data}"
+    running: mariadb_server
     why:
       en: >-
         On the node where the server is running, root connects through the socket. Everything created here is

@@ -91,8 +91,12 @@ solution:
   - on: all
     run: |
       mkdir -p /etc/nfs.conf.d
-      printf '[nfsd]\ngrace-time=%s\nlease-time=%s\n' {pace.grace} {pace.grace} >/etc/nfs.conf.d/grace.conf
-      [ ! -e /etc/init.d/nfs-kernel-server ] || chmod -x /etc/init.d/nfs-kernel-server
+      cat >/etc/nfs.conf.d/grace.conf <<'END'
+      [nfsd]
+      grace-time={pace.grace}
+      lease-time={pace.grace}
+      END
+      if [ -e /etc/init.d/nfs-kernel-server ]; then chmod -x /etc/init.d/nfs-kernel-server; fi
     why:
       en: >-
         Clients wait only a short grace time after a failover. On Debian, the agent would use an old init script
@@ -212,7 +216,9 @@ solution:
       en: Starts the group. Wait until `pcs status` shows all its resources as started.
       ko: 그룹을 시작합니다. `pcs status` 명령에 모든 리소스가 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
-    run: mkdir -p /mnt/test_nfs && mount -t nfs4 {vip.nfs}:/nfs_share02 /mnt/test_nfs
+    run: |
+      mkdir -p /mnt/test_nfs
+      mount -t nfs4 {vip.nfs}:/nfs_share02 /mnt/test_nfs
     unless: mountpoint -q /mnt/test_nfs
     timeout: 180
     why:

@@ -88,8 +88,8 @@ prepare:
     settle: true
 solution:
   - on: [node1, node2, node3]
-    run: systemctl disable --now postgresql.service 2>&1
-    unless: "! systemctl --quiet is-enabled postgresql.service"
+    run: systemctl disable --now postgresql.service
+    graded: false  # the node image does not enable it
     why:
       en: Only the cluster starts the server.
       ko: 서버는 클러스터만 시작합니다.
@@ -119,16 +119,19 @@ solution:
         checks it with psql.
       ko: 데이터, 주소, 서버의 순서로 한 노드에서 시작합니다. 에이전트는 pg_ctl로 서버를 시작하고 psql로 확인합니다.
   - on: node1
-    run: |
-      pcs resource enable pgsql_fs pgsql_vip pgsql_server
-      crm_resource --wait --timeout={pace.operation}
+    run: pcs resource enable pgsql_fs pgsql_vip pgsql_server
+    settle: true
     why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
+      en: >-
+        The resources were created disabled, so that none could start on another node before it was in the group. Wait
+        until `pcs status` shows them as started.
+      ko: >-
+        그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다. `pcs status`
+        명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: |
       psql postgresql://course:course@{vip.mariadb}/course \
-        -c 'CREATE TABLE IF NOT EXISTS visits (id SERIAL PRIMARY KEY, note VARCHAR(80))' 2>&1
+        -c 'CREATE TABLE IF NOT EXISTS visits (id SERIAL PRIMARY KEY, note VARCHAR(80))'
     why:
       en: The client creates its table through the service's address.
       ko: 클라이언트가 서비스 주소로 접속해 테이블을 만듭니다.

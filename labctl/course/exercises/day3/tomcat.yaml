@@ -48,10 +48,10 @@ hints:
     checks: [dynamic, page]
   - en: >-
       Create two resources in one group: one with the agent ocf:heartbeat:IPaddr2, and one for the systemd unit,
-      systemd:{unit.tomcat} without .service.
+      systemd:{unit.tomcat}.
     ko: >-
       한 그룹에 리소스 두 개를 만듭니다. 하나는 ocf:heartbeat:IPaddr2 에이전트로, 하나는 systemd 유닛
-      systemd:{unit.tomcat}으로 만듭니다(.service는 빼세요).
+      systemd:{unit.tomcat} 형식으로 만듭니다.
     checks: [together, address, server]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -78,7 +78,7 @@ prepare:
 solution:
   - on: [node1, node2, node3]
     run: |
-      ! systemctl --quiet is-enabled {unit.tomcat} || systemctl disable --now {unit.tomcat} 2>&1
+      systemctl disable {unit.tomcat}
       mkdir -p {path.tomcat_webapps}/course
       echo '<%= java.net.InetAddress.getLocalHost().getHostName() %>' >{path.tomcat_webapps}/course/index.jsp
     why:
@@ -90,10 +90,9 @@ solution:
         않습니다. 애플리케이션이 저장하는 데이터라면 필요합니다.
   - on: node1
     run: |
-      unit={unit.tomcat}
       pcs resource create tomcat_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} \
         --disabled
-      pcs resource create tomcat systemd:${unit%.service} op monitor interval=10s --disabled
+      pcs resource create tomcat systemd:{unit.tomcat} op monitor interval=10s --disabled
       pcs resource group add app tomcat_vip tomcat
     unless: crm_resource --resource tomcat --query-xml
     why:
@@ -104,20 +103,24 @@ solution:
         주소와 서버를 한 노드에서 실행합니다. 프로세스가 끝나면 systemd가 알려 줍니다. ocf:heartbeat:tomcat 에이전트는
         URL도 확인하지만 Java와 Tomcat의 경로를 지정해야 합니다.
   - on: node1
-    run: |
-      pcs resource enable tomcat_vip tomcat
-      crm_resource --wait --timeout={pace.operation}
-    why:
-      en: The resources were created disabled, so that none could start on another node before it was in the group.
-      ko: 그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다.
-  - on: node4
+    run: pcs resource enable tomcat_vip tomcat
+    until: curl -s --max-time 60 http://{vip.web}:8080/course/
+    settle: true
     timeout: 240
-    run: curl -sS --fail --retry 99 --retry-connrefused --retry-delay 1 http://{vip.web}:8080/course/
     why:
       en: >-
-        The process starts immediately, but the page is available some seconds later. On the first request, Tomcat
-        also has to compile it.
-      ko: 프로세스는 바로 시작되지만 페이지는 몇 초 뒤에 나옵니다. 첫 요청 때는 페이지를 컴파일하기도 합니다.
+        The resources were created disabled, so that none could start on another node before it was in the group. Wait
+        until `pcs status` shows them as started.
+      ko: >-
+        그룹에 들어가기 전에 다른 노드에서 시작되지 않도록 disabled로 만들었던 리소스를 활성화합니다. `pcs status`
+        명령에 시작된 것으로 나올 때까지 기다리세요.
+  - on: node4
+    run: curl -sS --fail http://{vip.web}:8080/course/
+    why:
+      en: >-
+        The process starts immediately, but the page is available some seconds later. If the connection is refused,
+        try again. On the first request, Tomcat also has to compile the page.
+      ko: 프로세스는 바로 시작되지만 페이지는 몇 초 뒤에 나옵니다. 연결이 거부되면 다시 시도하세요. 첫 요청 때는 페이지를 컴파일하기도 합니다.
 checks:
   - id: address
     type: cib

@@ -6,6 +6,7 @@ last_call() {
   cibadmin --query --xpath "//node_state[@uname='$last']//lrm_rsc_op[@id='website_last_0']" | grep -o ' call-id="[0-9]*"'
 }
 before=$(fails) call=$(last_call)
+progress "putting all nodes except ${last%%.*} into standby" "${last%%.*} 이외의 노드를 standby로 바꾸는 중"
 for node in {node1.hostname} {node2.hostname} {node3.hostname}; do
   [ "$node" = "$last" ] || crm_standby --node $node --lifetime reboot --update on
 done

@@ -59,7 +59,10 @@ start: fresh
 keep: true
 prepare:
   - on: all
-    script: scripts/enable-lvmlockd.sh
+    run: |
+      {include:scripts/enable-devices-file.sh}
+      lvm lvmdevices --adddev {disk.sdd}
+      {include:scripts/enable-lvmlockd.sh}
   - on: node4
     run: |
       pcs property set no-quorum-policy=freeze

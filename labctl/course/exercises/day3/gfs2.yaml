@@ -66,6 +66,14 @@ hints:
       그다음 LVM-activate가 있는 그룹에 ocf:heartbeat:Filesystem을 fstype=gfs2
       options=noatime으로 추가합니다. monitor 동작에는 on-fail=fence를 지정하세요.
     tasks: [4]
+  - en: >-
+      If a node does not find the volume group, check LVM's devices file, which Enterprise Linux 9 uses by default. It
+      must list the disk on every node: `lvm lvmdevices --adddev {disk.sdd}`.
+    ko: >-
+      볼륨 그룹을 찾지 못하는 노드가 있으면 LVM의 장치 파일(devices file)을 확인하세요. Enterprise Linux 9는
+      기본적으로 이 파일을 씁니다. 모든 노드에서 `lvm lvmdevices --adddev {disk.sdd}` 명령으로 디스크를 추가해야
+      합니다.
+    tasks: [2, 4]
 needs: [block, lvm, dlm]
 nodes: [node1, node2, node3, node4]
 fewer_nodes: {node3: node2, node4: node3}
@@ -73,10 +81,13 @@ memory: 1GiB
 start: fresh
 solution:
   - on: all
-    script: scripts/enable-lvmlockd.sh
+    run: |
+      {include:scripts/enable-devices-file.sh}
+      lvm lvmdevices --adddev {disk.sdd}
+      {include:scripts/enable-lvmlockd.sh}
     why:
-      en: Makes LVM request its locks from lvmlockd. Without a devices file, every node sees the shared disk.
-      ko: LVM이 lvmlockd에서 잠금을 얻게 합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 바로 볼 수 있습니다.
+      en: Adds the shared disk to the devices file of every node, and makes LVM request its locks from lvmlockd.
+      ko: 모든 노드의 장치 파일에 공유 디스크를 추가하고, LVM이 lvmlockd에서 잠금을 얻게 합니다.
   - on: node4
     run: pcs property set no-quorum-policy=freeze
     why:

@@ -15,8 +15,12 @@ aim:
     바꿉니다.
 worked_example: volume-group
 tasks:
-  - en: On all nodes, make LVM use the name of the node as its system ID.
-    ko: 모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요.
+  - en: >-
+      On all nodes, make LVM use the name of the node as its system ID. Enable LVM's devices file there, as Enterprise
+      Linux 9 does by default, and add the disks {disk.sdb} and {disk.sdc} to it.
+    ko: >-
+      모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. 또한 모든 노드에서 Enterprise Linux 9의 기본값처럼
+      LVM의 장치 파일(devices file)을 켜고, {disk.sdb} 디스크와 {disk.sdc} 디스크를 추가하세요.
   - en: >-
       Create a volume group vg_ha_lvm on the disk {disk.sdb}, with one volume lv_ha_lvm that uses all of its
       space. Create an XFS file system on it.
@@ -44,7 +48,7 @@ hints:
     ko: >-
       볼륨 그룹을 만들기 전에 /etc/lvm/lvm.conf에 system_id_source = "uname"을 설정합니다. 소유자는 `vgs
       -o+systemid` 명령으로 볼 수 있습니다.
-    tasks: [1]
+    checks: [system-id]
   - en: >-
       Create the volume and the file system on one node, then deactivate the volume group with `vgchange -an`.
       After that, only the cluster activates it. `vgchange --setautoactivation n` prevents the activation at boot.
@@ -68,6 +72,15 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [3, 4]
+  - en: >-
+      With use_devicesfile = 1 in /etc/lvm/lvm.conf, LVM sees only the disks in its devices file. Each node has its
+      own file, and `vgcreate` adds a disk only on the node where you run it. So run `lvm lvmdevices --adddev DISK`
+      for both disks on every node. `lvm lvmdevices` lists the entries.
+    ko: >-
+      /etc/lvm/lvm.conf에 use_devicesfile = 1 설정이 있으면 LVM은 장치 파일에 있는 디스크만 봅니다. 이 파일은 노드마다
+      따로 있고, `vgcreate` 명령은 실행한 노드에만 디스크를 추가합니다. 그러므로 모든 노드에서 두 디스크에 대해 `lvm
+      lvmdevices --adddev 디스크` 명령을 실행하세요. 목록은 `lvm lvmdevices` 명령으로 볼 수 있습니다.
+    checks: [devices-file]
 needs: [block, lvm]
 nodes: [node1, node2, node3, node4]
 fewer_nodes: {node4: node3}
@@ -76,13 +89,16 @@ start: fresh
 solution:
   - on: all
     run: |
-      sed -i -e 's/^[#[:space:]]*system_id_source *=.*/\tsystem_id_source = "uname"/' \
-        -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+      {include:scripts/enable-system-id.sh}
+      {include:scripts/enable-devices-file.sh}
+      lvm lvmdevices --adddev {disk.sdb}
+      lvm lvmdevices --adddev {disk.sdc}
     why:
       en: >-
-        The node that creates a volume group becomes its owner. Without a devices file, every node sees the shared
-        disks.
-      ko: 새 볼륨 그룹은 만든 노드가 소유합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 볼 수 있습니다.
+        The node that creates a volume group becomes its owner. Another node can take it over only if its own devices
+        file lists the disk.
+      ko: >-
+        새 볼륨 그룹은 만든 노드가 소유합니다. 다른 노드는 자신의 장치 파일에 그 디스크가 있어야 볼륨 그룹을 넘겨받을 수 있습니다.
   - on: node1
     run: vgcreate --setautoactivation n vg_ha_lvm {disk.sdb}
     unless: vgs --foreign vg_ha_lvm
@@ -205,6 +221,15 @@ checks:
       en: LVM's system ID is the name of the node
       ko: LVM 시스템 ID가 노드 이름입니다
     look: "labctl exec {node} -- lvm systemid"
+  - id: devices-file
+    type: command
+    task: 1
+    script: scripts/lvm-check-devices.sh {disk.sdb} {disk.sdc}
+    timeout: 60
+    point:
+      en: LVM uses a devices file that lists the disks sdb and sdc
+      ko: LVM이 장치 파일을 쓰고, 그 안에 sdb와 sdc 디스크가 있습니다
+    look: "labctl exec {node} -- lvm lvmdevices"
   - id: group
     type: cib
     task: 3
@@ -235,11 +260,7 @@ checks:
   - id: one
     type: command
     task: 3
-    run: |
-      here=$(crm_resource --resource ha_lvm_group --locate --quiet | grep -cx "$(hostname)") || true
-      active=$([ -b /dev/vg_ha_lvm/lv_ha_lvm ] && echo 1 || echo 0)
-      mounted=$(mountpoint -q /home/lvm_directory && echo 1 || echo 0)
-      echo "group $here, active $active, mounted $mounted"
+    script: scripts/lvm-check-active.sh ha_lvm_group /dev/vg_ha_lvm/lv_ha_lvm /home/lvm_directory
     matches: '^group (\d), active \1, mounted \1$'
     timeout: 30
     requires: [group]
@@ -313,6 +334,17 @@ checks:
       en: "Practice: the second group activates the volume, then mounts the file system"
       ko: "연습: 두 번째 그룹이 볼륨을 활성화한 다음 파일 시스템을 마운트합니다"
     look: "labctl exec node4 -- pcs resource config"
+  - id: second-active
+    type: command
+    task: 4
+    script: scripts/lvm-check-active.sh ha_lvm_sdc /dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc /home/lvm_sdc
+    matches: '^group (\d), active \1, mounted \1$'
+    timeout: 30
+    requires: [second-group]
+    point:
+      en: "Practice: the second volume is active and mounted only on the node that runs its group"
+      ko: "연습: 두 번째 볼륨이 그 그룹이 실행 중인 노드에서만 활성화되고 마운트되어 있습니다"
+    look: "labctl exec {node} -- vgs --foreign -o+systemid"
   - id: at-home
     type: scheduler
     task: 4
@@ -350,12 +382,23 @@ checks:
     on: node4
     moves: ha_lvm_group
     checks: [one, volume, data]
-    requires: [system-id, access, second-volume, second-group, at-home, autoactivation, fstab, fencing]
+    requires: [system-id, devices-file, access, second-volume, second-active, at-home, autoactivation, fstab, fencing]
     point:
       en: The group can run on every other node, with its data
       ko: 그룹이 데이터와 함께 다른 모든 노드에서 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status"
-at_start: [system-id, group, practice]
+  - id: second-failover
+    type: again
+    task: 4
+    on: node4
+    moves: ha_lvm_sdc
+    checks: [second-active]
+    requires: [failover]
+    point:
+      en: "Practice: the second group can run on every other node"
+      ko: "연습: 두 번째 그룹이 다른 모든 노드에서 실행될 수 있습니다"
+    look: "labctl exec node4 -- pcs status"
+at_start: [system-id, devices-file, group, practice]
 also_right:
   - why:
       en: A rule defines the preference for node3.
@@ -368,6 +411,16 @@ also_right:
           pcs constraint location ha_lvm_sdc rule score=500 '#uname' eq {node3.hostname}
         timeout: 180
 near_miss:
+  - why:
+      en: The devices file of node2 lacks the second disk, so node2 could not take over that volume group.
+      ko: node2의 장치 파일에 두 번째 디스크가 없어서 node2는 그 볼륨 그룹을 넘겨받을 수 없습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: lvm lvmdevices --deldev {disk.sdc}
+        timeout: 180
+    fails: devices-file
+    says: the devices file does not list
   - why:
       en: The second volume group has LVM's default, so its owner activates it at boot.
       ko: 두 번째 볼륨 그룹이 LVM의 기본값 그대로여서 소유한 노드가 부팅할 때 활성화합니다.
@@ -417,4 +470,5 @@ debrief:
 slide: LVM, system_id, LVM-activate, Filesystem (서비스 구성)
 links:
   - https://man7.org/linux/man-pages/man7/lvmsystemid.7.html
+  - https://man7.org/linux/man-pages/man8/lvmdevices.8.html
   - https://github.com/ClusterLabs/resource-agents/blob/main/heartbeat/LVM-activate

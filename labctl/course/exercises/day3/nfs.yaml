@@ -75,6 +75,14 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [2, 4]
+  - en: >-
+      If a node does not find the volume group, check LVM's devices file, which Enterprise Linux 9 uses by default. It
+      must list the disk on every node: `lvm lvmdevices --adddev {disk.sdc}`.
+    ko: >-
+      볼륨 그룹을 찾지 못하는 노드가 있으면 LVM의 장치 파일(devices file)을 확인하세요. Enterprise Linux 9는
+      기본적으로 이 파일을 씁니다. 모든 노드에서 `lvm lvmdevices --adddev {disk.sdc}` 명령으로 디스크를 추가해야
+      합니다.
+    tasks: [1, 2, 5]
 needs: [block, lvm, nfs]
 nodes: [node1, node2, node3, node4]
 fewer_nodes: {node4: node3}
@@ -83,11 +91,12 @@ start: fresh
 solution:
   - on: all
     run: |
-      sed -i -e 's/^[#[:space:]]*system_id_source *=.*/\tsystem_id_source = "uname"/' \
-        -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+      {include:scripts/enable-system-id.sh}
+      {include:scripts/enable-devices-file.sh}
+      lvm lvmdevices --adddev {disk.sdc}
     why:
-      en: Only one node at a time owns the volume group. Without a devices file, every node sees the shared disk.
-      ko: 볼륨 그룹은 한 번에 한 노드에만 속합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 볼 수 있습니다.
+      en: Only one node at a time owns the volume group. Every node needs the shared disk in its devices file.
+      ko: 볼륨 그룹은 한 번에 한 노드에만 속합니다. 모든 노드의 장치 파일에 공유 디스크가 있어야 합니다.
   - on: all
     run: |
       mkdir -p /etc/nfs.conf.d

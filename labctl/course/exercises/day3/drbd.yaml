@@ -211,8 +211,10 @@ checks:
     run: |
       case $(uname -n) in {node1.hostname}) address={node1.storage} disk={disk.sdb} ;; *) address={node2.storage} disk={disk.sdc} ;; esac
       drbdsetup show r0 | grep -qwF "$address:7789" || problem "r0 does not use $address:7789" "r0이 $address:7789 주소를 쓰지 않습니다"
-      used=$(drbdadm sh-ll-dev r0)
-      [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"
+      # The disk in the configuration file, and the one that is attached now.
+      for used in "$(drbdadm sh-ll-dev r0)" "$(drbdsetup show r0 | sed -n 's/^\s*disk\s*"\(.*\)";$/\1/p')"; do
+        [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"
+      done
     timeout: 30
     point:
       en: r0 replicates the right disk over the storage network, on port 7789
@@ -416,6 +418,22 @@ near_miss:
         timeout: 180
     fails: with-promoted
     says: drbd_r0-clone would not
+  - why:
+      en: node2 was set up with the wrong disk. The configuration file was corrected, but DRBD still uses that disk.
+      ko: node2를 잘못된 디스크로 구성했습니다. 설정 파일은 고쳤지만 DRBD는 여전히 그 디스크를 씁니다.
+    steps:
+      - on: [node1, node2]
+        run: |
+          {include:scripts/drbd-configure.sh}
+          sed -i s,{disk.sdc},{disk.sdd}, /etc/drbd.d/r0.res
+          drbdadm create-md --force r0
+          drbdadm up r0
+          sed -i s,{disk.sdd},{disk.sdc}, /etc/drbd.d/r0.res
+        timeout: 240
+      - on: node1
+        run: drbdadm wait-connect r0 && drbdadm new-current-uuid --clear-bitmap r0/0
+    fails: layout
+    says: r0 uses the disk
 debrief:
   remember:
     en: >-

@@ -309,13 +309,16 @@ checks:
   - id: boot
     type: command
     task: 4
-    run: systemctl is-enabled postgresql.service
-    rc: null
-    matches: '^(disabled|masked)$'
+    run: |
+      # On Debian, each server also has a unit of its own, which can be enabled separately.
+      instance=$(find /etc/systemd/system -path '*.wants/postgresql@*.service' -printf '%f' -quit)
+      [ -z "$instance" ] || problem "$instance is enabled" "$instance 유닛이 활성화되어 있습니다"
+      state=$(systemctl is-enabled postgresql.service)
+      [[ $state = disabled || $state = masked ]] || problem "postgresql.service is $state" "postgresql.service 유닛의 상태: $state"
     point:
       en: systemd does not start the server at boot
       ko: 부팅할 때 systemd가 서버를 시작하지 않습니다
-    look: labctl exec {node} -- systemctl status postgresql
+    look: labctl exec {node} -- systemctl list-dependencies multi-user.target
   - id: fstab
     type: command
     task: 4
@@ -463,7 +466,18 @@ near_miss:
       - on: node2
         run: systemctl enable postgresql.service 2>&1
     fails: boot
-    says: "printed: enabled"
+    says: postgresql.service is enabled
+  - why:
+      en: >-
+        The unit of one server instance is enabled, so systemd starts it at boot, although postgresql.service is
+        disabled.
+      ko: postgresql.service는 비활성화했지만 서버 인스턴스의 유닛이 활성화되어 있어서 부팅할 때 시작됩니다.
+    after: solution
+    steps:
+      - on: node3
+        run: systemctl enable postgresql@15-main.service 2>&1
+    fails: boot
+    says: postgresql@15-main.service is enabled
   - why:
       en: Fencing was disabled, as many guides suggest for a test.
       ko: 많은 안내서가 테스트용으로 권하는 것처럼 펜싱을 껐습니다.

@@ -8,7 +8,7 @@ aim:
   en: >-
     A second service must not disturb the first one. Pacemaker checks on every node whether a resource is already
     running, so the two services must differ everywhere: in their directories, configurations and PID files. Both
-    web servers use the same port. So either they never run on the same node, or each of them listens only on its
+    web servers use the same port. Either they never run on the same node, or each of them listens only on its
     own address.
   ko: >-
     두 번째 서비스가 첫 번째 서비스를 방해하면 안 됩니다. Pacemaker는 모든 노드에서 리소스가 이미 실행 중인지
@@ -17,28 +17,28 @@ aim:
 worked_example: cib-file
 tasks:
   - en: >-
-      The group ha_httpd already serves http://{vip.web}/ from the disk sdb. Add a second group with a web server
-      for the address {vip.web_exercise}.
+      The group `ha_httpd` already serves `http://{vip.web}/` from the disk sdb. Add a second group with a web server
+      for the address `{vip.web_exercise}`.
     ko: >-
-      ha_httpd 그룹이 이미 sdb 디스크의 페이지를 http://{vip.web}/ 로 제공하고 있습니다. {vip.web_exercise} 주소의
-      웹 서버가 있는 두 번째 그룹을 추가하세요.
+      `ha_httpd` 그룹이 이미 sdb 디스크의 페이지를 `http://{vip.web}/`로 제공하고 있습니다. `{vip.web_exercise}`
+      주소의 웹 서버가 있는 두 번째 그룹을 추가하세요.
   - en: >-
-      Put its page, which must contain Hello ApACHE, on the disk sdc ({disk.sdc}). Have the cluster mount this disk
-      at a separate directory.
+      Put its page, which must contain `Hello ApACHE`, on the disk sdc (`{disk.sdc}`). Have the cluster mount this
+      disk at a separate directory.
     ko: >-
-      Hello ApACHE라는 내용의 페이지를 sdc 디스크({disk.sdc})에 두세요. 이 디스크는 클러스터가 별도의 디렉터리에
+      `Hello ApACHE`라는 내용의 페이지를 sdc 디스크(`{disk.sdc}`)에 두세요. 이 디스크는 클러스터가 별도의 디렉터리에
       마운트하게 하세요.
-  - en: Make both sites answer node4, each with its own page, as long as at least two nodes are available.
+  - en: Make sure that node4 gets the right page from each site, as long as at least two nodes are available.
     ko: 쓸 수 있는 노드가 두 개 이상이면 두 사이트가 모두 node4에 각자의 페이지로 응답하게 하세요.
   - en: >-
-      Make the first site keep running without interruption when only one node is left. The second site may stop
-      then.
+      Keep the first site running without interruption when only one node is left. In that case, the second site may
+      stop.
     ko: 노드가 하나만 남으면 첫 번째 사이트는 중단 없이 계속되게 하세요. 두 번째 사이트는 멈춰도 됩니다.
 hints:
   - en: >-
-      Create the same three resources as in the exercise apache, with other names, another disk, directory,
+      Create the same three resources as in day3/apache, but with different names and a different disk, directory,
       address and page.
-    ko: apache 실습과 같은 세 리소스를 만드세요. 이름, 디스크, 디렉터리, 주소, 페이지만 다릅니다.
+    ko: day3/apache 실습과 같은 세 리소스를 만드세요. 이름, 디스크, 디렉터리, 주소, 페이지만 다릅니다.
     tasks: [1]
   - en: >-
       Use a separate mount point. If both file systems have the same one, Pacemaker mistakes the first for the
@@ -48,13 +48,13 @@ hints:
       중지합니다.
     tasks: [2]
   - en: >-
-      pcs does not accept a second apache resource with the same configfile. So create a separate file on every
-      node: it includes {path.web_conf}, sets PidFile both before and after that line, and ends with a VirtualHost
-      for the address {vip.web_exercise}.
+      pcs does not accept a second `apache` resource with the same `configfile`. So create a separate file on every
+      node: it includes `{path.web_conf}`, sets `PidFile` both before and after that line, and ends with a
+      `VirtualHost` for the address `{vip.web_exercise}`.
     ko: >-
-      pcs는 configfile이 같은 두 번째 apache 리소스를 거부합니다. 그래서 모든 노드에 별도의 파일을 만드세요. 이 파일에서
-      {path.web_conf}를 Include하고, 그 줄의 앞과 뒤에 모두 PidFile을 지정하고, 마지막에
-      {vip.web_exercise} 주소의 VirtualHost를 적습니다.
+      pcs는 `configfile`이 같은 두 번째 `apache` 리소스를 거부합니다. 그래서 모든 노드에 별도의 파일을 만드세요. 이
+      파일에서 `{path.web_conf}`를 `Include`하고, 그 줄의 앞과 뒤에 모두 `PidFile`을 지정하고, 마지막에
+      `{vip.web_exercise}` 주소의 `VirtualHost`를 적습니다.
     tasks: [1]
   - en: >-
       Keep the two servers on different nodes: `pcs constraint colocation add ha_apache with ha_httpd score=-INFINITY`.
@@ -76,6 +76,15 @@ notes:
   - text:
       en: node4 is the client in this exercise. It is in standby, so no resource runs there.
       ko: 이 실습에서 node4는 클라이언트입니다. standby 상태이므로 리소스가 실행되지 않습니다.
+  - text:
+      en: >-
+        The lab does not enforce SELinux, but Enterprise Linux does. There, a directory outside `/var/www` needs a
+        rule on every node, e.g. `semanage fcontext -a -t httpd_sys_content_t '/srv/apache(/.*)?'`. Then run
+        `restorecon -R /srv/apache` once, while the disk is mounted at this directory.
+      ko: >-
+        랩에서는 SELinux가 적용되지 않지만 Enterprise Linux에서는 적용됩니다. 그 경우 `/var/www` 밖의 디렉터리에는
+        모든 노드에서 `semanage fcontext -a -t httpd_sys_content_t '/srv/apache(/.*)?'` 같은 명령으로 규칙을 추가해야
+        합니다. 그다음 디스크가 해당 디렉터리에 마운트된 상태에서 `restorecon -R /srv/apache` 명령을 한 번 실행합니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
@@ -120,11 +129,11 @@ solution:
       END
     why:
       en: >-
-        Creates a configuration with the same settings, but its own directory, address and PID file. The agent
-        reads the first PidFile, the server uses the last one.
+        Creates a configuration with the same settings, but its own directory, address and PID file. The agent reads
+        the first `PidFile`, the server uses the last one.
       ko: >-
-        설정은 같지만 디렉터리, 주소, PID 파일이 다른 설정 파일을 만듭니다. 에이전트는 처음의 PidFile을 읽고,
-        서버는 마지막 PidFile을 씁니다.
+        설정은 같지만 디렉터리, 주소, PID 파일이 다른 설정 파일을 만듭니다. 에이전트는 처음의 `PidFile`을 읽고, 서버는
+        마지막 `PidFile`을 씁니다.
   - on: node1
     run: |
       pcs cluster cib second.xml
@@ -143,12 +152,12 @@ solution:
     settle: true
     why:
       en: >-
-        Applies the group and the constraint together. Created one by one, the second server could start on the
-        node of the first and find its port in use. The cluster places ha_httpd first, and ha_apache on another
-        node or nowhere.
+        Applies the group and the constraint together. Otherwise, the second server could start on the node
+        of the first and find its port in use. The cluster places `ha_httpd` first, and `ha_apache` on another node or
+        nowhere.
       ko: >-
         그룹과 제약 조건을 한 번에 적용합니다. 하나씩 만들면 두 번째 서버가 첫 번째 서버와 같은 노드에서 시작되어
-        포트를 쓰지 못할 수 있습니다. 클러스터는 ha_httpd를 먼저 배치하고, ha_apache는 다른 노드에 두거나 실행하지
+        포트를 쓰지 못할 수 있습니다. 클러스터는 `ha_httpd`를 먼저 배치하고, `ha_apache`는 다른 노드에 두거나 실행하지
         않습니다.
   - on: node4
     run: |
@@ -307,8 +316,8 @@ checks:
 at_start: [address]
 also_right:
   - why:
-      en: The group has another order, the virtual host accepts every address, and the group prefers node3.
-      ko: 그룹의 순서가 다르고, 모든 주소를 받는 VirtualHost를 썼으며, 그룹이 node3을 선호하게 했습니다.
+      en: The group has a different order, the virtual host accepts every address, and the group prefers node3.
+      ko: 그룹의 순서가 다르고, 모든 주소를 받는 `VirtualHost`를 썼으며, 그룹이 node3을 선호하게 했습니다.
     proofs: true
     steps:
       - on: [node1, node2, node3]
@@ -368,8 +377,8 @@ near_miss:
     fails: second
     says: "printed: Hello Pacemaker World"
   - why:
-      en: The second disk is also in /etc/fstab, so a node mounts it at boot, without the cluster.
-      ko: 두 번째 디스크를 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The second disk is also in `/etc/fstab`, so a node mounts it at boot, without the cluster.
+      ko: 두 번째 디스크를 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2

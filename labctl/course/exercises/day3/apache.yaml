@@ -15,52 +15,54 @@ aim:
 worked_example: web-group
 tasks:
   - en: >-
-      Create an XFS file system on the disk sdb ({disk.sdb}), with a file index.html that contains Hello Pacemaker
-      World.
-    ko: sdb 디스크({disk.sdb})에 XFS 파일 시스템을 만들고, Hello Pacemaker World라는 내용의 index.html 파일을 두세요.
-  - en: >-
-      Create a group with three resources: this file system, mounted at {path.web_root}; the address {vip.web};
-      the web server (ocf:heartbeat:apache).
+      Create an XFS file system on the disk sdb (`{disk.sdb}`), with a file `index.html` that contains `Hello
+      Pacemaker World`.
     ko: >-
-      리소스 세 개로 그룹을 만드세요. {path.web_root}에 마운트하는 이 파일 시스템, {vip.web} 주소, 웹
-      서버(ocf:heartbeat:apache)입니다.
+      sdb 디스크(`{disk.sdb}`)에 XFS 파일 시스템을 만들고, `Hello Pacemaker World`라는 내용의 `index.html` 파일을
+      두세요.
   - en: >-
-      Make the cluster monitor the web server through its status page, {value.web_status_url}. On every node that
+      Create a group with three resources: this file system, mounted at `{path.web_root}`; the address `{vip.web}`;
+      the web server (`ocf:heartbeat:apache`).
+    ko: >-
+      리소스 세 개로 그룹을 만드세요. `{path.web_root}`에 마운트하는 이 파일 시스템, `{vip.web}` 주소, 웹
+      서버(`ocf:heartbeat:apache`)입니다.
+  - en: >-
+      Make the cluster monitor the web server through its status page, `{value.web_status_url}`. On every node that
       can run the web server, set this page up unless the default configuration already has it.
     ko: >-
-      클러스터가 상태 페이지 {value.web_status_url}로 웹 서버를 감시하게 하세요. 기본 설정에 이 페이지가 없으면 웹
+      클러스터가 상태 페이지 `{value.web_status_url}`로 웹 서버를 감시하게 하세요. 기본 설정에 이 페이지가 없으면 웹
       서버가 실행될 수 있는 모든 노드에 설정하세요.
   - en: >-
-      Make sure that node4 gets the page at http://{vip.web}/, also after the group has moved to another node. Do
+      Make sure that node4 gets the page at `http://{vip.web}/`, even after the group has moved to another node. Do
       not let systemd start the web server or mount sdb at boot.
     ko: >-
-      그룹을 다른 노드로 옮긴 뒤에도 node4에서 http://{vip.web}/ 페이지가 나오게 하세요. 부팅할 때 systemd가 웹
+      그룹을 다른 노드로 옮긴 뒤에도 node4에서 `http://{vip.web}/` 페이지가 나오게 하세요. 부팅할 때 systemd가 웹
       서버를 시작하거나 sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
-      On one node, create the file system, mount it at /mnt, write the page, and unmount it. After that, only the
+      On one node, create the file system, mount it at `/mnt`, write the page, and unmount it. After that, only the
       cluster mounts it.
     ko: >-
-      한 노드에서 파일 시스템을 만들고 /mnt에 마운트해 페이지를 쓴 뒤 마운트를 해제하세요. 그 후에는 클러스터만
+      한 노드에서 파일 시스템을 만들고 `/mnt`에 마운트해 페이지를 쓴 뒤 마운트를 해제하세요. 그 후에는 클러스터만
       마운트합니다.
     checks: [xfs, index, mounts]
   - en: >-
-      For the status page, create the file server-status.conf in {path.web_dropins}. It has a Location
-      /server-status with SetHandler server-status and Require local.
+      For the status page, create the file `server-status.conf` in `{path.web_dropins}`. It needs a `<Location
+      /server-status>` block with `SetHandler server-status` and `Require local`.
     ko: >-
-      상태 페이지는 {path.web_dropins}에 server-status.conf 파일을 만들어 설정합니다. Location
-      /server-status 안에 SetHandler server-status와 Require local을 적으세요.
+      상태 페이지는 `{path.web_dropins}`에 `server-status.conf` 파일을 만들어 설정합니다. `<Location /server-status>`
+      블록 안에 `SetHandler server-status`와 `Require local`을 적으세요.
     checks: [together, status, starts]
   - en: >-
-      `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled`. Create IPaddr2
-      and apache in the same way. Then `pcs resource group add ha_httpd NAME…` and `pcs resource enable NAME…`.
+      `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled`. Create `IPaddr2`
+      and `apache` in the same way. Then `pcs resource group add ha_httpd NAME…` and `pcs resource enable NAME…`.
     ko: >-
-      `pcs resource create 이름 ocf:heartbeat:Filesystem device=… directory=…
-      fstype=xfs --disabled` 명령을 실행하고, IPaddr2와 apache도 같은 방법으로 만드세요. 그다음 `pcs resource group
-      add ha_httpd 이름…` 명령과 `pcs resource enable 이름…` 명령을 실행합니다.
+      `pcs resource create 이름 ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled` 명령을 실행하고,
+      `IPaddr2`와 `apache`도 같은 방법으로 만드세요. 그다음 `pcs resource group add ha_httpd 이름…` 명령과 `pcs
+      resource enable 이름…` 명령을 실행합니다.
     checks: [agent, group, depends]
-  - en: The resource with the agent apache needs configfile={path.web_conf} and statusurl={value.web_status_url}.
-    ko: apache 에이전트의 리소스에는 configfile={path.web_conf}와 statusurl={value.web_status_url}을 지정하세요.
+  - en: The resource with the agent `apache` needs `configfile={path.web_conf}` and `statusurl={value.web_status_url}`.
+    ko: "`apache` 에이전트의 리소스에는 `configfile={path.web_conf}`와 `statusurl={value.web_status_url}`을 지정하세요."
     checks: [starts, agent, status]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -81,6 +83,15 @@ notes:
       ko: >-
         슬라이드에서는 디스크와 파일 시스템 사이에 LVM을 둡니다. 컨테이너에는 LVM이 없습니다. 볼륨 그룹이 노드
         사이를 옮겨 가는 방법은 `labctl guide day3` 명령으로 볼 수 있습니다.
+  - text:
+      en: >-
+        The lab does not enforce SELinux, but Enterprise Linux does. There, the web server cannot read a new file
+        system until it has the type `httpd_sys_content_t`. To set it, run `restorecon -R {path.web_root}` once, while
+        the disk is mounted at this directory.
+      ko: >-
+        랩에서는 SELinux가 적용되지 않지만 Enterprise Linux에서는 적용됩니다. 그 경우 새 파일 시스템에
+        `httpd_sys_content_t` 타입이 있어야 웹 서버가 읽을 수 있습니다. 디스크가 해당 디렉터리에 마운트된 상태에서
+        `restorecon -R {path.web_root}` 명령을 한 번 실행하면 타입이 지정됩니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
@@ -124,8 +135,8 @@ solution:
       pcs resource group add ha_httpd httpd_fs
     unless: crm_resource --resource httpd_fs --query-xml
     why:
-      en: Creates the storage resource first. This also creates the group ha_httpd.
-      ko: 먼저 스토리지 리소스를 만듭니다. 이때 ha_httpd 그룹도 만들어집니다.
+      en: Creates the storage resource first. This also creates the group `ha_httpd`.
+      ko: 먼저 스토리지 리소스를 만듭니다. 이때 `ha_httpd` 그룹도 만들어집니다.
   - on: node1
     run: |
       pcs resource create httpd_vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} \
@@ -133,7 +144,7 @@ solution:
       pcs resource group add ha_httpd httpd_vip
     unless: crm_resource --resource httpd_vip --query-xml
     why:
-      en: Then the address. It is the only one that clients know, and it moves with the group.
+      en: Adds the address. It is the only one that clients know, and it moves with the group.
       ko: 다음은 주소입니다. 클라이언트는 이 주소만 알면 되고, 주소는 그룹과 함께 옮겨 갑니다.
   - on: node1
     run: |
@@ -373,8 +384,8 @@ also_right:
           pcs -f /root/x.xml constraint location www avoids {node3.hostname}
           pcs cluster cib-push /root/x.xml --config --wait={pace.operation}
   - why:
-      en: /etc/fstab has the disk with the option noauto, so it is not mounted at boot.
-      ko: /etc/fstab에 디스크가 있지만 noauto 옵션이 있어서 부팅할 때 마운트되지 않습니다.
+      en: "`/etc/fstab` has the disk with the option `noauto`, so it is not mounted at boot."
+      ko: "`/etc/fstab`에 디스크가 있지만 `noauto` 옵션이 있어서 부팅할 때 마운트되지 않습니다."
     after: solution
     steps:
       - {on: node1, run: "echo {disk.sdb} /mnt xfs noauto 0 0 >>/etc/fstab"}
@@ -402,8 +413,8 @@ near_miss:
     fails: boot
     says: at boot, not disabled
   - why:
-      en: The disk is still mounted at /mnt, where the page was written.
-      ko: 페이지를 쓸 때 마운트한 /mnt에 디스크가 아직 마운트되어 있습니다.
+      en: The disk is still mounted at `/mnt`, where the page was written.
+      ko: 페이지를 쓸 때 마운트한 `/mnt`에 디스크가 아직 마운트되어 있습니다.
     after: solution
     steps:
       - on: [node1, node2, node3]
@@ -462,8 +473,8 @@ near_miss:
     fails: group
     says: no group has all three resources
   - why:
-      en: The disk is also in /etc/fstab, so a node mounts it at boot, without the cluster.
-      ko: 디스크를 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The disk is also in `/etc/fstab`, so a node mounts it at boot, without the cluster.
+      ko: 디스크를 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2

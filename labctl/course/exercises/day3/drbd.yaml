@@ -16,38 +16,39 @@ aim:
 worked_example: drbd
 tasks:
   - en: >-
-      Create the DRBD resource r0 (/dev/drbd0). Make it replicate {disk.sdb} on node1 and {disk.sdc} on node2 to
-      each other over the storage network, on port 7789. (Here these two disks take the place of local disks.) Both
+      Create the DRBD resource `r0` (`/dev/drbd0`). Make it replicate between `{disk.sdb}` on node1 and `{disk.sdc}`
+      on node2 over the storage network, on port `7789`. (Here these two disks take the place of local disks.) Both
       copies must be up to date.
     ko: >-
-      DRBD 리소스 r0(/dev/drbd0)을 만드세요. storage 네트워크의 7789 포트로 node1의 {disk.sdb}와 node2의
-      {disk.sdc}를 서로 복제하게 하세요(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
+      DRBD 리소스 `r0`(`/dev/drbd0`)을 만드세요. storage 네트워크의 `7789` 포트로 node1의 `{disk.sdb}`와 node2의
+      `{disk.sdc}`를 서로 복제하게 하세요(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
       최신이어야 합니다.
   - en: >-
       Configure DRBD to stop writing when the connection between the two nodes fails, and to ask the cluster to
-      prevent the promotion of the outdated copy. It must continue only after the cluster has confirmed this
-      (fencing resource-and-stonith).
+      prevent the promotion of the outdated copy. It must continue only after the cluster has confirmed this (`fencing
+      resource-and-stonith`).
     ko: >-
       두 노드 사이의 연결이 끊기면 DRBD가 쓰기를 멈추고, 오래된 사본이 승격되지 않게 해 달라고 클러스터에 요청하도록
-      설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(fencing resource-and-stonith).
+      설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(`fencing resource-and-stonith`).
   - en: >-
-      In the cluster, create the resource drbd_r0 as a promotable clone, drbd_r0-clone. Let it run on node1 and
+      In the cluster, create the resource `drbd_r0` as a promotable clone, `drbd_r0-clone`. Let it run on node1 and
       node2 only, with one of the two copies promoted. Do not let systemd start DRBD at boot.
     ko: >-
-      클러스터에 drbd_r0 리소스를 promotable 클론 drbd_r0-clone으로 만드세요. node1과 node2에서만 실행되고, 두
+      클러스터에 `drbd_r0` 리소스를 promotable 클론 `drbd_r0-clone`으로 만드세요. node1과 node2에서만 실행되고, 두
       사본 중 하나만 승격되어야 합니다. 부팅할 때 systemd가 DRBD를 시작하면 안 됩니다.
   - en: >-
-      Create the resource drbd_fs, which mounts /dev/drbd0 (XFS) at /srv/drbd. Make it start after the promotion, on
-      the node with the promoted copy. In this directory, create a file hello.txt with the text "Hello".
+      Create the resource `drbd_fs`, which mounts `/dev/drbd0` (XFS) at `/srv/drbd`. Make it start after the
+      promotion, on the node with the promoted copy. In this directory, create a file `hello.txt` with the text
+      `Hello`.
     ko: >-
-      /dev/drbd0(XFS)을 /srv/drbd에 마운트하는 drbd_fs 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는 노드에서
-      시작되게 하세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일을 만드세요.
+      `/dev/drbd0`(XFS)을 `/srv/drbd`에 마운트하는 `drbd_fs` 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는
+      노드에서 시작되게 하세요. 이 디렉터리에는 `Hello`라는 내용의 `hello.txt` 파일을 만드세요.
 hints:
   - en: >-
-      /etc/drbd.d/r0.res is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then
+      `/etc/drbd.d/r0.res` is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then
       run `drbdadm create-md r0` and `drbdadm up r0` on both nodes. Do all other steps once, on one node.
     ko: >-
-      /etc/drbd.d/r0.res는 두 노드에서 같습니다. `on` 구역에는 `uname -n` 명령이 출력하는 이름을 씁니다. 그다음 두
+      `/etc/drbd.d/r0.res`는 두 노드에서 같습니다. `on` 구역에는 `uname -n` 명령이 출력하는 이름을 씁니다. 그다음 두
       노드에서 `drbdadm create-md r0` 명령과 `drbdadm up r0` 명령을 실행합니다. 나머지 작업은 한 노드에서 한 번만
       합니다.
     tasks: [1]
@@ -60,24 +61,24 @@ hints:
       한쪽을 직접 primary로 바꿔 파일 시스템을 만들고 다시 secondary로 바꿉니다. 그 뒤에는 클러스터만 승격합니다.
     tasks: [1, 4]
   - en: >-
-      In r0.res, disk { fencing resource-and-stonith; } defines when DRBD asks the cluster. handlers { fence-peer
-      "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; } defines how.
-      With DRBD 9, the names of both scripts end in .9.sh.
+      In `r0.res`, `disk { fencing resource-and-stonith; }` defines when DRBD asks the cluster. `handlers { fence-peer
+      "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }` defines how. With
+      DRBD 9, the names of both scripts end in `.9.sh`.
     ko: >-
-      r0.res에서 언제 클러스터에 요청할지는 disk { fencing resource-and-stonith; }로, 어떻게 요청할지는
-      handlers { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target
-      "/usr/lib/drbd/crm-unfence-peer.sh"; }로 정합니다. DRBD 9에서는 두 스크립트의 이름이 .9.sh로 끝납니다.
+      `r0.res`에서 언제 클러스터에 요청할지는 `disk { fencing resource-and-stonith; }`로, 어떻게 요청할지는 `handlers
+      { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }`로
+      정합니다. DRBD 9에서는 두 스크립트의 이름이 `.9.sh`로 끝납니다.
     tasks: [2]
   - en: >-
       The agent works only in a clone, so prepare both in a file and push it: `pcs -f FILE resource create drbd_r0
       ocf:linbit:drbd drbd_resource=r0 …` and `pcs -f FILE resource promotable drbd_r0 meta promoted-max=1 clone-max=2
-      notify=true`. Then create drbd_fs, with a colocation with the Promoted role of drbd_r0-clone, and an order
-      after its promote.
+      notify=true`. Then create `drbd_fs`, colocate it with the `Promoted` role of `drbd_r0-clone`, and order it after
+      the promotion.
     ko: >-
       이 에이전트는 클론에서만 동작하므로 파일에서 준비해 한 번에 적용합니다. `pcs -f 파일 resource create drbd_r0
-      ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta
-      promoted-max=1 clone-max=2 notify=true` 명령으로 만듭니다. 그다음 drbd_fs를 만들고,
-      drbd_r0-clone의 Promoted 역할과 공동 배치(colocation)하고, promote 다음 순서로 지정하세요.
+      ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta promoted-max=1
+      clone-max=2 notify=true` 명령으로 만듭니다. 그다음 `drbd_fs`를 만들고, `drbd_r0-clone`의 `Promoted` 역할과 공동
+      배치(colocation)하고, promote 다음 순서로 지정하세요.
     tasks: [3, 4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -142,10 +143,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        Two copies, one of them promoted. notify=true tells the agent what the other copy is doing. The two
-        monitor operations need different intervals.
+        Two copies, one of them promoted. `notify=true` tells the agent what the other copy is doing. The two monitor
+        operations need different intervals.
       ko: >-
-        사본이 둘이고 그중 하나만 승격됩니다. notify=true는 다른 사본의 동작을 에이전트에 알려 줍니다. 두 monitor
+        사본이 둘이고 그중 하나만 승격됩니다. `notify=true`는 다른 사본의 동작을 에이전트에 알려 줍니다. 두 monitor
         동작의 간격은 서로 달라야 합니다.
   - on: node1
     run: pcs constraint location drbd_r0-clone avoids {node3.hostname} {node4.hostname}

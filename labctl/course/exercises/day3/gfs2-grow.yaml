@@ -6,9 +6,9 @@ title:
 minutes: 20
 aim:
   en: >-
-    At some point a cluster file system is full, or another node has to mount it. You can do both while the other
-    nodes are writing. When the volume has grown, the file system has not: you enlarge it separately. And each
-    node that mounts it needs its own journal.
+    Sooner or later a cluster file system fills up, or another node has to mount it. You can enlarge it and add nodes
+    while the other nodes are writing. Extending the volume does not enlarge the file system; that is a separate step.
+    Each node that mounts it needs its own journal.
   ko: >-
     클러스터 파일 시스템은 언젠가 가득 차고, 마운트할 노드도 늘어납니다. 두 작업 모두 다른 노드가 쓰는 동안 할 수
     있습니다. 볼륨을 늘려도 파일 시스템은 그대로이므로 따로 늘려야 합니다. 또한 마운트하는 노드마다 저널이 하나씩
@@ -16,26 +16,25 @@ aim:
 worked_example: gfs2
 tasks:
   - en: >-
-      All nodes except node4 have mounted the GFS2 on vg_gfs2/lv_gfs2 at /gfs2-share. On each of them, the service
-      lab-writer is writing to it. Do not interrupt this service in the following steps.
+      All nodes except node4 have mounted the GFS2 file system on `vg_gfs2/lv_gfs2` at `/gfs2-share`. On each of them,
+      the service `lab-writer` is writing to it. Do not interrupt this service in the following steps.
     ko: >-
-      node4 노드를 제외한 모든 노드가 vg_gfs2/lv_gfs2의 GFS2를 /gfs2-share에 마운트했고, 각 노드에서 lab-writer 서비스가
-      여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스를 중단하지 마세요.
-  - en: Enlarge the volume lv_gfs2 from 1 GiB to at least 1.5 GiB. All nodes that use it must see the new size.
-    ko: lv_gfs2 볼륨을 1GiB에서 1.5GiB 이상으로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다.
+      node4 노드를 제외한 모든 노드가 `vg_gfs2/lv_gfs2`의 GFS2를 `/gfs2-share`에 마운트했고, 각 노드에서 `lab-writer`
+      서비스가 여기에 쓰고 있습니다. 아래 작업을 하는 동안 이 서비스를 중단하지 마세요.
+  - en: Enlarge the volume `lv_gfs2` from 1 GiB to at least 1.5 GiB. All nodes that use it must see the new size.
+    ko: "`lv_gfs2` 볼륨을 1GiB에서 1.5GiB 이상으로 늘리세요. 볼륨을 쓰는 모든 노드에서 새 크기가 보여야 합니다."
   - en: Enlarge the file system to the size of the volume.
     ko: 파일 시스템도 볼륨 크기만큼 늘리세요.
   - en: >-
-      Let the cluster mount the file system on node4, too. So far it has no journal for node4, and the constraint
-      not-yet keeps it off node4.
+      Let the cluster mount the file system on node4, too. It has no journal for node4 yet, and the constraint
+      `not-yet` keeps it off node4.
     ko: >-
-      클러스터가 node4에도 파일 시스템을 마운트하게 하세요. 지금은 node4의 저널이 없고, not-yet 제약 조건이
+      클러스터가 node4에도 파일 시스템을 마운트하게 하세요. 지금은 node4의 저널이 없고, `not-yet` 제약 조건이
       node4에서 실행되는 것을 막고 있습니다.
 hints:
   - en: >-
-      Work from the lowest layer upwards. First the volume: `lvextend`. Then the other nodes have to learn its new
-      size: `lvchange --refresh` on each. Last the file system: `gfs2_grow`, on one node, for the directory where
-      it is mounted.
+      Work from the lowest layer upwards. First extend the volume with `lvextend`. Then run `lvchange --refresh` on
+      each node, so that it sees the new size. Finally, run `gfs2_grow` with the mount point, on one node.
     ko: >-
       아래 계층부터 차례로 합니다. 먼저 `lvextend` 명령으로 볼륨을 늘립니다. 다음으로 각 노드에서 `lvchange --refresh`
       명령을 실행해 새 크기를 알게 합니다. 마지막으로 한 노드에서, 마운트한 디렉터리에 `gfs2_grow` 명령을 실행합니다.
@@ -114,7 +113,7 @@ solution:
     timeout: 300
     why:
       en: >-
-        Enlarges the file system. Run this on one node, for the directory where it is mounted; the other nodes see
+        Enlarges the file system. Run this on one node, with the mount point; the other nodes see
         the result within 30 seconds.
       ko: 파일 시스템을 늘립니다. 한 노드에서 마운트한 디렉터리에 실행하면 30초 안에 다른 노드에도 반영됩니다.
   - on: node1

@@ -6,9 +6,9 @@ title:
 minutes: 45
 aim:
   en: >-
-    If two nodes mount the same XFS or ext4 at the same time, the data is lost. GFS2 is made for this. It asks the
-    distributed lock manager (DLM) before it changes a block, and it has a journal for each node. When a node
-    fails, the others wait until it is fenced, replay its journal, and continue.
+    If two nodes mount the same XFS or ext4 at the same time, the data is lost. GFS2 is designed for concurrent
+    access. It takes a lock from the distributed lock manager (DLM) before it changes a block, and it has a journal
+    for each node. When a node fails, the others wait until it is fenced, replay its journal, and continue.
   ko: >-
     XFS나 ext4를 두 노드에서 동시에 마운트하면 데이터를 잃습니다. GFS2는 동시에 마운트할 수 있는 파일
     시스템입니다. 블록을 바꾸기 전에 분산 잠금 관리자(DLM)에 묻고, 노드마다 저널을 하나씩 둡니다. 한 노드에 장애가
@@ -16,55 +16,57 @@ aim:
 worked_example: gfs2
 tasks:
   - en: >-
-      Run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start them. Configure
-      the cluster to keep its running resources and start no new ones without quorum (freeze).
+      Run DLM and lvmlockd on all nodes, as a cloned group named `locking`; do not let systemd start them. Configure
+      the cluster to keep its running resources and start no new ones without quorum (`freeze`).
     ko: >-
-      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. locking 그룹의 클론으로 만들고, systemd가 시작하게 하지는
-      마세요. 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
-  - en: Create a shared volume group vg_gfs2 on the disk {disk.sdd}, with a volume lv_gfs2 of 1 GiB.
-    ko: "{disk.sdd} 디스크에 공유 볼륨 그룹 vg_gfs2를 만들고, 그 안에 1GiB 볼륨 lv_gfs2를 만드세요."
+      모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. `locking` 그룹의 클론으로 만들고, systemd가 시작하게 하지는
+      마세요. 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지하고 새로 시작하지 않도록(`freeze`) 설정하세요.
+  - en: Create a shared volume group `vg_gfs2` on the disk `{disk.sdd}`, with a volume `lv_gfs2` of 1 GiB.
+    ko: "`{disk.sdd}` 디스크에 공유 볼륨 그룹 `vg_gfs2`를 만들고, 그 안에 1GiB 볼륨 `lv_gfs2`를 만드세요."
   - en: >-
       Create a GFS2 file system on this volume, with a journal for every node and the lock table
-      {cluster.name}:gfs2disk.
-    ko: 이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은 {cluster.name}:gfs2disk입니다.
-  - en: >-
-      Make the cluster mount the file system at /gfs2-share on all nodes, with a cloned group named shared_vg. From
-      every node, create a file there: use the full host name of the node as its name and as its content.
+      `{cluster.name}:gfs2disk`.
     ko: >-
-      클러스터가 shared_vg 그룹의 클론으로 모든 노드의 /gfs2-share에 파일 시스템을 마운트하게 하세요. 노드마다
+      이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은
+      `{cluster.name}:gfs2disk`입니다.
+  - en: >-
+      Make the cluster mount the file system at `/gfs2-share` on all nodes, with a cloned group named `shared_vg`.
+      From every node, create a file there: use the full host name of the node as its name and as its content.
+    ko: >-
+      클러스터가 `shared_vg` 그룹의 클론으로 모든 노드의 `/gfs2-share`에 파일 시스템을 마운트하게 하세요. 노드마다
       거기에 파일을 하나씩 만드세요. 파일의 이름과 내용은 그 노드의 전체 호스트 이름입니다.
 hints:
   - en: >-
-      First the locks: create ocf:pacemaker:controld and ocf:heartbeat:lvmlockd in one group, and clone the group.
-      Then ocf:heartbeat:LVM-activate in shared mode (vg_access_mode=lvmlockd activation_mode=shared), in a second
-      cloned group.
+      Start with the lock services: create `ocf:pacemaker:controld` and `ocf:heartbeat:lvmlockd` in one group, and
+      clone the group. Then create `ocf:heartbeat:LVM-activate` in shared mode (`vg_access_mode=lvmlockd
+      activation_mode=shared`), in a second cloned group.
     ko: >-
-      먼저 잠금입니다. ocf:pacemaker:controld와 ocf:heartbeat:lvmlockd를 한 그룹에 만들고 그룹을 클론으로
-      만듭니다. 그다음 두 번째 클론 그룹에 ocf:heartbeat:LVM-activate를 공유
-      모드(vg_access_mode=lvmlockd activation_mode=shared)로 만듭니다.
+      먼저 잠금입니다. `ocf:pacemaker:controld`와 `ocf:heartbeat:lvmlockd`를 한 그룹에 만들고 그룹을 클론으로
+      만듭니다. 그다음 두 번째 클론 그룹에 `ocf:heartbeat:LVM-activate`를 공유 모드(`vg_access_mode=lvmlockd
+      activation_mode=shared`)로 만듭니다.
     tasks: [1, 4]
   - en: >-
-      `mkfs.gfs2 -j {cluster.size} -p lock_dlm -t CLUSTER:NAME DEVICE`. The part before the colon must be the name of the
-      cluster; otherwise no node can mount the file system.
+      `mkfs.gfs2 -j {cluster.size} -p lock_dlm -t CLUSTER:NAME DEVICE`. The part before the colon must be the name of
+      the cluster; otherwise no node can mount the file system.
     ko: >-
       `mkfs.gfs2 -j {cluster.size} -p lock_dlm -t 클러스터:이름 장치` 명령으로 만듭니다. 콜론 앞은 클러스터 이름이어야 하며,
       다르면 어느 노드에서도 마운트할 수 없습니다.
     tasks: [3]
   - en: >-
-      lvcreate leaves the volume active on one node only. After mkfs.gfs2, run `lvchange -an vg_gfs2/lv_gfs2`,
-      before the cluster activates the volume everywhere. If the cluster has already tried and failed, run it
-      anyway, and then `pcs resource cleanup`.
+      `lvcreate` leaves the volume active on one node only. After `mkfs.gfs2`, run `lvchange -an vg_gfs2/lv_gfs2`,
+      before the cluster activates the volume everywhere. If the cluster has already tried and failed, run it anyway,
+      and then `pcs resource cleanup`.
     ko: >-
-      lvcreate는 볼륨을 한 노드에서만 활성화해 둡니다. mkfs.gfs2를 실행한 뒤, 클러스터가 모든 노드에서 활성화하기 전에
-      `lvchange -an vg_gfs2/lv_gfs2` 명령을 실행하세요. 클러스터가 이미 시도했다가 실패했다면 이 명령을 실행한 다음
-      `pcs resource cleanup` 명령을 실행하세요.
+      `lvcreate`는 볼륨을 한 노드에서만 활성화해 둡니다. `mkfs.gfs2`를 실행한 뒤, 클러스터가 모든 노드에서 활성화하기
+      전에 `lvchange -an vg_gfs2/lv_gfs2` 명령을 실행하세요. 클러스터가 이미 시도했다가 실패했다면 이 명령을 실행한
+      다음 `pcs resource cleanup` 명령을 실행하세요.
     tasks: [3, 4]
   - en: >-
-      Then add ocf:heartbeat:Filesystem with fstype=gfs2 options=noatime to the group of LVM-activate. Give its
-      monitor operation on-fail=fence.
+      Then add `ocf:heartbeat:Filesystem` with `fstype=gfs2 options=noatime` to the group of `LVM-activate`. Give its
+      monitor operation `on-fail=fence`.
     ko: >-
-      그다음 LVM-activate가 있는 그룹에 ocf:heartbeat:Filesystem을 fstype=gfs2
-      options=noatime으로 추가합니다. monitor 동작에는 on-fail=fence를 지정하세요.
+      그다음 `LVM-activate`가 있는 그룹에 `ocf:heartbeat:Filesystem`을 `fstype=gfs2 options=noatime`으로 추가합니다.
+      monitor 동작에는 `on-fail=fence`를 지정하세요.
     tasks: [4]
   - en: >-
       If a node does not find the volume group, check LVM's devices file, which Enterprise Linux 9 uses by default. It
@@ -91,7 +93,9 @@ solution:
   - on: node4
     run: pcs property set no-quorum-policy=freeze
     why:
-      en: Without quorum, a GFS2 can be neither written nor unmounted, so the cluster must not try to stop it.
+      en: >-
+        Without quorum, a GFS2 file system can be neither written nor unmounted, so the cluster must not try to stop
+        it.
       ko: 쿼럼이 없으면 GFS2에 쓸 수도, 마운트를 해제할 수도 없으므로 클러스터가 중지하려고 하면 안 됩니다.
   - on: node4
     script: scripts/create-locking-group.sh
@@ -100,19 +104,19 @@ solution:
     why:
       en: >-
         DLM starts first, then lvmlockd, which requests the locks for LVM. If one of them fails, the node's locks are
-        no longer reliable, so it is fenced. The clone, locking-clone, runs the group on every node; with interleave,
-        a node does not wait for the others.
+        no longer reliable, so it is fenced. The clone, `locking-clone`, runs the group on every node; with
+        `interleave`, a node does not wait for the others.
       ko: >-
-        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은 믿을 수
-        없으므로 그 노드는 펜싱됩니다. 클론 locking-clone은 그룹을 모든 노드에서 실행하며, interleave를 쓰면 노드가 다른
-        노드를 기다리지 않습니다.
+        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은
+        믿을 수 없으므로 그 노드는 펜싱됩니다. 클론 `locking-clone`은 그룹을 모든 노드에서 실행하며, `interleave`를
+        쓰면 노드가 다른 노드를 기다리지 않습니다.
   - on: node4
     run: pcs resource enable dlm lvmlockd
     settle: true
     timeout: 300
     why:
-      en: Starts the locks. The next commands need them, so wait until `pcs status` shows them as started.
-      ko: 잠금을 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
+      en: Starts DLM and lvmlockd. The next commands need them, so wait until `pcs status` shows them as started.
+      ko: DLM과 lvmlockd를 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: vgcreate --shared vg_gfs2 {disk.sdd}
     unless: vgs vg_gfs2
@@ -146,10 +150,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        On every node, shared_vg-clone activates the volume with a shared lock and then mounts the file system. A
+        On every node, `shared_vg-clone` activates the volume with a shared lock and then mounts the file system. A
         node that loses the mount is fenced, so that the others can replay its journal.
       ko: >-
-        shared_vg-clone은 모든 노드에서 공유 잠금으로 볼륨을 활성화한 다음 파일 시스템을 마운트합니다. 마운트를 잃은
+        `shared_vg-clone`은 모든 노드에서 공유 잠금으로 볼륨을 활성화한 다음 파일 시스템을 마운트합니다. 마운트를 잃은
         노드는 펜싱되며, 그래야 다른 노드가 그 저널을 재생할 수 있습니다.
   - on: node4
     run: |
@@ -157,7 +161,7 @@ solution:
       pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
     unless: cibadmin --query --xpath "//rsc_colocation[@id='locks-here']"
     why:
-      en: The volume starts after the locks, and only on nodes that have them.
+      en: The volume is activated after the lock services, and only on nodes that run them.
       ko: 볼륨은 잠금 다음에, 잠금이 있는 노드에서만 시작됩니다.
   - on: node4
     run: pcs resource enable shared_lv shared_fs
@@ -357,8 +361,8 @@ also_right:
         timeout: 300
 near_miss:
   - why:
-      en: The file system is also in /etc/fstab, so a node mounts it at boot, without the cluster.
-      ko: 파일 시스템을 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The file system is also in `/etc/fstab`, so a node mounts it at boot, without the cluster.
+      ko: 파일 시스템을 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2
@@ -367,8 +371,8 @@ near_miss:
     fails: fstab
     says: /etc/fstab mounts
   - why:
-      en: The lock table from the slides begins with ha_cluster, which is not the name of this cluster.
-      ko: 슬라이드의 잠금 테이블을 썼습니다. ha_cluster로 시작하는데, 이 클러스터의 이름이 아닙니다.
+      en: The lock table from the slides begins with `ha_cluster`, which is not the name of this cluster.
+      ko: 슬라이드의 잠금 테이블을 썼습니다. `ha_cluster`로 시작하는데, 이 클러스터의 이름이 아닙니다.
     after: solution
     steps:
       - on: node4

@@ -17,36 +17,36 @@ worked_example: volume-group
 tasks:
   - en: >-
       On all nodes, make LVM use the name of the node as its system ID. Enable LVM's devices file there, as Enterprise
-      Linux 9 does by default, and add the disks {disk.sdb} and {disk.sdc} to it.
+      Linux 9 does by default, and add the disks `{disk.sdb}` and `{disk.sdc}` to it.
     ko: >-
       모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. 또한 모든 노드에서 Enterprise Linux 9의 기본값처럼
-      LVM의 장치 파일(devices file)을 켜고, {disk.sdb} 디스크와 {disk.sdc} 디스크를 추가하세요.
+      LVM의 장치 파일(devices file)을 켜고, `{disk.sdb}` 디스크와 `{disk.sdc}` 디스크를 추가하세요.
   - en: >-
-      Create a volume group vg_ha_lvm on the disk {disk.sdb}, with one volume lv_ha_lvm that uses all of its
+      Create a volume group `vg_ha_lvm` on the disk `{disk.sdb}`, with one volume `lv_ha_lvm` that uses all of its
       space. Create an XFS file system on it.
     ko: >-
-      {disk.sdb} 디스크에 볼륨 그룹 vg_ha_lvm을 만들고, 전체 공간을 쓰는 볼륨 lv_ha_lvm을 만드세요. 이 볼륨에 XFS
-      파일 시스템을 만드세요.
+      `{disk.sdb}` 디스크에 볼륨 그룹 `vg_ha_lvm`을 만들고, 전체 공간을 쓰는 볼륨 `lv_ha_lvm`을 만드세요. 이 볼륨에
+      XFS 파일 시스템을 만드세요.
   - en: >-
-      Create a resource group ha_lvm_group that activates the volume group (with system_id) and mounts the file
-      system at /home/lvm_directory. Let no node do either of these at boot, without the cluster. In this
-      directory, create a file hello.txt with the text "Hello".
+      Create a resource group `ha_lvm_group` that activates the volume group (with `system_id`) and mounts the file
+      system at `/home/lvm_directory`. Make sure that no node does either at boot, without the cluster. In this
+      directory, create a file `hello.txt` with the text `Hello`.
     ko: >-
-      볼륨 그룹을 활성화하고(system_id) 파일 시스템을 /home/lvm_directory에 마운트하는 리소스 그룹 ha_lvm_group을
-      만드세요. 부팅할 때 노드가 클러스터 없이 활성화하거나 마운트하면 안 됩니다. 이 디렉터리에는 "Hello"라는
-      내용의 hello.txt 파일을 만드세요.
+      볼륨 그룹을 활성화하고(`system_id`) 파일 시스템을 `/home/lvm_directory`에 마운트하는 리소스 그룹
+      `ha_lvm_group`을 만드세요. 부팅할 때 노드가 클러스터 없이 활성화하거나 마운트하면 안 됩니다. 이 디렉터리에는
+      `Hello`라는 내용의 `hello.txt` 파일을 만드세요.
   - en: >-
-      Practice: do the same from node3, with the disk {disk.sdc}, the volume group ha_lvm_vg_sdc and the volume
-      ha_lvm_lv_sdc. Create a resource group ha_lvm_sdc that mounts it at /home/lvm_sdc and prefers node3.
+      Practice: do the same from node3, with the disk `{disk.sdc}`, the volume group `ha_lvm_vg_sdc` and the volume
+      `ha_lvm_lv_sdc`. Create a resource group `ha_lvm_sdc` that mounts it at `/home/lvm_sdc` and prefers node3.
     ko: >-
-      연습: node3에서 {disk.sdc} 디스크, ha_lvm_vg_sdc 볼륨 그룹, ha_lvm_lv_sdc 볼륨으로 똑같이 해 보세요. 이 볼륨을
-      /home/lvm_sdc에 마운트하고 node3을 선호하는 리소스 그룹 ha_lvm_sdc를 만드세요.
+      연습: node3에서 `{disk.sdc}` 디스크, `ha_lvm_vg_sdc` 볼륨 그룹, `ha_lvm_lv_sdc` 볼륨으로 똑같이 해 보세요. 이
+      볼륨을 `/home/lvm_sdc`에 마운트하고 node3을 선호하는 리소스 그룹 `ha_lvm_sdc`를 만드세요.
 hints:
   - en: >-
-      In /etc/lvm/lvm.conf, set system_id_source = "uname" before you create the volume group. `vgs -o+systemid`
+      In `/etc/lvm/lvm.conf`, set `system_id_source = "uname"` before you create the volume group. `vgs -o+systemid`
       shows the owner.
     ko: >-
-      볼륨 그룹을 만들기 전에 /etc/lvm/lvm.conf에 system_id_source = "uname"을 설정합니다. 소유자는 `vgs
+      볼륨 그룹을 만들기 전에 `/etc/lvm/lvm.conf`에 `system_id_source = "uname"`을 설정합니다. 소유자는 `vgs
       -o+systemid` 명령으로 볼 수 있습니다.
     checks: [system-id]
   - en: >-
@@ -57,13 +57,13 @@ hints:
       클러스터만 활성화합니다. 부팅할 때의 활성화는 `vgchange --setautoactivation n` 명령으로 막습니다.
     tasks: [2, 4]
   - en: >-
-      Create two resources in one group, in this order: ocf:heartbeat:LVM-activate with vgname= and
-      vg_access_mode=system_id, then ocf:heartbeat:Filesystem. The names vgroupname= and FileSystem in the slides
-      do not exist.
+      Create two resources in one group, in this order: `ocf:heartbeat:LVM-activate` with `vgname=` and
+      `vg_access_mode=system_id`, then `ocf:heartbeat:Filesystem`. The names `vgroupname=` and `FileSystem` in the
+      slides do not exist.
     ko: >-
-      한 그룹에 이 순서로 리소스 두 개를 만듭니다. vgname=과 vg_access_mode=system_id를 지정한
-      ocf:heartbeat:LVM-activate, 그다음 ocf:heartbeat:Filesystem입니다. 슬라이드의
-      vgroupname=과 FileSystem은 없는 이름입니다.
+      한 그룹에 이 순서로 리소스 두 개를 만듭니다. `vgname=`과 `vg_access_mode=system_id`를 지정한
+      `ocf:heartbeat:LVM-activate`, 그다음 `ocf:heartbeat:Filesystem`입니다. 슬라이드의 `vgroupname=`과 `FileSystem`은
+      없는 이름입니다.
     tasks: [3, 4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -73,13 +73,13 @@ hints:
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [3, 4]
   - en: >-
-      With use_devicesfile = 1 in /etc/lvm/lvm.conf, LVM sees only the disks in its devices file. Each node has its
-      own file, and `vgcreate` adds a disk only on the node where you run it. So run `lvm lvmdevices --adddev DISK`
-      for both disks on every node. `lvm lvmdevices` lists the entries.
+      With `use_devicesfile = 1` in `/etc/lvm/lvm.conf`, LVM sees only the disks in its devices file. Each node has
+      its own file, and `vgcreate` adds a disk only on the node where you run it. So run `lvm lvmdevices --adddev
+      DISK` for both disks on every node. `lvm lvmdevices` lists the entries.
     ko: >-
-      /etc/lvm/lvm.conf에 use_devicesfile = 1 설정이 있으면 LVM은 장치 파일에 있는 디스크만 봅니다. 이 파일은 노드마다
-      따로 있고, `vgcreate` 명령은 실행한 노드에만 디스크를 추가합니다. 그러므로 모든 노드에서 두 디스크에 대해 `lvm
-      lvmdevices --adddev 디스크` 명령을 실행하세요. 목록은 `lvm lvmdevices` 명령으로 볼 수 있습니다.
+      `/etc/lvm/lvm.conf`에 `use_devicesfile = 1` 설정이 있으면 LVM은 장치 파일에 있는 디스크만 봅니다. 이 파일은
+      노드마다 따로 있고, `vgcreate` 명령은 실행한 노드에만 디스크를 추가합니다. 그러므로 모든 노드에서 두 디스크에
+      대해 `lvm lvmdevices --adddev 디스크` 명령을 실행하세요. 목록은 `lvm lvmdevices` 명령으로 볼 수 있습니다.
     checks: [devices-file]
 needs: [block, lvm]
 nodes: [node1, node2, node3, node4]
@@ -136,10 +136,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        LVM-activate makes its node the owner of the volume group and activates it. Both resources are disabled, so
+        `LVM-activate` makes its node the owner of the volume group and activates it. Both resources are disabled, so
         that neither starts before it is in the group.
       ko: >-
-        LVM-activate는 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다. 그룹에 들어가기 전에 시작되지 않도록 두
+        `LVM-activate`는 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다. 그룹에 들어가기 전에 시작되지 않도록 두
         리소스를 disabled로 만듭니다.
   - on: node1
     run: |
@@ -432,8 +432,8 @@ near_miss:
     fails: autoactivation
     says: LVM activates ha_lvm_vg_sdc at boot
   - why:
-      en: The file system is also in /etc/fstab, so a node mounts it at boot, without the cluster.
-      ko: 파일 시스템을 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The file system is also in `/etc/fstab`, so a node mounts it at boot, without the cluster.
+      ko: 파일 시스템을 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2

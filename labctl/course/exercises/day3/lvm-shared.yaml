@@ -8,7 +8,7 @@ aim:
   en: >-
     If two nodes change the same volume group at the same time, they destroy it. With lvmlockd, LVM asks for a
     lock before each change, and the distributed lock manager (DLM) coordinates the locks between the nodes. So a
-    volume can be active on all nodes together, which a cluster file system needs.
+    volume can be active on all nodes at once, which a cluster file system needs.
   ko: >-
     두 노드가 같은 볼륨 그룹을 동시에 바꾸면 손상됩니다. lvmlockd를 쓰면 LVM이 바꾸기 전에 잠금을 얻고, 분산 잠금
     관리자(DLM)가 노드 사이의 잠금을 조정합니다. 그래서 한 볼륨을 모든 노드에서 동시에 활성화할 수 있으며, 이는
@@ -18,37 +18,36 @@ tasks:
   - en: Make LVM use lvmlockd on all nodes.
     ko: 모든 노드에서 LVM이 lvmlockd를 쓰게 하세요.
   - en: >-
-      Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named locking; do not let systemd start
-      them. Configure the cluster to keep its running resources and start no new ones without quorum (freeze).
+      Make the cluster run DLM and lvmlockd on all nodes, as a cloned group named `locking`; do not let systemd start
+      them. Configure the cluster to keep its running resources and start no new ones without quorum (`freeze`).
     ko: >-
-      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. locking 그룹의 클론으로 만들고, systemd가 시작하게
-      하지는 마세요. 쿼럼이 없으면 실행 중인 리소스를 유지하고 새로 시작하지 않도록(freeze) 설정하세요.
-  - en: Create a shared volume group vg_shared on the disk {disk.sdb}, with a volume lv_shared of 1 GiB.
-    ko: "{disk.sdb} 디스크에 공유 볼륨 그룹 vg_shared를 만들고, 그 안에 1GiB 볼륨 lv_shared를 만드세요."
-  - en: Make the cluster activate lv_shared on all nodes in shared mode, after the group locking has started.
-    ko: locking 그룹이 시작된 다음에 클러스터가 lv_shared를 모든 노드에서 공유 모드로 활성화하게 하세요.
+      클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. `locking` 그룹의 클론으로 만들고, systemd가 시작하게
+      하지는 마세요. 쿼럼이 없으면 실행 중인 리소스를 유지하고 새로 시작하지 않도록(`freeze`) 설정하세요.
+  - en: Create a shared volume group `vg_shared` on the disk `{disk.sdb}`, with a volume `lv_shared` of 1 GiB.
+    ko: "`{disk.sdb}` 디스크에 공유 볼륨 그룹 `vg_shared`를 만들고, 그 안에 1GiB 볼륨 `lv_shared`를 만드세요."
+  - en: Make the cluster activate `lv_shared` on all nodes in shared mode, after the group `locking` has started.
+    ko: "`locking` 그룹이 시작된 다음에 클러스터가 `lv_shared`를 모든 노드에서 공유 모드로 활성화하게 하세요."
 hints:
   - en: >-
-      In /etc/lvm/lvm.conf, set use_lvmlockd = 1. Run the daemons as resources: first ocf:pacemaker:controld, then
-      ocf:heartbeat:lvmlockd.
+      In `/etc/lvm/lvm.conf`, set `use_lvmlockd = 1`. Run the daemons as resources: first `ocf:pacemaker:controld`,
+      then `ocf:heartbeat:lvmlockd`.
     ko: >-
-      /etc/lvm/lvm.conf에서 use_lvmlockd = 1로 바꿉니다. 데몬은 리소스로 실행합니다.
-      ocf:pacemaker:controld가 먼저이고 ocf:heartbeat:lvmlockd가 다음입니다.
+      `/etc/lvm/lvm.conf`에서 `use_lvmlockd = 1`로 바꿉니다. 데몬은 리소스로 실행합니다. `ocf:pacemaker:controld`가
+      먼저이고 `ocf:heartbeat:lvmlockd`가 다음입니다.
     tasks: [1, 2]
   - en: >-
-      lvcreate leaves a new volume active on one node only. Deactivate it there with `lvchange -an
+      `lvcreate` leaves a new volume active on one node only. Deactivate it there with `lvchange -an
       vg_shared/lv_shared`, before the cluster activates it everywhere.
     ko: >-
-      lvcreate는 새 볼륨을 한 노드에서만 활성화해 둡니다. 클러스터가 모든 노드에서 활성화하기 전에 `lvchange -an
+      `lvcreate`는 새 볼륨을 한 노드에서만 활성화해 둡니다. 클러스터가 모든 노드에서 활성화하기 전에 `lvchange -an
       vg_shared/lv_shared` 명령으로 비활성화하세요.
     tasks: [3, 4]
   - en: >-
-      Create ocf:heartbeat:LVM-activate with vg_access_mode=lvmlockd activation_mode=shared in a second group, and
-      clone this group. Then add an order and a colocation between its clone and locking-clone.
+      Create `ocf:heartbeat:LVM-activate` with `vg_access_mode=lvmlockd activation_mode=shared` in a second group, and
+      clone this group. Then add an order and a colocation between its clone and `locking-clone`.
     ko: >-
-      두 번째 그룹에 ocf:heartbeat:LVM-activate를 vg_access_mode=lvmlockd
-      activation_mode=shared로 만들고 그룹을 클론으로 만듭니다. 그다음 이 클론과 locking-clone 사이에 순서와 공동
-      배치(colocation) 제약 조건을 추가하세요.
+      두 번째 그룹에 `ocf:heartbeat:LVM-activate`를 `vg_access_mode=lvmlockd activation_mode=shared`로 만들고 그룹을
+      클론으로 만듭니다. 그다음 이 클론과 `locking-clone` 사이에 순서와 공동 배치(colocation) 제약 조건을 추가하세요.
     tasks: [4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -91,19 +90,19 @@ solution:
     why:
       en: >-
         DLM starts first, then lvmlockd, which requests the locks for LVM. If one of them fails, the node's locks are
-        no longer reliable, so it is fenced. The clone, locking-clone, runs the group on every node; with interleave,
-        a node does not wait for the others.
+        no longer reliable, so it is fenced. The clone, `locking-clone`, runs the group on every node; with
+        `interleave`, a node does not wait for the others.
       ko: >-
-        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은 믿을 수
-        없으므로 그 노드는 펜싱됩니다. 클론 locking-clone은 그룹을 모든 노드에서 실행하며, interleave를 쓰면 노드가 다른
-        노드를 기다리지 않습니다.
+        DLM이 먼저 시작되고, LVM의 잠금을 요청하는 lvmlockd가 다음에 시작됩니다. 둘 중 하나가 실패한 노드의 잠금은
+        믿을 수 없으므로 그 노드는 펜싱됩니다. 클론 `locking-clone`은 그룹을 모든 노드에서 실행하며, `interleave`를
+        쓰면 노드가 다른 노드를 기다리지 않습니다.
   - on: node4
     run: pcs resource enable dlm lvmlockd
     settle: true
     timeout: 300
     why:
-      en: Starts the locks. The next commands need them, so wait until `pcs status` shows them as started.
-      ko: 잠금을 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
+      en: Starts DLM and lvmlockd. The next commands need them, so wait until `pcs status` shows them as started.
+      ko: DLM과 lvmlockd를 시작합니다. 다음 명령에 필요하므로 `pcs status` 명령에 시작된 것으로 나올 때까지 기다리세요.
   - on: node4
     run: vgcreate --shared vg_shared {disk.sdb}
     unless: vgs vg_shared
@@ -130,10 +129,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        On every node, shared_vg-clone starts the locking of the volume group and activates the volume. It stays
+        On every node, `shared_vg-clone` starts the lockspace of the volume group and activates the volume. It stays
         disabled until it has its constraints.
       ko: >-
-        shared_vg-clone은 모든 노드에서 볼륨 그룹의 잠금을 시작하고 볼륨을 활성화합니다. 제약 조건을 추가할 때까지
+        `shared_vg-clone`은 모든 노드에서 볼륨 그룹의 잠금을 시작하고 볼륨을 활성화합니다. 제약 조건을 추가할 때까지
         disabled로 둡니다.
   - on: node4
     run: |
@@ -141,7 +140,7 @@ solution:
       pcs constraint colocation add shared_vg-clone with locking-clone id=locks-here
     unless: cibadmin --query --xpath "//rsc_colocation[@id='locks-here']"
     why:
-      en: The volume starts after the locks, and only on nodes that have them.
+      en: The volume is activated after the lock services, and only on nodes that run them.
       ko: 볼륨은 잠금 다음에, 잠금이 있는 노드에서만 시작됩니다.
   - on: node4
     run: pcs resource enable shared_lv
@@ -316,8 +315,8 @@ near_miss:
     fails: ordered
     says: no order constraint makes the volume wait
   - why:
-      en: The volume group is created without --shared, so it has no locks.
-      ko: --shared 없이 만든 볼륨 그룹에는 잠금이 없습니다.
+      en: The volume group is created without `--shared`, so it has no locks.
+      ko: "`--shared` 없이 만든 볼륨 그룹에는 잠금이 없습니다."
     steps:
       - on: node4
         run: vgcreate vg_shared {disk.sdb}
@@ -329,7 +328,7 @@ debrief:
     en: lvmlockd requests the locks, and DLM manages them on all nodes. Without quorum or fencing, both stop working.
     ko: lvmlockd는 잠금을 요청하고 DLM은 모든 노드에서 잠금을 관리합니다. 쿼럼이나 펜싱이 없으면 둘 다 동작하지 않습니다.
   question:
-    en: The volume is active on all nodes. May you create an XFS file system on it and mount it on all of them?
+    en: The volume is active on all nodes. Is it safe to create an XFS file system on it and mount it on all of them?
     ko: 볼륨이 모든 노드에서 활성화되어 있습니다. XFS를 만들어 모두 마운트해도 될까요?
   answer:
     en: >-

@@ -7,7 +7,7 @@ minutes: 35
 path: 130
 aim:
   en: >-
-    Committed data must still be there after the node of the database has failed. So the data is on a shared disk,
+    Committed data must still be there after the database's node has failed. So the data is on a shared disk,
     and only one server at a time may use it. The cluster takes care of that, and fencing guarantees it.
   ko: >-
     커밋된 데이터는 데이터베이스의 노드에 장애가 난 뒤에도 남아 있어야 합니다. 그래서 데이터를 공유 디스크에 두고,
@@ -15,42 +15,44 @@ aim:
 worked_example: mariadb
 tasks:
   - en: >-
-      Create a group with three resources: the disk sdb ({disk.sdb}) with an XFS file system, mounted at
-      {path.mariadb_data}; the address {vip.mariadb}; the server (systemd:mariadb).
+      Create a group with three resources: the disk sdb (`{disk.sdb}`) with an XFS file system, mounted at
+      `{path.mariadb_data}`; the address `{vip.mariadb}`; the server (`systemd:mariadb`).
     ko: >-
-      리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 {path.mariadb_data}에 마운트하는 sdb
-      디스크({disk.sdb}), {vip.mariadb} 주소, 서버(systemd:mariadb)입니다.
-  - en: Make the server listen only on the address {vip.mariadb}, port 3306.
-    ko: 서버가 {vip.mariadb} 주소의 3306 포트에서만 접속을 받게 하세요.
+      리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 `{path.mariadb_data}`에 마운트하는 sdb
+      디스크(`{disk.sdb}`), `{vip.mariadb}` 주소, 서버(`systemd:mariadb`)입니다.
+  - en: Make the server listen only on the address `{vip.mariadb}`, port `3306`.
+    ko: 서버가 `{vip.mariadb}` 주소의 `3306` 포트에서만 접속을 받게 하세요.
   - en: >-
-      Create the database course with the table visits, which has the columns id (auto-increment) and note. Create
-      the user course with the password course. Let this user do everything in this database, from any machine.
+      Create the database `course` with the table `visits`, which has the columns `id` (auto-increment) and `note`.
+      Create the user `course` with the password `course`. Grant this user all privileges on the database, from any
+      host.
     ko: >-
-      course 데이터베이스와 visits 테이블을 만드세요. 테이블에는 id(자동 증가)와 note 열이 있습니다. 사용자 course를
-      암호 course로 만드세요. 이 사용자가 어느 서버에서든 이 데이터베이스에서 모든 작업을 할 수 있게 하세요.
+      `course` 데이터베이스와 `visits` 테이블을 만드세요. 테이블에는 `id`(자동 증가)와 `note` 열이 있습니다. 사용자
+      `course`를 암호 `course`로 만드세요. 이 사용자가 어느 서버에서든 이 데이터베이스에서 모든 작업을 할 수 있게
+      하세요.
   - en: >-
-      Make sure that all committed rows are still there after the node of the server is fenced. Do not let systemd
+      Make sure that all committed rows are still there after the server's node is fenced. Do not let systemd
       start the server or mount sdb at boot.
     ko: >-
       서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나
       sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
-      Prepare the disk before you create the resources: create the file system, mount it at /mnt, change its owner
-      to {value.mariadb_user}, run `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt`, and unmount
-      it.
+      Prepare the disk before you create the resources: create the file system, mount it at `/mnt`, change its owner
+      to `{value.mariadb_user}`, run `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt`, and unmount it.
     ko: >-
-      리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 /mnt에 마운트하고, 소유자를 {value.mariadb_user}로
-      바꾸고, `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt` 명령을 실행한 뒤
-      마운트를 해제합니다.
+      리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 `/mnt`에 마운트하고, 소유자를
+      `{value.mariadb_user}`로 바꾸고, `mariadb-install-db --user={value.mariadb_user} --datadir=/mnt` 명령을 실행한
+      뒤 마운트를 해제합니다.
     checks: [xfs, mounts, starts]
   - en: >-
-      On every node, create the file {path.mariadb_dropins}/99-cluster.cnf with the lines [mysqld] and
-      bind-address={vip.mariadb}. The files are read in the order of their names, and the last value counts. Which
+      On every node, create the file `{path.mariadb_dropins}/99-cluster.cnf` with the lines `[mysqld]` and
+      `bind-address={vip.mariadb}`. The files are read in the order of their names, and the last value wins. Which
       resource must then start before the server?
     ko: >-
-      모든 노드에 [mysqld]와 bind-address={vip.mariadb} 두 줄이 있는 {path.mariadb_dropins}/99-cluster.cnf
-      파일을 만드세요. 파일은 이름 순서대로 읽히며 마지막 값이 적용됩니다. 그러면 서버보다 먼저 시작해야 하는 리소스는 무엇일까요?
+      모든 노드에 `[mysqld]`와 `bind-address={vip.mariadb}` 두 줄이 있는 `{path.mariadb_dropins}/99-cluster.cnf`
+      파일을 만드세요. 파일은 이름 순서대로 읽히며 마지막 값이 적용됩니다. 그러면 서버보다 먼저 시작해야 하는 리소스는
+      무엇일까요?
     checks: [listens, sql]
   - en: >-
       On the node where the server is running, `mariadb -e "CREATE DATABASE course"` creates the database, and
@@ -75,6 +77,15 @@ notes:
   - text:
       en: node4 is the client in this exercise. It is in standby, so no resource runs there.
       ko: 이 실습에서 node4는 클라이언트입니다. standby 상태이므로 리소스가 실행되지 않습니다.
+  - text:
+      en: >-
+        The lab does not enforce SELinux, but Enterprise Linux does. There, the server cannot use a new file system
+        until it has the type `mysqld_db_t`. To set it, run `restorecon -R {path.mariadb_data}` once, while the disk
+        is mounted at this directory.
+      ko: >-
+        랩에서는 SELinux가 적용되지 않지만 Enterprise Linux에서는 적용됩니다. 그 경우 새 파일 시스템에 `mysqld_db_t`
+        타입이 있어야 서버가 사용할 수 있습니다. 디스크가 해당 디렉터리에 마운트된 상태에서 `restorecon -R
+        {path.mariadb_data}` 명령을 한 번 실행하면 타입이 지정됩니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
@@ -103,7 +114,7 @@ solution:
       umount /mnt
     unless: blkid --match-token TYPE=xfs {disk.sdb}
     why:
-      en: Creates an empty database on the shared disk, owned by the user of the server.
+      en: Creates an empty database on the shared disk, owned by the server's system user.
       ko: 공유 디스크에 서버 사용자가 소유한 빈 데이터베이스를 만듭니다.
   - on: node1
     run: |
@@ -418,7 +429,7 @@ near_miss:
     fails: durable
     says: loses the commits of the last second
   - why:
-      en: The user can read and write rows, but cannot do everything.
+      en: The user can read and write rows, but lacks other privileges.
       ko: 사용자가 행을 읽고 쓸 수는 있지만 모든 작업을 할 수는 없습니다.
     after: solution
     steps:
@@ -467,8 +478,8 @@ near_miss:
     fails: fencing
     says: fencing is disabled
   - why:
-      en: The disk is also in /etc/fstab, by its UUID, so a node mounts it at boot, without the cluster.
-      ko: 디스크를 UUID로 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The disk is also in `/etc/fstab`, by its UUID, so a node mounts it at boot, without the cluster.
+      ko: 디스크를 UUID로 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2

@@ -8,7 +8,7 @@ aim:
   en: >-
     A client mounts an address, not a node. When the node fails, the disk, the server, its exports and the address
     move together. Clients can keep their files open: they wait and repeat the requests that were not answered.
-    For this, the server must store what it knows about its clients on the disk that moves.
+    This requires the server to keep its client state on the shared disk.
   ko: >-
     클라이언트는 노드가 아니라 주소를 마운트합니다. 노드에 장애가 나면 디스크, 서버, export, 주소가 함께 옮겨
     갑니다. 클라이언트는 열어 둔 파일을 계속 쓸 수 있습니다. 기다렸다가 응답받지 못한 요청을 다시 보내기
@@ -16,56 +16,56 @@ aim:
 worked_example: nfs-export
 tasks:
   - en: >-
-      On all nodes, make LVM use the name of the node as its system ID. On {disk.sdc}, create a volume group vg_nfs
-      with one volume lv_nfs that uses all of its space, and an XFS file system on it.
+      On all nodes, make LVM use the name of the node as its system ID. On `{disk.sdc}`, create a volume group
+      `vg_nfs` with one volume `lv_nfs` that uses all of its space, and an XFS file system on it.
     ko: >-
-      모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. {disk.sdc}에 볼륨 그룹 vg_nfs와 전체 공간을 쓰는
-      볼륨 lv_nfs를 만들고, 그 위에 XFS 파일 시스템을 만드세요.
+      모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. `{disk.sdc}`에 볼륨 그룹 `vg_nfs`와 전체 공간을 쓰는
+      볼륨 `lv_nfs`를 만들고, 그 위에 XFS 파일 시스템을 만드세요.
   - en: >-
-      Create a resource group nfs_iscsi_group that mounts the file system at /nfs-share and runs the NFS server,
-      with its state in /nfs-share/nfs_iscsi. Make the group export /nfs-share/nfs_root (fsid 0) and
-      /nfs-share/nfs_root/nfs_share02 (fsid 1) to {subnet.internal}. Let no node activate the volume, mount it or
-      start the server at boot, without the cluster.
+      Create a resource group `nfs_iscsi_group` that mounts the file system at `/nfs-share` and runs the NFS server,
+      with its state in `/nfs-share/nfs_iscsi`. Make the group export `/nfs-share/nfs_root` (fsid 0) and
+      `/nfs-share/nfs_root/nfs_share02` (fsid 1) to `{subnet.internal}`. Make sure that no node activates the volume,
+      mounts it or starts the server at boot, without the cluster.
     ko: >-
-      리소스 그룹 nfs_iscsi_group을 만드세요. 파일 시스템을 /nfs-share에 마운트하고, 상태를 /nfs-share/nfs_iscsi에
-      저장하는 NFS 서버를 실행해야 합니다. /nfs-share/nfs_root(fsid 0)와 /nfs-share/nfs_root/nfs_share02(fsid 1)를
-      {subnet.internal}에 export하게 하세요. 부팅할 때 노드가 클러스터 없이 볼륨을 활성화하거나 마운트하거나 서버를
-      시작하면 안 됩니다.
-  - en: Make all nodes resolve the name nfs to {vip.nfs}.
-    ko: 모든 노드에서 nfs라는 이름이 {vip.nfs}로 해석되게 하세요.
+      리소스 그룹 `nfs_iscsi_group`을 만드세요. 파일 시스템을 `/nfs-share`에 마운트하고, 상태를
+      `/nfs-share/nfs_iscsi`에 저장하는 NFS 서버를 실행해야 합니다. `/nfs-share/nfs_root`(fsid 0)와
+      `/nfs-share/nfs_root/nfs_share02`(fsid 1)를 `{subnet.internal}`에 export하게 하세요. 부팅할 때 노드가 클러스터
+      없이 볼륨을 활성화하거나 마운트하거나 서버를 시작하면 안 됩니다.
+  - en: Make all nodes resolve the name `nfs` to `{vip.nfs}`.
+    ko: 모든 노드에서 `nfs`라는 이름이 `{vip.nfs}`로 해석되게 하세요.
   - en: >-
-      Add the address {vip.nfs} and nfsnotify, which needs the name nfs, as the last two resources of the group.
-      Keep the group from ever running on node4.
+      Add the address `{vip.nfs}` and `nfsnotify`, which needs the name `nfs`, as the last two resources of the group.
+      Never let the group run on node4.
     ko: >-
-      그룹의 마지막 두 리소스로 {vip.nfs} 주소와 nfsnotify를 추가하세요. nfsnotify에는 nfs라는 이름이 필요합니다.
-      그룹이 node4에서는 실행되지 않게 하세요.
-  - en: "node4 is the client: mount {vip.nfs}:/nfs_share02 there at /mnt/test_nfs."
-    ko: node4 노드는 클라이언트입니다. node4에서 {vip.nfs}:/nfs_share02를 /mnt/test_nfs에 마운트하세요.
+      그룹의 마지막 두 리소스로 `{vip.nfs}` 주소와 `nfsnotify`를 추가하세요. `nfsnotify`에는 `nfs`라는 이름이
+      필요합니다. 그룹이 node4에서는 실행되지 않게 하세요.
+  - en: "node4 is the client: mount `{vip.nfs}:/nfs_share02` there at `/mnt/test_nfs`."
+    ko: node4 노드는 클라이언트입니다. node4에서 `{vip.nfs}:/nfs_share02`를 `/mnt/test_nfs`에 마운트하세요.
 hints:
   - en: >-
-      The order in the group is: LVM-activate, Filesystem, nfsserver, exportfs (nfs_root first), IPaddr2,
-      nfsnotify. If the address came before the exports, clients would get errors during a failover instead of a
+      The order in the group is: `LVM-activate`, `Filesystem`, `nfsserver`, `exportfs` (`nfs_root` first), `IPaddr2`,
+      `nfsnotify`. If the address came before the exports, clients would get errors during a failover instead of a
       pause.
     ko: >-
-      그룹의 순서는 LVM-activate, Filesystem, nfsserver, exportfs(nfs_root 먼저), IPaddr2,
-      nfsnotify입니다. 주소가 export보다 먼저 시작되면, 페일오버할 때 클라이언트가 잠시 멈추는 대신 오류를 받습니다.
+      그룹의 순서는 `LVM-activate`, `Filesystem`, `nfsserver`, `exportfs`(`nfs_root` 먼저), `IPaddr2`,
+      `nfsnotify`입니다. 주소가 export보다 먼저 시작되면, 페일오버할 때 클라이언트가 잠시 멈추는 대신 오류를 받습니다.
     tasks: [2, 4]
   - en: >-
-      The exported directories must be on the shared disk; otherwise they are empty after a failover. nfsserver
-      needs nfs_shared_infodir= and nfs_no_notify=true. `vgchange --setautoactivation n` keeps LVM from activating
+      The exported directories must be on the shared disk; otherwise they are empty after a failover. `nfsserver`
+      needs `nfs_shared_infodir=` and `nfs_no_notify=true`. `vgchange --setautoactivation n` keeps LVM from activating
       the volume at boot.
     ko: >-
-      export하는 디렉터리는 공유 디스크에 있어야 합니다. 그러지 않으면 페일오버 후에 비어 있습니다. nfsserver에는
-      nfs_shared_infodir=와 nfs_no_notify=true를 지정하세요. 부팅할 때 LVM이 볼륨을 활성화하는 것은 `vgchange
+      export하는 디렉터리는 공유 디스크에 있어야 합니다. 그러지 않으면 페일오버 후에 비어 있습니다. `nfsserver`에는
+      `nfs_shared_infodir=`와 `nfs_no_notify=true`를 지정하세요. 부팅할 때 LVM이 볼륨을 활성화하는 것은 `vgchange
       --setautoactivation n` 명령으로 막습니다.
     tasks: [2]
   - en: >-
       For some time after its start (the grace time, 90 seconds by default), the server only lets clients reclaim
-      files that they had open. New writes have to wait. grace-time and lease-time in the section [nfsd] of a file
-      in /etc/nfs.conf.d make this time shorter.
+      files that they had open. New writes have to wait. `grace-time` and `lease-time` in the section `[nfsd]` of a
+      file in `/etc/nfs.conf.d` shorten this period.
     ko: >-
-      서버는 시작한 뒤 일정 시간(유예 시간, 기본 90초) 동안 클라이언트가 열어 두었던 파일만 되찾게 합니다. 새로
-      쓰려면 기다려야 합니다. /etc/nfs.conf.d에 있는 파일의 [nfsd] 구역에서 grace-time과 lease-time으로 이 시간을
+      서버는 시작한 뒤 일정 시간(유예 시간, 기본 90초) 동안 클라이언트가 열어 두었던 파일만 되찾게 합니다. 새로 쓰려면
+      기다려야 합니다. `/etc/nfs.conf.d`에 있는 파일의 `[nfsd]` 구역에서 `grace-time`과 `lease-time`으로 이 시간을
       줄일 수 있습니다.
     tasks: [2, 5]
   - en: >-
@@ -108,20 +108,20 @@ solution:
       if [ -e /etc/init.d/nfs-kernel-server ]; then chmod -x /etc/init.d/nfs-kernel-server; fi
     why:
       en: >-
-        Clients wait only a short grace time after a failover. On Debian, the agent would use an old init script
-        if it is executable. This script would leave nfsdcld running on the disk that has to move.
+        Clients wait only a short grace time after a failover. On Debian, the agent would use an old init script if it
+        is executable. This script would leave `nfsdcld` running on the disk that has to move.
       ko: >-
-        페일오버 후 클라이언트가 기다리는 유예 시간을 짧게 합니다. Debian의 옛 init 스크립트가 실행 가능하면 에이전트가
-        그것을 쓰는데, 그러면 옮겨 가야 할 디스크에서 nfsdcld가 계속 실행됩니다.
+        페일오버 후 클라이언트가 기다리는 유예 시간을 짧게 합니다. Debian의 옛 init 스크립트가 실행 가능하면
+        에이전트가 그것을 쓰는데, 그러면 옮겨 가야 할 디스크에서 `nfsdcld`가 계속 실행됩니다.
   - on: all
     run: echo {vip.nfs} nfs >>/etc/hosts
     unless: grep -qwF {vip.nfs} /etc/hosts
     why:
       en: >-
-        nfsnotify calls sm-notify, which accepts an address only if it has a name. The lab has no DNS server, so
-        the name is added to /etc/hosts.
+        `nfsnotify` calls `sm-notify`, which accepts an address only if it has a name. The lab has no DNS server, so
+        the name is added to `/etc/hosts`.
       ko: >-
-        nfsnotify가 호출하는 sm-notify는 이름이 있는 주소만 받습니다. 랩에는 DNS 서버가 없으므로 /etc/hosts에
+        `nfsnotify`가 호출하는 `sm-notify`는 이름이 있는 주소만 받습니다. 랩에는 DNS 서버가 없으므로 `/etc/hosts`에
         이름을 추가합니다.
   - on: node2
     run: vgcreate --setautoactivation n vg_nfs {disk.sdc}
@@ -173,10 +173,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        The server, with its state (/var/lib/nfs) on the shared disk. nfsnotify notifies the clients instead of
+        The server, with its state (`/var/lib/nfs`) on the shared disk. `nfsnotify` notifies the clients instead of
         the server, because it uses the service's address.
       ko: >-
-        상태(/var/lib/nfs)를 공유 디스크에 둔 서버입니다. 클라이언트에 알리는 일은 서비스 주소를 쓰는 nfsnotify가
+        상태(`/var/lib/nfs`)를 공유 디스크에 둔 서버입니다. 클라이언트에 알리는 일은 서비스 주소를 쓰는 `nfsnotify`가
         대신합니다.
   - on: node2
     run: |
@@ -200,8 +200,8 @@ solution:
     unless: crm_resource --resource nfs_notify --query-xml
     timeout: 180
     why:
-      en: The address of the service. nfsnotify tells clients of NFS version 3 to request their locks again.
-      ko: 서비스의 주소입니다. nfsnotify는 버전 3 클라이언트에게 잠금을 다시 얻으라고 알립니다.
+      en: The address of the service. `nfsnotify` tells clients of NFS version 3 to request their locks again.
+      ko: 서비스의 주소입니다. `nfsnotify`는 버전 3 클라이언트에게 잠금을 다시 얻으라고 알립니다.
   - on: node2
     run: |
       pcs resource group add nfs_iscsi_group \

@@ -6,59 +6,59 @@ title:
 minutes: 35
 aim:
   en: >-
-    The agent ocf:heartbeat:pgsql does more than a systemd unit. Its monitor operation runs a query, so it also
-    detects a server that is running but does not answer. The service consists of data, address and server, like
-    every database.
+    The agent `ocf:heartbeat:pgsql` does more than a systemd unit. Its monitor operation runs a query, so it also
+    detects a server that is running but does not answer. As with any database, the service consists of the data, an
+    address and the server.
   ko: >-
-    ocf:heartbeat:pgsql 에이전트는 systemd 유닛보다 많은 일을 합니다. monitor 동작에서 쿼리를 실행하므로, 실행
+    `ocf:heartbeat:pgsql` 에이전트는 systemd 유닛보다 많은 일을 합니다. monitor 동작에서 쿼리를 실행하므로, 실행
     중이지만 응답하지 않는 서버도 찾아냅니다. 다른 데이터베이스처럼 서비스는 데이터, 주소, 서버로 이루어집니다.
 worked_example: postgresql
 tasks:
   - en: >-
-      Create a group with three resources: the disk sdb ({disk.sdb}) with an XFS file system, mounted at
-      {path.postgresql_data}; the address {vip.mariadb}; the server (ocf:heartbeat:pgsql).
+      Create a group with three resources: the disk sdb (`{disk.sdb}`) with an XFS file system, mounted at
+      `{path.postgresql_data}`; the address `{vip.mariadb}`; the server (`ocf:heartbeat:pgsql`).
     ko: >-
-      리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 {path.postgresql_data}에 마운트하는 sdb
-      디스크({disk.sdb}), {vip.mariadb} 주소, 서버(ocf:heartbeat:pgsql)입니다.
+      리소스 세 개로 그룹을 만드세요. XFS 파일 시스템이 있고 `{path.postgresql_data}`에 마운트하는 sdb
+      디스크(`{disk.sdb}`), `{vip.mariadb}` 주소, 서버(`ocf:heartbeat:pgsql`)입니다.
   - en: >-
       Keep the configuration of the server on the same disk. Make the server listen only on the address
-      {vip.mariadb}, port 5432.
-    ko: 서버의 설정도 같은 디스크에 두세요. 서버가 {vip.mariadb} 주소의 5432 포트에서만 접속을 받게 하세요.
+      `{vip.mariadb}`, port `5432`.
+    ko: 서버의 설정도 같은 디스크에 두세요. 서버가 `{vip.mariadb}` 주소의 `5432` 포트에서만 접속을 받게 하세요.
   - en: >-
-      Create the user course with the password course, and the database course, owned by this user. In the database,
-      create a table visits with the columns id (auto-increment) and note. Let the user log in from
-      {subnet.internal} with the password.
+      Create the user `course` with the password `course`, and the database `course`, owned by this user. In the
+      database, create a table `visits` with the columns `id` (auto-increment) and `note`. Let the user log in from
+      `{subnet.internal}` with the password.
     ko: >-
-      사용자 course를 암호 course로 만들고, 이 사용자가 소유한 course 데이터베이스를 만드세요. 데이터베이스에는
-      id(자동 증가)와 note 열이 있는 visits 테이블을 만드세요. 이 사용자가 {subnet.internal}에서 암호로 로그인할 수
-      있게 하세요.
+      사용자 `course`를 암호 `course`로 만들고, 이 사용자가 소유한 `course` 데이터베이스를 만드세요. 데이터베이스에는
+      `id`(자동 증가)와 `note` 열이 있는 `visits` 테이블을 만드세요. 이 사용자가 `{subnet.internal}`에서 암호로
+      로그인할 수 있게 하세요.
   - en: >-
-      Make sure that all committed rows are still there after the node of the server is fenced. Do not let systemd
+      Make sure that all committed rows are still there after the server's node is fenced. Do not let systemd
       start the server or mount sdb at boot.
     ko: >-
       서버가 실행 중인 노드가 펜싱된 뒤에도 커밋한 행이 모두 남게 하세요. 부팅할 때 systemd가 서버를 시작하거나
       sdb를 마운트하면 안 됩니다.
 hints:
   - en: >-
-      Prepare the disk before you create the resources: create the file system, mount it at /mnt, and change its
-      owner to {value.postgresql_user}. As this user, run `{path.postgresql_bin}/initdb -D /mnt`.
+      Prepare the disk before you create the resources: create the file system, mount it at `/mnt`, and change its
+      owner to `{value.postgresql_user}`. As this user, run `{path.postgresql_bin}/initdb -D /mnt`.
     ko: >-
-      리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 /mnt에 마운트하고 소유자를 {value.postgresql_user}로
-      바꿉니다. 그 사용자로 `{path.postgresql_bin}/initdb -D /mnt` 명령을 실행합니다.
+      리소스를 만들기 전에 디스크를 준비하세요. 파일 시스템을 만들어 `/mnt`에 마운트하고 소유자를
+      `{value.postgresql_user}`로 바꿉니다. 그 사용자로 `{path.postgresql_bin}/initdb -D /mnt` 명령을 실행합니다.
     checks: [xfs, mounts, starts]
   - en: >-
-      initdb has created two configuration files next to the data. Set listen_addresses in postgresql.conf. In
-      pg_hba.conf, define who can log in from where.
+      `initdb` has created two configuration files next to the data. Set `listen_addresses` in `postgresql.conf`. In
+      `pg_hba.conf`, define who can log in from where.
     ko: >-
-      initdb는 데이터와 같은 곳에 설정 파일 두 개를 만듭니다. postgresql.conf에서 listen_addresses를 설정하고,
-      pg_hba.conf에서 누가 어디에서 로그인할 수 있는지 정하세요.
+      `initdb`는 데이터와 같은 곳에 설정 파일 두 개를 만듭니다. `postgresql.conf`에서 `listen_addresses`를 설정하고,
+      `pg_hba.conf`에서 누가 어디에서 로그인할 수 있는지 정하세요.
     checks: [sql, login, configuration, together]
   - en: >-
-      `pcs resource describe ocf:heartbeat:pgsql` lists the options. Set pgctl, psql and pgdata. The programs are
-      in {path.postgresql_bin}.
+      `pcs resource describe ocf:heartbeat:pgsql` lists the options. Set `pgctl`, `psql` and `pgdata`. The programs
+      are in `{path.postgresql_bin}`.
     ko: >-
-      옵션은 `pcs resource describe ocf:heartbeat:pgsql` 명령으로 볼 수 있습니다. pgctl, psql,
-      pgdata를 지정하세요. 프로그램은 {path.postgresql_bin}에 있습니다.
+      옵션은 `pcs resource describe ocf:heartbeat:pgsql` 명령으로 볼 수 있습니다. `pgctl`, `psql`, `pgdata`를
+      지정하세요. 프로그램은 `{path.postgresql_bin}`에 있습니다.
     checks: [agent, starts]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -74,10 +74,19 @@ notes:
   - text:
       en: >-
         node4 is the client in this exercise. It is in standby, so no resource runs there. The lab has one address
-        for databases, the same as in the exercise mariadb.
+        for databases, the same as in day3/mariadb.
       ko: >-
         이 실습에서 node4는 클라이언트입니다. standby 상태이므로 리소스가 실행되지 않습니다. 데이터베이스용 주소는
-        하나뿐이며 mariadb 실습과 같습니다.
+        하나뿐이며 day3/mariadb 실습과 같습니다.
+  - text:
+      en: >-
+        The lab does not enforce SELinux, but Enterprise Linux does. There, the data directory needs the type
+        `postgresql_db_t`, which a new file system does not have. To set it, run `restorecon -R
+        {path.postgresql_data}` once, while the disk is mounted at this directory.
+      ko: >-
+        랩에서는 SELinux가 적용되지 않지만 Enterprise Linux에서는 적용됩니다. 그 경우 데이터 디렉터리에
+        `postgresql_db_t` 타입이 필요한데, 새 파일 시스템에는 이 타입이 없습니다. 디스크가 해당 디렉터리에 마운트된
+        상태에서 `restorecon -R {path.postgresql_data}` 명령을 한 번 실행하면 타입이 지정됩니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
 start: fresh
@@ -98,8 +107,8 @@ solution:
     unless: blkid --match-token TYPE=xfs {disk.sdb}
     why:
       en: >-
-        The data and the configuration are on the shared disk, so every node starts the same server. The
-        single-user mode creates the user and the database before anybody can connect.
+        The data and the configuration are on the shared disk, so every node starts the same server. Single-user mode
+        creates the user and the database before anybody can connect.
       ko: >-
         데이터와 설정을 공유 디스크에 두어 어느 노드에서든 같은 서버가 시작됩니다. 단일 사용자 모드로 누구도 접속할 수
         없는 상태에서 사용자와 데이터베이스를 만듭니다.
@@ -115,9 +124,9 @@ solution:
     unless: crm_resource --resource pgsql_server --query-xml
     why:
       en: >-
-        Data, address and server start in this order, on one node. The agent starts the server with pg_ctl and
-        checks it with psql.
-      ko: 데이터, 주소, 서버의 순서로 한 노드에서 시작합니다. 에이전트는 pg_ctl로 서버를 시작하고 psql로 확인합니다.
+        Data, address and server start in this order, on one node. The agent starts the server with `pg_ctl` and
+        checks it with `psql`.
+      ko: 데이터, 주소, 서버의 순서로 한 노드에서 시작합니다. 에이전트는 `pg_ctl`로 서버를 시작하고 `psql`로 확인합니다.
   - on: node1
     run: pcs resource enable pgsql_fs pgsql_vip pgsql_server
     settle: true
@@ -405,8 +414,8 @@ near_miss:
     fails: survives
     says: confirmed writes are missing
   - why:
-      en: postgresql.conf is a link to a file on the node's own disk, which the other nodes lack.
-      ko: postgresql.conf가 노드 자체 디스크의 파일을 가리키는 링크여서 다른 노드에는 그 파일이 없습니다.
+      en: "`postgresql.conf` is a link to a file on the node's own disk, which the other nodes lack."
+      ko: "`postgresql.conf`가 노드 자체 디스크의 파일을 가리키는 링크여서 다른 노드에는 그 파일이 없습니다."
     after: solution
     steps:
       - on: [node1, node2, node3]
@@ -415,8 +424,8 @@ near_miss:
     fails: configuration
     says: not on the shared disk
   - why:
-      en: With synchronous_commit off, the server confirms rows before they are on the disk.
-      ko: synchronous_commit을 끄면 서버는 행이 디스크에 기록되기 전에 커밋되었다고 응답합니다.
+      en: With `synchronous_commit` off, the server confirms rows before they are on the disk.
+      ko: "`synchronous_commit`을 끄면 서버는 행이 디스크에 기록되기 전에 커밋되었다고 응답합니다."
     after: solution
     steps:
       - on: node4
@@ -424,8 +433,8 @@ near_miss:
     fails: durable
     says: loses the latest commits
   - why:
-      en: A last line in pg_hba.conf, left from a test, trusts every other user.
-      ko: 테스트용으로 넣고 지우지 않은 pg_hba.conf의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.
+      en: A last line in `pg_hba.conf`, left from a test, trusts every other user.
+      ko: 테스트용으로 넣고 지우지 않은 `pg_hba.conf`의 마지막 줄이 다른 모든 사용자를 암호 없이 받아들입니다.
     after: solution
     steps:
       - on: [node1, node2, node3]
@@ -437,8 +446,8 @@ near_miss:
     fails: login
     says: the superuser can log in
   - why:
-      en: With the method trust, the server lets everybody in without a password.
-      ko: trust 방식에서는 서버가 누구든 암호 없이 받아들입니다.
+      en: With the method `trust`, the server lets everybody in without a password.
+      ko: "`trust` 방식에서는 서버가 누구든 암호 없이 받아들입니다."
     after: solution
     steps:
       - on: [node1, node2, node3]
@@ -469,9 +478,9 @@ near_miss:
     says: postgresql.service is enabled
   - why:
       en: >-
-        The unit of one server instance is enabled, so systemd starts it at boot, although postgresql.service is
+        The unit of one server instance is enabled, so systemd starts it at boot, although `postgresql.service` is
         disabled.
-      ko: postgresql.service는 비활성화했지만 서버 인스턴스의 유닛이 활성화되어 있어서 부팅할 때 시작됩니다.
+      ko: "`postgresql.service`는 비활성화했지만 서버 인스턴스의 유닛이 활성화되어 있어서 부팅할 때 시작됩니다."
     after: solution
     steps:
       - on: node3
@@ -487,8 +496,8 @@ near_miss:
     fails: fencing
     says: fencing is disabled
   - why:
-      en: The disk is also in /etc/fstab. With nofail, a node still mounts it at boot.
-      ko: 디스크를 /etc/fstab에도 적었습니다. nofail 옵션이 있어도 노드는 부팅할 때 마운트합니다.
+      en: The disk is also in `/etc/fstab`. With `nofail`, a node still mounts it at boot.
+      ko: 디스크를 `/etc/fstab`에도 적었습니다. `nofail` 옵션이 있어도 노드는 부팅할 때 마운트합니다.
     after: solution
     steps:
       - on: node2
@@ -500,8 +509,10 @@ debrief:
     en: A monitor operation that sends a query detects more failures than one that only looks for a process.
     ko: 쿼리를 보내는 monitor는 프로세스만 확인하는 monitor보다 더 많은 장애를 찾아냅니다.
   question:
-    en: After a failover, the data directory still contains the postmaster.pid of the old node. May you delete it?
-    ko: 페일오버 후에도 데이터 디렉터리에 이전 노드의 postmaster.pid가 남아 있습니다. 지워도 될까요?
+    en: >-
+      After a failover, the data directory still contains the `postmaster.pid` of the old node. Is it safe to delete
+      it?
+    ko: 페일오버 후에도 데이터 디렉터리에 이전 노드의 `postmaster.pid`가 남아 있습니다. 지워도 될까요?
   answer:
     en: >-
       Yes, but only because the old node was fenced. Without fencing, the old server might still be writing to the

@@ -16,10 +16,10 @@ aim:
 worked_example: systemd-service
 tasks:
   - en: >-
-      Make Tomcat show node4 a page at http://{vip.web}:8080/course/ with the full name of the node that answers.
-      The page must determine this name itself.
+      Make Tomcat serve a page to node4 at `http://{vip.web}:8080/course/` that shows the full host name of the
+      answering node. The page must determine this name itself.
     ko: >-
-      node4에서 http://{vip.web}:8080/course/ 에 접속하면 Tomcat의 페이지에 응답하는 노드의 전체 이름이 나오게
+      node4에서 `http://{vip.web}:8080/course/`에 접속하면 Tomcat의 페이지에 응답하는 노드의 전체 이름이 나오게
       하세요. 이름은 페이지가 직접 알아내야 합니다.
   - en: >-
       Make the cluster run the address and the server on node1, node2 or node3, and provide the page on each of
@@ -28,30 +28,30 @@ tasks:
       클러스터가 주소와 서버를 node1, node2, node3 중 하나에서 실행하게 하고, 어느 노드에서든 페이지가 나오게
       하세요. 부팅할 때 systemd가 Tomcat을 시작하면 안 됩니다.
   - en: >-
-      Create the server's resource, named tomcat, so that the cluster monitors it and restarts a server that has
+      Create the server's resource, named `tomcat`, so that the cluster monitors it and restarts a server that has
       failed.
     ko: >-
-      서버의 리소스는 tomcat이라는 이름으로 만드세요. 클러스터가 이 리소스를 감시하고, 서버가 실패하면 다시 시작하게
+      서버의 리소스는 `tomcat`이라는 이름으로 만드세요. 클러스터가 이 리소스를 감시하고, 서버가 실패하면 다시 시작하게
       하세요.
 hints:
   - en: >-
-      An application is a folder in {path.tomcat_webapps}. The name of the folder is the path in the URL. Which
+      An application is a directory in `{path.tomcat_webapps}`. Its name is the path in the URL. Which
       nodes need it?
-    ko: "애플리케이션은 {path.tomcat_webapps} 안의 폴더이고, 폴더 이름이 URL의 경로가 됩니다. 어느 노드에 필요할까요?"
+    ko: 애플리케이션은 `{path.tomcat_webapps}` 안의 디렉터리이고, 그 이름이 URL의 경로가 됩니다. 어느 노드에 필요할까요?
     checks: [page, everywhere]
   - en: >-
-      Tomcat compiles a page named index.jsp. In it, <%= java.net.InetAddress.getLocalHost().getHostName() %>
+      Tomcat compiles a page named `index.jsp`. In it, `<%= java.net.InetAddress.getLocalHost().getHostName() %>`
       prints the name of the node.
     ko: >-
-      페이지 이름을 index.jsp로 하면 Tomcat이 컴파일합니다. 페이지 안의 <%=
-      java.net.InetAddress.getLocalHost().getHostName() %>은 노드의 이름을 출력합니다.
+      페이지 이름을 `index.jsp`로 하면 Tomcat이 컴파일합니다. 페이지 안의 `<%=
+      java.net.InetAddress.getLocalHost().getHostName() %>`은 노드의 이름을 출력합니다.
     checks: [dynamic, page]
   - en: >-
-      Create two resources in one group: one with the agent ocf:heartbeat:IPaddr2, and one for the systemd unit,
-      systemd:{unit.tomcat}.
+      Create two resources in one group: one with the agent `ocf:heartbeat:IPaddr2`, and one for the systemd unit,
+      `systemd:{unit.tomcat}`.
     ko: >-
-      한 그룹에 리소스 두 개를 만듭니다. 하나는 ocf:heartbeat:IPaddr2 에이전트로, 하나는 systemd 유닛
-      systemd:{unit.tomcat} 형식으로 만듭니다.
+      한 그룹에 리소스 두 개를 만듭니다. 하나는 `ocf:heartbeat:IPaddr2` 에이전트로, 하나는 systemd 유닛
+      `systemd:{unit.tomcat}` 형식으로 만듭니다.
     checks: [together, address, server]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -68,6 +68,15 @@ notes:
       ko: >-
         이 실습에서 node4는 클라이언트입니다. standby 상태이므로 리소스가 실행되지 않습니다. Tomcat은 모든 노드에
         설치되어 있습니다.
+  - text:
+      en: >-
+        The lab does not enforce SELinux, but Enterprise Linux does. There, applications need the type
+        `tomcat_var_lib_t`. New files in `{path.tomcat_webapps}` inherit it; after moving files there with `mv`, run
+        `restorecon -R {path.tomcat_webapps}`.
+      ko: >-
+        랩에서는 SELinux가 적용되지 않지만 Enterprise Linux에서는 적용됩니다. 그 경우 애플리케이션에
+        `tomcat_var_lib_t` 타입이 필요합니다. `{path.tomcat_webapps}`에 새로 만든 파일은 이 타입을 물려받습니다. `mv`
+        명령으로 옮겨 왔다면 `restorecon -R {path.tomcat_webapps}` 명령을 실행하세요.
 nodes: [node1, node2, node3, node4]
 start: cluster
 standby: [node4]
@@ -98,10 +107,10 @@ solution:
     why:
       en: >-
         Runs the address and the server on the same node. systemd reports when the process has ended. The agent
-        ocf:heartbeat:tomcat also checks a URL, but needs the paths of Java and Tomcat.
+        `ocf:heartbeat:tomcat` also checks a URL, but needs the paths of Java and Tomcat.
       ko: >-
-        주소와 서버를 한 노드에서 실행합니다. 프로세스가 끝나면 systemd가 알려 줍니다. ocf:heartbeat:tomcat 에이전트는
-        URL도 확인하지만 Java와 Tomcat의 경로를 지정해야 합니다.
+        주소와 서버를 한 노드에서 실행합니다. 프로세스가 끝나면 systemd가 알려 줍니다. `ocf:heartbeat:tomcat`
+        에이전트는 URL도 확인하지만 Java와 Tomcat의 경로를 지정해야 합니다.
   - on: node1
     run: pcs resource enable tomcat_vip tomcat
     until: curl -s --max-time 60 http://{vip.web}:8080/course/
@@ -257,7 +266,7 @@ at_start: [address]
 also_right:
   - why:
       en: >-
-        Tomcat runs on all three nodes together, and only the address moves, so clients do not wait for the start
+        Tomcat runs on all three nodes at once, and only the address moves, so clients do not wait for the start
         of Tomcat.
       ko: Tomcat을 세 노드에서 동시에 실행하고 주소만 옮깁니다. 클라이언트가 Tomcat의 시작을 기다리지 않습니다.
     proofs: true
@@ -279,8 +288,8 @@ also_right:
         settle: true
 near_miss:
   - why:
-      en: With critical=false, the group stays on a node where the server cannot run.
-      ko: critical=false이면 서버가 실행될 수 없는 노드에도 그룹이 그대로 남습니다.
+      en: With `critical=false`, the group stays on a node where the server cannot run.
+      ko: "`critical=false`이면 서버가 실행될 수 없는 노드에도 그룹이 그대로 남습니다."
     after: solution
     steps:
       - on: node1
@@ -289,7 +298,7 @@ near_miss:
     fails: everywhere
     says: clients get no service
   - why:
-      en: Each node has a page in which its name is written.
+      en: Each node has a page with its name hard-coded.
       ko: 노드마다 자기 이름을 직접 적은 페이지를 두었습니다.
     after: solution
     steps:
@@ -310,8 +319,8 @@ near_miss:
     fails: everywhere
     says: does not answer with the full name of the node
   - why:
-      en: With on-fail=block the cluster notices a failure, but leaves the server stopped.
-      ko: on-fail=block이면 클러스터가 장애를 알아차리기는 하지만 서버를 다시 시작하지 않습니다.
+      en: With `on-fail=block` the cluster notices a failure, but leaves the server stopped.
+      ko: "`on-fail=block`이면 클러스터가 장애를 알아차리기는 하지만 서버를 다시 시작하지 않습니다."
     after: solution
     steps:
       - {on: node1, run: pcs resource update tomcat op monitor interval=10s on-fail=block, settle: true}

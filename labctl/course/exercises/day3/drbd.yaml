@@ -16,38 +16,39 @@ aim:
 worked_example: drbd
 tasks:
   - en: >-
-      Create the DRBD resource r0 (/dev/drbd0). Make it replicate {disk.sdb} on node1 and {disk.sdc} on node2 to
-      each other over the storage network, on port 7789. (Here these two disks take the place of local disks.) Both
+      Create the DRBD resource `r0` (`/dev/drbd0`). Make it replicate between `{disk.sdb}` on node1 and `{disk.sdc}`
+      on node2 over the storage network, on port `7789`. (Here these two disks take the place of local disks.) Both
       copies must be up to date.
     ko: >-
-      DRBD 리소스 r0(/dev/drbd0)을 만드세요. storage 네트워크의 7789 포트로 node1의 {disk.sdb}와 node2의
-      {disk.sdc}를 서로 복제하게 하세요(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
+      DRBD 리소스 `r0`(`/dev/drbd0`)을 만드세요. storage 네트워크의 `7789` 포트로 node1의 `{disk.sdb}`와 node2의
+      `{disk.sdc}`를 서로 복제하게 하세요(여기서는 이 두 디스크를 각 노드의 로컬 디스크로 여깁니다). 두 사본이 모두
       최신이어야 합니다.
   - en: >-
       Configure DRBD to stop writing when the connection between the two nodes fails, and to ask the cluster to
-      prevent the promotion of the outdated copy. It must continue only after the cluster has confirmed this
-      (fencing resource-and-stonith).
+      prevent the promotion of the outdated copy. It must continue only after the cluster has confirmed this (`fencing
+      resource-and-stonith`).
     ko: >-
       두 노드 사이의 연결이 끊기면 DRBD가 쓰기를 멈추고, 오래된 사본이 승격되지 않게 해 달라고 클러스터에 요청하도록
-      설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(fencing resource-and-stonith).
+      설정하세요. 클러스터가 확인해 준 뒤에만 쓰기를 계속해야 합니다(`fencing resource-and-stonith`).
   - en: >-
-      In the cluster, create the resource drbd_r0 as a promotable clone, drbd_r0-clone. Let it run on node1 and
+      In the cluster, create the resource `drbd_r0` as a promotable clone, `drbd_r0-clone`. Let it run on node1 and
       node2 only, with one of the two copies promoted. Do not let systemd start DRBD at boot.
     ko: >-
-      클러스터에 drbd_r0 리소스를 promotable 클론 drbd_r0-clone으로 만드세요. node1과 node2에서만 실행되고, 두
+      클러스터에 `drbd_r0` 리소스를 promotable 클론 `drbd_r0-clone`으로 만드세요. node1과 node2에서만 실행되고, 두
       사본 중 하나만 승격되어야 합니다. 부팅할 때 systemd가 DRBD를 시작하면 안 됩니다.
   - en: >-
-      Create the resource drbd_fs, which mounts /dev/drbd0 (XFS) at /srv/drbd. Make it start after the promotion, on
-      the node with the promoted copy. In this directory, create a file hello.txt with the text "Hello".
+      Create the resource `drbd_fs`, which mounts `/dev/drbd0` (XFS) at `/srv/drbd`. Make it start after the
+      promotion, on the node with the promoted copy. In this directory, create a file `hello.txt` with the text
+      `Hello`.
     ko: >-
-      /dev/drbd0(XFS)을 /srv/drbd에 마운트하는 drbd_fs 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는 노드에서
-      시작되게 하세요. 이 디렉터리에는 "Hello"라는 내용의 hello.txt 파일을 만드세요.
+      `/dev/drbd0`(XFS)을 `/srv/drbd`에 마운트하는 `drbd_fs` 리소스를 만드세요. 승격 다음에, 승격된 사본이 있는
+      노드에서 시작되게 하세요. 이 디렉터리에는 `Hello`라는 내용의 `hello.txt` 파일을 만드세요.
 hints:
   - en: >-
-      /etc/drbd.d/r0.res is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then
+      `/etc/drbd.d/r0.res` is the same on both nodes. Its `on` sections have the names that `uname -n` prints. Then
       run `drbdadm create-md r0` and `drbdadm up r0` on both nodes. Do all other steps once, on one node.
     ko: >-
-      /etc/drbd.d/r0.res는 두 노드에서 같습니다. `on` 구역에는 `uname -n` 명령이 출력하는 이름을 씁니다. 그다음 두
+      `/etc/drbd.d/r0.res`는 두 노드에서 같습니다. `on` 구역에는 `uname -n` 명령이 출력하는 이름을 씁니다. 그다음 두
       노드에서 `drbdadm create-md r0` 명령과 `drbdadm up r0` 명령을 실행합니다. 나머지 작업은 한 노드에서 한 번만
       합니다.
     tasks: [1]
@@ -60,24 +61,24 @@ hints:
       한쪽을 직접 primary로 바꿔 파일 시스템을 만들고 다시 secondary로 바꿉니다. 그 뒤에는 클러스터만 승격합니다.
     tasks: [1, 4]
   - en: >-
-      In r0.res, disk { fencing resource-and-stonith; } defines when DRBD asks the cluster. handlers { fence-peer
-      "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; } defines how.
-      With DRBD 9, the names of both scripts end in .9.sh.
+      In `r0.res`, `disk { fencing resource-and-stonith; }` defines when DRBD asks the cluster. `handlers { fence-peer
+      "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }` defines how. With
+      DRBD 9, the names of both scripts end in `.9.sh`.
     ko: >-
-      r0.res에서 언제 클러스터에 요청할지는 disk { fencing resource-and-stonith; }로, 어떻게 요청할지는
-      handlers { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target
-      "/usr/lib/drbd/crm-unfence-peer.sh"; }로 정합니다. DRBD 9에서는 두 스크립트의 이름이 .9.sh로 끝납니다.
+      `r0.res`에서 언제 클러스터에 요청할지는 `disk { fencing resource-and-stonith; }`로, 어떻게 요청할지는 `handlers
+      { fence-peer "/usr/lib/drbd/crm-fence-peer.sh"; after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh"; }`로
+      정합니다. DRBD 9에서는 두 스크립트의 이름이 `.9.sh`로 끝납니다.
     tasks: [2]
   - en: >-
       The agent works only in a clone, so prepare both in a file and push it: `pcs -f FILE resource create drbd_r0
       ocf:linbit:drbd drbd_resource=r0 …` and `pcs -f FILE resource promotable drbd_r0 meta promoted-max=1 clone-max=2
-      notify=true`. Then create drbd_fs, with a colocation with the Promoted role of drbd_r0-clone, and an order
-      after its promote.
+      notify=true`. Then create `drbd_fs`, colocate it with the `Promoted` role of `drbd_r0-clone`, and order it after
+      the promotion.
     ko: >-
       이 에이전트는 클론에서만 동작하므로 파일에서 준비해 한 번에 적용합니다. `pcs -f 파일 resource create drbd_r0
-      ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta
-      promoted-max=1 clone-max=2 notify=true` 명령으로 만듭니다. 그다음 drbd_fs를 만들고,
-      drbd_r0-clone의 Promoted 역할과 공동 배치(colocation)하고, promote 다음 순서로 지정하세요.
+      ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta promoted-max=1
+      clone-max=2 notify=true` 명령으로 만듭니다. 그다음 `drbd_fs`를 만들고, `drbd_r0-clone`의 `Promoted` 역할과 공동
+      배치(colocation)하고, promote 다음 순서로 지정하세요.
     tasks: [3, 4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -121,7 +122,10 @@ solution:
       en: Both disks are still empty, so this marks them as identical instead of copying one to the other.
       ko: 두 디스크가 아직 비어 있으므로 복사하지 않고 서로 같은 것으로 표시합니다.
   - on: node1
-    run: drbdadm primary r0 && mkfs.xfs -K /dev/drbd0 && drbdadm secondary r0
+    run: |
+      drbdadm primary r0
+      mkfs.xfs -K /dev/drbd0
+      drbdadm secondary r0
     unless: crm_resource --resource drbd_r0 --query-xml
     timeout: 300
     why:
@@ -139,10 +143,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        Two copies, one of them promoted. notify=true tells the agent what the other copy is doing. The two
-        monitor operations need different intervals.
+        Two copies, one of them promoted. `notify=true` tells the agent what the other copy is doing. The two monitor
+        operations need different intervals.
       ko: >-
-        사본이 둘이고 그중 하나만 승격됩니다. notify=true는 다른 사본의 동작을 에이전트에 알려 줍니다. 두 monitor
+        사본이 둘이고 그중 하나만 승격됩니다. `notify=true`는 다른 사본의 동작을 에이전트에 알려 줍니다. 두 monitor
         동작의 간격은 서로 달라야 합니다.
   - on: node1
     run: pcs constraint location drbd_r0-clone avoids {node3.hostname} {node4.hostname}
@@ -182,7 +186,8 @@ solution:
       en: The constraints are in place, so this starts both resources. One copy is promoted and mounted.
       ko: 제약 조건이 모두 있으므로 두 리소스를 시작합니다. 한 사본이 승격되고 마운트됩니다.
   - on: [node1, node2]
-    run: '! mountpoint -q /srv/drbd || echo Hello >/srv/drbd/hello.txt'
+    running: drbd_fs
+    run: echo Hello >/srv/drbd/hello.txt
     timeout: 60
     why:
       en: Creates a file to look for on the other node later.
@@ -207,8 +212,10 @@ checks:
     run: |
       case $(uname -n) in {node1.hostname}) address={node1.storage} disk={disk.sdb} ;; *) address={node2.storage} disk={disk.sdc} ;; esac
       drbdsetup show r0 | grep -qwF "$address:7789" || problem "r0 does not use $address:7789" "r0이 $address:7789 주소를 쓰지 않습니다"
-      used=$(drbdadm sh-ll-dev r0)
-      [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"
+      # The disk in the configuration file, and the one that is attached now.
+      for used in "$(drbdadm sh-ll-dev r0)" "$(drbdsetup show r0 | sed -n 's/^\s*disk\s*"\(.*\)";$/\1/p')"; do
+        [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"
+      done
     timeout: 30
     point:
       en: r0 replicates the right disk over the storage network, on port 7789
@@ -357,12 +364,14 @@ checks:
     run: |
       from=$(crm_resource --resource drbd_fs --locate --quiet)
       [ -n "$from" ] || problem "drbd_fs runs nowhere" "drbd_fs가 어디에서도 실행되지 않습니다"
+      progress "moving drbd_fs away from ${from%%.*}" "drbd_fs를 ${from%%.*}에서 다른 노드로 옮기는 중"
       crm_standby --node "$from" --lifetime reboot --update on
       crm_resource --wait --timeout={pace.operation}
       to=$(crm_resource --resource drbd_fs --locate --quiet)
       [ -n "$to" ] && [ "$to" != "$from" ] ||
         problem "$from was in standby, and drbd_fs runs on ${to:-no node}" "$from 노드가 standby였는데 drbd_fs의 위치: ${to:-없음}"
       # Both copies are to be up to date again when it is judged, so the node comes back here already.
+      progress "ending the standby of ${from%%.*}" "${from%%.*}의 standby를 해제하는 중"
       crm_standby --node "$from" --lifetime reboot --delete
       crm_resource --wait --timeout={pace.operation}
     timeout: 600
@@ -410,6 +419,22 @@ near_miss:
         timeout: 180
     fails: with-promoted
     says: drbd_r0-clone would not
+  - why:
+      en: node2 was set up with the wrong disk. The configuration file was corrected, but DRBD still uses that disk.
+      ko: node2를 잘못된 디스크로 구성했습니다. 설정 파일은 고쳤지만 DRBD는 여전히 그 디스크를 씁니다.
+    steps:
+      - on: [node1, node2]
+        run: |
+          {include:scripts/drbd-configure.sh}
+          sed -i s,{disk.sdc},{disk.sdd}, /etc/drbd.d/r0.res
+          drbdadm create-md --force r0
+          drbdadm up r0
+          sed -i s,{disk.sdd},{disk.sdc}, /etc/drbd.d/r0.res
+        timeout: 240
+      - on: node1
+        run: drbdadm wait-connect r0 && drbdadm new-current-uuid --clear-bitmap r0/0
+    fails: layout
+    says: r0 uses the disk
 debrief:
   remember:
     en: >-

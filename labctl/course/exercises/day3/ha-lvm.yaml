@@ -15,36 +15,40 @@ aim:
     바꿉니다.
 worked_example: volume-group
 tasks:
-  - en: On all nodes, make LVM use the name of the node as its system ID.
-    ko: 모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요.
   - en: >-
-      Create a volume group vg_ha_lvm on the disk {disk.sdb}, with one volume lv_ha_lvm that uses all of its
+      On all nodes, make LVM use the name of the node as its system ID. Enable LVM's devices file there, as Enterprise
+      Linux 9 does by default, and add the disks `{disk.sdb}` and `{disk.sdc}` to it.
+    ko: >-
+      모든 노드에서 LVM이 노드 이름을 시스템 ID로 쓰게 하세요. 또한 모든 노드에서 Enterprise Linux 9의 기본값처럼
+      LVM의 장치 파일(devices file)을 켜고, `{disk.sdb}` 디스크와 `{disk.sdc}` 디스크를 추가하세요.
+  - en: >-
+      Create a volume group `vg_ha_lvm` on the disk `{disk.sdb}`, with one volume `lv_ha_lvm` that uses all of its
       space. Create an XFS file system on it.
     ko: >-
-      {disk.sdb} 디스크에 볼륨 그룹 vg_ha_lvm을 만들고, 전체 공간을 쓰는 볼륨 lv_ha_lvm을 만드세요. 이 볼륨에 XFS
-      파일 시스템을 만드세요.
+      `{disk.sdb}` 디스크에 볼륨 그룹 `vg_ha_lvm`을 만들고, 전체 공간을 쓰는 볼륨 `lv_ha_lvm`을 만드세요. 이 볼륨에
+      XFS 파일 시스템을 만드세요.
   - en: >-
-      Create a resource group ha_lvm_group that activates the volume group (with system_id) and mounts the file
-      system at /home/lvm_directory. Let no node do either of these at boot, without the cluster. In this
-      directory, create a file hello.txt with the text "Hello".
+      Create a resource group `ha_lvm_group` that activates the volume group (with `system_id`) and mounts the file
+      system at `/home/lvm_directory`. Make sure that no node does either at boot, without the cluster. In this
+      directory, create a file `hello.txt` with the text `Hello`.
     ko: >-
-      볼륨 그룹을 활성화하고(system_id) 파일 시스템을 /home/lvm_directory에 마운트하는 리소스 그룹 ha_lvm_group을
-      만드세요. 부팅할 때 노드가 클러스터 없이 활성화하거나 마운트하면 안 됩니다. 이 디렉터리에는 "Hello"라는
-      내용의 hello.txt 파일을 만드세요.
+      볼륨 그룹을 활성화하고(`system_id`) 파일 시스템을 `/home/lvm_directory`에 마운트하는 리소스 그룹
+      `ha_lvm_group`을 만드세요. 부팅할 때 노드가 클러스터 없이 활성화하거나 마운트하면 안 됩니다. 이 디렉터리에는
+      `Hello`라는 내용의 `hello.txt` 파일을 만드세요.
   - en: >-
-      Practice: do the same from node3, with the disk {disk.sdc}, the volume group ha_lvm_vg_sdc and the volume
-      ha_lvm_lv_sdc. Create a resource group ha_lvm_sdc that mounts it at /home/lvm_sdc and prefers node3.
+      Practice: do the same from node3, with the disk `{disk.sdc}`, the volume group `ha_lvm_vg_sdc` and the volume
+      `ha_lvm_lv_sdc`. Create a resource group `ha_lvm_sdc` that mounts it at `/home/lvm_sdc` and prefers node3.
     ko: >-
-      연습: node3에서 {disk.sdc} 디스크, ha_lvm_vg_sdc 볼륨 그룹, ha_lvm_lv_sdc 볼륨으로 똑같이 해 보세요. 이 볼륨을
-      /home/lvm_sdc에 마운트하고 node3을 선호하는 리소스 그룹 ha_lvm_sdc를 만드세요.
+      연습: node3에서 `{disk.sdc}` 디스크, `ha_lvm_vg_sdc` 볼륨 그룹, `ha_lvm_lv_sdc` 볼륨으로 똑같이 해 보세요. 이
+      볼륨을 `/home/lvm_sdc`에 마운트하고 node3을 선호하는 리소스 그룹 `ha_lvm_sdc`를 만드세요.
 hints:
   - en: >-
-      In /etc/lvm/lvm.conf, set system_id_source = "uname" before you create the volume group. `vgs -o+systemid`
+      In `/etc/lvm/lvm.conf`, set `system_id_source = "uname"` before you create the volume group. `vgs -o+systemid`
       shows the owner.
     ko: >-
-      볼륨 그룹을 만들기 전에 /etc/lvm/lvm.conf에 system_id_source = "uname"을 설정합니다. 소유자는 `vgs
+      볼륨 그룹을 만들기 전에 `/etc/lvm/lvm.conf`에 `system_id_source = "uname"`을 설정합니다. 소유자는 `vgs
       -o+systemid` 명령으로 볼 수 있습니다.
-    tasks: [1]
+    checks: [system-id]
   - en: >-
       Create the volume and the file system on one node, then deactivate the volume group with `vgchange -an`.
       After that, only the cluster activates it. `vgchange --setautoactivation n` prevents the activation at boot.
@@ -53,13 +57,13 @@ hints:
       클러스터만 활성화합니다. 부팅할 때의 활성화는 `vgchange --setautoactivation n` 명령으로 막습니다.
     tasks: [2, 4]
   - en: >-
-      Create two resources in one group, in this order: ocf:heartbeat:LVM-activate with vgname= and
-      vg_access_mode=system_id, then ocf:heartbeat:Filesystem. The names vgroupname= and FileSystem in the slides
-      do not exist.
+      Create two resources in one group, in this order: `ocf:heartbeat:LVM-activate` with `vgname=` and
+      `vg_access_mode=system_id`, then `ocf:heartbeat:Filesystem`. The names `vgroupname=` and `FileSystem` in the
+      slides do not exist.
     ko: >-
-      한 그룹에 이 순서로 리소스 두 개를 만듭니다. vgname=과 vg_access_mode=system_id를 지정한
-      ocf:heartbeat:LVM-activate, 그다음 ocf:heartbeat:Filesystem입니다. 슬라이드의
-      vgroupname=과 FileSystem은 없는 이름입니다.
+      한 그룹에 이 순서로 리소스 두 개를 만듭니다. `vgname=`과 `vg_access_mode=system_id`를 지정한
+      `ocf:heartbeat:LVM-activate`, 그다음 `ocf:heartbeat:Filesystem`입니다. 슬라이드의 `vgroupname=`과 `FileSystem`은
+      없는 이름입니다.
     tasks: [3, 4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -68,6 +72,15 @@ hints:
       시작되지 않는 리소스가 있으면 `pcs status` 명령으로 실패한 동작을 확인하세요. 원인을 고친 뒤 `pcs resource
       cleanup` 명령을 실행해야 그 노드에서 다시 시작됩니다.
     tasks: [3, 4]
+  - en: >-
+      With `use_devicesfile = 1` in `/etc/lvm/lvm.conf`, LVM sees only the disks in its devices file. Each node has
+      its own file, and `vgcreate` adds a disk only on the node where you run it. So run `lvm lvmdevices --adddev
+      DISK` for both disks on every node. `lvm lvmdevices` lists the entries.
+    ko: >-
+      `/etc/lvm/lvm.conf`에 `use_devicesfile = 1` 설정이 있으면 LVM은 장치 파일에 있는 디스크만 봅니다. 이 파일은
+      노드마다 따로 있고, `vgcreate` 명령은 실행한 노드에만 디스크를 추가합니다. 그러므로 모든 노드에서 두 디스크에
+      대해 `lvm lvmdevices --adddev 디스크` 명령을 실행하세요. 목록은 `lvm lvmdevices` 명령으로 볼 수 있습니다.
+    checks: [devices-file]
 needs: [block, lvm]
 nodes: [node1, node2, node3, node4]
 fewer_nodes: {node4: node3}
@@ -76,13 +89,16 @@ start: fresh
 solution:
   - on: all
     run: |
-      sed -i -e 's/^[#[:space:]]*system_id_source *=.*/\tsystem_id_source = "uname"/' \
-        -e 's/^[#[:space:]]*use_devicesfile *=.*/\tuse_devicesfile = 0/' /etc/lvm/lvm.conf
+      {include:scripts/enable-system-id.sh}
+      {include:scripts/enable-devices-file.sh}
+      lvm lvmdevices --adddev {disk.sdb}
+      lvm lvmdevices --adddev {disk.sdc}
     why:
       en: >-
-        The node that creates a volume group becomes its owner. Without a devices file, every node sees the shared
-        disks.
-      ko: 새 볼륨 그룹은 만든 노드가 소유합니다. 장치 파일을 쓰지 않으면 모든 노드가 공유 디스크를 볼 수 있습니다.
+        The node that creates a volume group becomes its owner. Another node can take it over only if its own devices
+        file lists the disk.
+      ko: >-
+        새 볼륨 그룹은 만든 노드가 소유합니다. 다른 노드는 자신의 장치 파일에 그 디스크가 있어야 볼륨 그룹을 넘겨받을 수 있습니다.
   - on: node1
     run: vgcreate --setautoactivation n vg_ha_lvm {disk.sdb}
     unless: vgs --foreign vg_ha_lvm
@@ -120,10 +136,10 @@ solution:
     timeout: 180
     why:
       en: >-
-        LVM-activate makes its node the owner of the volume group and activates it. Both resources are disabled, so
+        `LVM-activate` makes its node the owner of the volume group and activates it. Both resources are disabled, so
         that neither starts before it is in the group.
       ko: >-
-        LVM-activate는 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다. 그룹에 들어가기 전에 시작되지 않도록 두
+        `LVM-activate`는 자기 노드를 볼륨 그룹의 소유자로 바꾸고 활성화합니다. 그룹에 들어가기 전에 시작되지 않도록 두
         리소스를 disabled로 만듭니다.
   - on: node1
     run: |
@@ -188,7 +204,8 @@ solution:
       en: Starts the group. `pcs status` shows where each file system is mounted.
       ko: 그룹을 시작합니다. 각 파일 시스템이 마운트된 노드는 `pcs status` 명령으로 볼 수 있습니다.
   - on: all
-    run: '! mountpoint -q /home/lvm_directory || echo Hello >/home/lvm_directory/hello.txt'
+    running: ha_lvm_group
+    run: echo Hello >/home/lvm_directory/hello.txt
     timeout: 60
     why:
       en: Creates a file on the node where the file system is mounted, to look for after a failover.
@@ -204,6 +221,15 @@ checks:
       en: LVM's system ID is the name of the node
       ko: LVM 시스템 ID가 노드 이름입니다
     look: "labctl exec {node} -- lvm systemid"
+  - id: devices-file
+    type: command
+    task: 1
+    script: scripts/lvm-check-devices.sh {disk.sdb} {disk.sdc}
+    timeout: 60
+    point:
+      en: LVM uses a devices file that lists the disks sdb and sdc
+      ko: LVM이 장치 파일을 쓰고, 그 안에 sdb와 sdc 디스크가 있습니다
+    look: "labctl exec {node} -- lvm lvmdevices"
   - id: group
     type: cib
     task: 3
@@ -234,11 +260,7 @@ checks:
   - id: one
     type: command
     task: 3
-    run: |
-      here=$(crm_resource --resource ha_lvm_group --locate --quiet | grep -cx "$(hostname)") || true
-      active=$([ -b /dev/vg_ha_lvm/lv_ha_lvm ] && echo 1 || echo 0)
-      mounted=$(mountpoint -q /home/lvm_directory && echo 1 || echo 0)
-      echo "group $here, active $active, mounted $mounted"
+    script: scripts/lvm-check-active.sh ha_lvm_group /dev/vg_ha_lvm/lv_ha_lvm /home/lvm_directory
     matches: '^group (\d), active \1, mounted \1$'
     timeout: 30
     requires: [group]
@@ -312,6 +334,17 @@ checks:
       en: "Practice: the second group activates the volume, then mounts the file system"
       ko: "연습: 두 번째 그룹이 볼륨을 활성화한 다음 파일 시스템을 마운트합니다"
     look: "labctl exec node4 -- pcs resource config"
+  - id: second-active
+    type: command
+    task: 4
+    script: scripts/lvm-check-active.sh ha_lvm_sdc /dev/ha_lvm_vg_sdc/ha_lvm_lv_sdc /home/lvm_sdc
+    matches: '^group (\d), active \1, mounted \1$'
+    timeout: 30
+    requires: [second-group]
+    point:
+      en: "Practice: the second volume is active and mounted only on the node that runs its group"
+      ko: "연습: 두 번째 볼륨이 그 그룹이 실행 중인 노드에서만 활성화되고 마운트되어 있습니다"
+    look: "labctl exec {node} -- vgs --foreign -o+systemid"
   - id: at-home
     type: scheduler
     task: 4
@@ -349,12 +382,23 @@ checks:
     on: node4
     moves: ha_lvm_group
     checks: [one, volume, data]
-    requires: [system-id, access, second-volume, second-group, at-home, autoactivation, fstab, fencing]
+    requires: [system-id, devices-file, access, second-volume, second-active, at-home, autoactivation, fstab, fencing]
     point:
       en: The group can run on every other node, with its data
       ko: 그룹이 데이터와 함께 다른 모든 노드에서 실행될 수 있습니다
     look: "labctl exec node4 -- pcs status"
-at_start: [system-id, group, practice]
+  - id: second-failover
+    type: again
+    task: 4
+    on: node4
+    moves: ha_lvm_sdc
+    checks: [second-active]
+    requires: [failover]
+    point:
+      en: "Practice: the second group can run on every other node"
+      ko: "연습: 두 번째 그룹이 다른 모든 노드에서 실행될 수 있습니다"
+    look: "labctl exec node4 -- pcs status"
+at_start: [system-id, devices-file, group, practice]
 also_right:
   - why:
       en: A rule defines the preference for node3.
@@ -368,6 +412,16 @@ also_right:
         timeout: 180
 near_miss:
   - why:
+      en: The devices file of node2 lacks the second disk, so node2 could not take over that volume group.
+      ko: node2의 장치 파일에 두 번째 디스크가 없어서 node2는 그 볼륨 그룹을 넘겨받을 수 없습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: lvm lvmdevices --deldev {disk.sdc}
+        timeout: 180
+    fails: devices-file
+    says: the devices file does not list
+  - why:
       en: The second volume group has LVM's default, so its owner activates it at boot.
       ko: 두 번째 볼륨 그룹이 LVM의 기본값 그대로여서 소유한 노드가 부팅할 때 활성화합니다.
     after: solution
@@ -378,8 +432,8 @@ near_miss:
     fails: autoactivation
     says: LVM activates ha_lvm_vg_sdc at boot
   - why:
-      en: The file system is also in /etc/fstab, so a node mounts it at boot, without the cluster.
-      ko: 파일 시스템을 /etc/fstab에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
+      en: The file system is also in `/etc/fstab`, so a node mounts it at boot, without the cluster.
+      ko: 파일 시스템을 `/etc/fstab`에도 적어서 노드가 부팅할 때 클러스터와 별도로 마운트합니다.
     after: solution
     steps:
       - on: node2
@@ -416,4 +470,5 @@ debrief:
 slide: LVM, system_id, LVM-activate, Filesystem (서비스 구성)
 links:
   - https://man7.org/linux/man-pages/man7/lvmsystemid.7.html
+  - https://man7.org/linux/man-pages/man8/lvmdevices.8.html
   - https://github.com/ClusterLabs/resource-agents/blob/main/heartbeat/LVM-activate

@@ -27,7 +27,7 @@ steps:
       pcs acl role create viewer description="May read everything" read xpath /cib
       pcs acl user create auditor viewer
       pcs acl enable
-      pcs acl config
+      pcs acl
     shows: ACLs are enabled
     why:
       en: >-

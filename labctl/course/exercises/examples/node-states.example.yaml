@@ -70,8 +70,8 @@ steps:
       ko: 파일이 돌아왔습니다. 클러스터가 실패를 알아채고 리소스를 다시 시작한 것입니다.
   - on: node4
     run: |
-      pcs resource utilization queue memory=2048
-      pcs node utilization {node4.hostname} memory=1024
+      pcs resource utilization queue cpu=8
+      pcs node utilization {node4.hostname} cpu=6
       pcs property set placement-strategy=utilization
     settle: true
     why:
@@ -90,7 +90,7 @@ failure:
       ko: 마지막 단계 뒤로, 실패한 것이 없는데도 리소스가 어디에서도 실행되지 않습니다.
   - on: node4
     run: crm_simulate --live-check --show-utilization | grep Original
-    shows: memory=1024
+    shows: cpu=6
     why:
       en: >-
         `crm_simulate` shows how the cluster decides.

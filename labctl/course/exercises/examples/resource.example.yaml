@@ -80,14 +80,16 @@ failure:
       ko: 숫자 하나가 빠진 주소인데도 pcs는 받아들입니다.
   - on: node4
     run: pcs status | grep -E 'typo_ip|Failed'
-    shows: Unable to find nic
+    shows: findif
     why:
       en: Always check after a change.
       ko: 설정을 바꾼 뒤에는 항상 확인하세요.
     look:
       en: >-
-        The resource is `Stopped`, and the failed actions say why: no network interface fits the address. `pcs resource
-        update typo_ip ip=ADDRESS` corrects it, and `pcs resource delete typo_ip` removes it.
+        The resource is `Stopped`, and its start has failed on every node. `findif` is the agent's search for a network
+        interface that fits the address. `pcs resource update typo_ip ip=ADDRESS` corrects it, and `pcs resource delete
+        typo_ip` removes it.
       ko: >-
-        리소스가 `Stopped` 상태이고, 실패한 동작에 이유가 나옵니다. 이 주소에 맞는 네트워크 인터페이스가 없습니다. `pcs
-        resource update typo_ip ip=주소` 명령으로 고치거나 `pcs resource delete typo_ip` 명령으로 지웁니다.
+        리소스가 `Stopped` 상태이고, 모든 노드에서 시작이 실패했습니다. `findif`는 에이전트가 주소에 맞는 네트워크
+        인터페이스를 찾는 과정입니다. `pcs resource update typo_ip ip=주소` 명령으로 고치거나 `pcs resource delete
+        typo_ip` 명령으로 지웁니다.

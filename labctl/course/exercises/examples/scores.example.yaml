@@ -65,13 +65,19 @@ steps:
 failure:
   - on: node3
     run: |
-      pcs node standby {node4.hostname} --wait
-      pcs node unstandby {node4.hostname} --wait
+      pcs node standby {node4.hostname}
+      crm_resource --wait
+      pcs node unstandby {node4.hostname}
+      crm_resource --wait
       pcs resource status
     shows: front.*Started node3
     why:
-      en: node4 is serviced, and returns. You expect the resources to return, too, but they do not.
-      ko: node4를 정비하고 다시 투입합니다. 리소스도 돌아올 것 같지만 그렇지 않습니다.
+      en: >-
+        node4 is serviced, and returns; `crm_resource --wait` waits until the cluster has nothing left to do. You expect
+        the resources to return, too, but they do not.
+      ko: >-
+        node4를 정비하고 다시 투입합니다. `crm_resource --wait`는 클러스터가 할 일을 모두 마칠 때까지 기다립니다.
+        리소스도 돌아올 것 같지만 그렇지 않습니다.
   - on: node3
     run: crm_simulate --live-check --show-scores | grep 'front allocation score on node[34]'
     shows: 'node3.example.com: 400'

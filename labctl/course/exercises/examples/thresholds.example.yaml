@@ -36,7 +36,7 @@ steps:
   - on: node3
     run: |
       pcs resource failcount show worker
-      pcs resource status
+      pcs status resources
       pcs resource cleanup worker
     shows: 'node3.example.com: 1'
     settle: true

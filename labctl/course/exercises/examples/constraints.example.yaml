@@ -75,11 +75,11 @@ failure:
       en: Weeks later, both run on node1, although node3 is online.
       ko: 몇 주 뒤, node3이 온라인인데도 둘 다 node1에서 실행되고 있습니다.
   - on: node3
-    run: pcs constraint config --full | grep -v fence-
+    run: pcs constraint config --full | grep store
     shows: cli-ban-store
     why:
-      en: List the constraints with their ids. `grep -v` hides the lines of the fence devices.
-      ko: 제약을 id와 함께 나열합니다. `grep -v`는 펜스 장치의 줄을 숨깁니다.
+      en: List the constraints with their ids. `grep` keeps the lines about `store`.
+      ko: 제약을 id와 함께 나열합니다. `grep`은 `store`에 관한 줄만 남깁니다.
     look:
       en: >-
         A score of `-INFINITY` forbids a node, whatever else is configured. An id that begins with `cli-ban` was left by

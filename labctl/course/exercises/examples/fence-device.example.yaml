@@ -30,8 +30,8 @@ steps:
         먼저 에이전트를 직접 실행해 봅니다. `-P`는 IPMI 2.0을 뜻하고, 그 뒤는 BMC의 주소, 포트, 사용자, 암호입니다. `-o
         status`는 아무것도 바꾸지 않습니다.
     look:
-      en: The BMC answers, so the values are right.
-      ko: BMC가 응답하므로 값이 맞습니다.
+      en: The BMC answers, so the values are right. Python's warning about the agent is harmless.
+      ko: BMC가 응답하므로 값이 맞습니다. 에이전트에 대한 Python의 경고는 무시해도 됩니다.
   - on: node4
     run: |
       pcs stonith create bmc2 fence_ipmilan ip={bmc.address} ipport={node2.bmc_port} lanplus=1 \

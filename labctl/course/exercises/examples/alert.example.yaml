@@ -63,20 +63,21 @@ failure:
       rm /var/log/events.log
       touch /var/log/events.log
       pcs resource restart job
-    until: journalctl -u pacemaker | grep 'Permission denied'
-    why:
-      en: Suppose that root has created the file with `touch`. It stays empty, and `pcs status` shows no error.
-      ko: >-
-        root가 `touch` 명령으로 파일을 만들었다고 해 봅시다. 파일은 계속 비어 있고 `pcs status`에도 오류가 나오지
-        않습니다.
-  - on: node2
-    run: |
-      journalctl -u pacemaker -o cat | grep events.log | tail -n 1
       ls -l /var/log/events.log
+    shows: root root 0
+    why:
+      en: Suppose that root has created the file with `touch`.
+      ko: root가 `touch` 명령으로 파일을 만들었다고 해 봅시다.
+    look:
+      en: Its size stays 0, and neither `pcs status` nor the journal shows an error.
+      ko: 파일 크기가 계속 0인데 `pcs status`에도 저널에도 오류가 나오지 않습니다.
+  - on: node2
+    run: runuser -u hacluster -- touch /var/log/events.log
+    fails: true
     shows: Permission denied
     why:
-      en: Pacemaker logs the errors of an agent.
-      ko: Pacemaker는 에이전트의 오류를 로그에 남깁니다.
+      en: Do what the agent does, as its user. `runuser` runs a command as another user.
+      ko: 에이전트가 하는 일을 같은 사용자로 해 봅니다. `runuser`는 명령을 다른 사용자로 실행합니다.
     look:
       en: The file belongs to root. `chown hacluster:haclient /var/log/events.log` repairs it.
       ko: 파일의 소유자가 root입니다. `chown hacluster:haclient /var/log/events.log` 명령으로 고칠 수 있습니다.

@@ -42,23 +42,27 @@ steps:
       en: List this node's checkpoints. A change takes one or more of them, so a real cluster has many.
       ko: 이 노드의 체크포인트를 나열합니다. 변경할 때마다 하나 이상 생기므로 실제 클러스터에는 아주 많습니다.
   - on: node2
-    run: pcs config checkpoint diff 0 live | grep '^[-+]'
-    shows: '^- +Resource: cache'
+    run: |
+      pcs config checkpoint view 0 | grep -E 'Resource: cache|target-role'
+    shows: 'Resource: cache'
     why:
       en: >-
-        Compare a checkpoint with the live configuration. Go back from the newest, and take the first that has what you
-        miss; an older one would also undo other changes. `pcs config checkpoint view 0` prints one whole.
+        Look into them, from the newest back, and take the first that has what you miss; an older one would also undo
+        other changes.
       ko: >-
-        체크포인트를 현재 설정과 비교합니다. 최근 것부터 거슬러 올라가며 잃어버린 것이 들어 있는 첫 체크포인트를
-        고르세요. 더 오래된 것을 고르면 다른 변경까지 되돌아갑니다. 전체 내용은 `pcs config checkpoint view 0` 명령으로
-        볼 수 있습니다.
+        최근 것부터 거슬러 올라가며 내용을 보고, 잃어버린 것이 들어 있는 첫 체크포인트를 고르세요. 더 오래된 것을 고르면
+        다른 변경까지 되돌아갑니다.
     look:
-      en: Lines with a minus are only in the checkpoint.
-      ko: 빼기 기호가 붙은 줄은 체크포인트에만 있는 내용입니다.
+      en: >-
+        Checkpoint 0 has the resource. pcs stops a resource before it deletes it, so the next one has it with
+        `target-role=Stopped`.
+      ko: >-
+        체크포인트 0에 리소스가 있습니다. pcs는 리소스를 중지한 뒤에 지우므로, 그다음 체크포인트에는
+        `target-role=Stopped` 상태로 들어 있습니다.
   - on: node2
     run: |
       pcs config checkpoint restore 0
-      pcs resource config cache
+      pcs resource config | grep Resource:
     shows: cache
     settle: true
     why:

@@ -8,7 +8,7 @@ intro:
   ko: >-
     링크가 하나뿐이면 케이블 하나만 끊어져도 클러스터가 갈라집니다. 이 예제는 클러스터를 실행한 채로 `{subnet.default}`
     네트워크에 링크를 추가합니다.
-nodes: [node2]
+nodes: [node2, node4]
 start: cluster
 steps:
   - on: node2
@@ -41,18 +41,29 @@ steps:
       en: Each other node must be `connected` twice.
       ko: 다른 노드가 모두 두 링크에서 `connected`여야 합니다.
 failure:
-  - on: node2
-    run: pcs cluster link update 1 {node4.hostname}=192.168.122.141
-    until: test "$(corosync-cfgtool -s | grep -cw connected)" = 5
+  - on: node4
+    run: ip link set {interface.default} down
     why:
-      en: A mistyped address causes no error here, and `pcs status` looks healthy, because link 0 still works.
-      ko: 주소를 잘못 적어도 여기서는 오류가 나지 않습니다. 링크 0이 동작하므로 `pcs status`도 정상으로 보입니다.
+      en: One node loses its connection to that network. `pcs status` still looks healthy, because link 0 works.
+      ko: 한 노드가 그 네트워크와의 연결을 잃습니다. 링크 0이 동작하므로 `pcs status`는 여전히 정상으로 보입니다.
+  - on: node2
+    run: |
+      true
+    printed: false
+    until: corosync-cfgtool -s | grep disconnected
+    why:
+      en: Wait until Corosync has noticed.
+      ko: Corosync가 알아챌 때까지 기다립니다.
   - on: node2
     run: corosync-cfgtool -s
-    shows: disconnected
+    shows: 4:\s+disconnected
     why:
-      en: Only Corosync shows it.
-      ko: Corosync에서만 문제가 보입니다.
+      en: Only Corosync shows that the spare link is gone, so check it regularly.
+      ko: 예비 링크가 끊긴 것은 Corosync에서만 보이므로 주기적으로 확인하세요.
     look:
-      en: Node 4 is `disconnected` on link 1. Compare `pcs cluster config` with `ip address` on that node.
-      ko: 링크 1에서 4번 노드가 `disconnected`입니다. `pcs cluster config`의 주소를 그 노드의 `ip address`와 비교하세요.
+      en: >-
+        Node 4 is `disconnected` on link 1. On that node, compare `ip -brief address` with `pcs cluster config`: the
+        interface is down, or its address is wrong.
+      ko: >-
+        링크 1에서 4번 노드가 `disconnected`입니다. 그 노드에서 `ip -brief address`와 `pcs cluster config`를 비교하세요.
+        인터페이스가 내려갔거나 주소가 틀린 것입니다.

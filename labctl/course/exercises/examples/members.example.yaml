@@ -41,7 +41,7 @@ steps:
   - on: node4
     run: pcs cluster node add {node2.hostname} --start --enable --wait={pace.start}
     settle: true
-    shows: Started
+    shows: Sending updated corosync.conf
     why:
       en: >-
         Add it. `--start` starts the cluster there now, `--enable` at every boot, and `--wait` returns when the node is

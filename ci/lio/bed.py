@@ -32,7 +32,7 @@ from labctl.image.build import build
 from labctl.image.store import ImageStore
 from labctl.image.vm import build_vm_image
 
-FAMILIES = ("debian", "el-like")
+FAMILIES = ("debian", "el-pam")
 SYSTEM_SPARE_MIB, IMAGES_SPARE_MIB = 16384, 256
 BOOT_SECONDS = 900
 # norandmaps: QEMU reuses translated code only at the same address.

@@ -246,7 +246,7 @@ EXERCISES = " ".join(
 FIRST_SESSION = "network outside resolver validate fence snapshot down"
 # A set-up lasts until the host VM stops, so its part comes last.
 APPARMOR_PARTS = {
-    "userspace": f"host up:userspace:el-like {EITHER_DRIVER} logins profiles down",
+    "userspace": f"host up:userspace:el-pam {EITHER_DRIVER} logins profiles down",
     "lio": f"host up:lio devices {EITHER_DRIVER} delay disk_gone chap disks partitions reboot restart_target"
     " fence_without_target second_lab fence_scsi kill",
     "course": f"host nodes:lio {EXERCISES} apache down",

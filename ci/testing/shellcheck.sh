@@ -12,4 +12,4 @@ find lab .ci ci examples images labctl/guest labctl/classroom tests -type f ! -n
 # Scripts that are sourced, or passed to `sh -c`.
 grep -LE '^#(!| shellcheck shell=)' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck --shell=sh
 grep -l '^# shellcheck shell=' labctl/guest/scripts/*.sh | xargs -r -d '\n' shellcheck
-find images \( -name family.sh -o -name finish.sh -o -name prepare.sh \) -exec shellcheck --shell=sh {} +
+find images tests/families \( -name family.sh -o -name finish.sh -o -name prepare.sh \) -exec shellcheck --shell=sh {} +

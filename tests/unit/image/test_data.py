@@ -13,7 +13,7 @@ from labctl.base.errors import UsageError
 from labctl.base.run import run
 from labctl.image.bundle import source_family
 from labctl.image.inputs import family_files, stage
-from labctl.labfile.family import Family, auto_families, families, load_family, sources
+from labctl.labfile.family import PATH_VARIABLE, Family, auto_families, families, load_family, sources
 
 IMAGES = sources() / "images"
 GROUPS = ["base", "cluster", "fencing", "arbitration", "storage", "services", "learner"]
@@ -208,3 +208,16 @@ def test_only_its_own_packages_need_epel(merged: Path, epel: str, package: str, 
         install_packages "$2"
     """
     assert run(["sh", "-c", script, "sh", epel, package], cwd=merged, timeout=60, check=False).ok == installed
+
+
+def test_the_stand_in_for_enterprise_linux_has_the_names_of_centos(monkeypatch):
+    monkeypatch.setenv(PATH_VARIABLE, str(sources() / "tests/families"))
+    stand_in, centos = load_family("el-like"), load_family("centos")
+    different = {
+        f"{part}.{key}"
+        for part in ("units", "paths", "values")
+        for key, value in getattr(centos, part).items()
+        if getattr(stand_in, part)[key] != value
+    }
+    assert different == {"units.dbus", "values.mail_server", "values.pcs_web_ui"}
+    assert stand_in.capabilities == centos.capabilities

@@ -1,2 +1,1 @@
-# shellcheck disable=SC2034  # add-kernel reads it
-units="NetworkManager.service qemu-guest-agent.service iscsid.socket iscsi.service"
+../../../../images/centos/vm/prepare.sh

@@ -32,6 +32,10 @@ jobs:
         with:
           python-version: "3.9" # of Enterprise Linux 9's nodes
           update-environment: false
+      # A runner guarantees 14 GB. The area classes needs 25 GiB, and tests/hosts has four userlands with an image each.
+      - name: free about 17 GB of disk space
+        if: inputs.selection != '' && runner.environment == 'github-hosted'
+        run: sudo rm -rf /usr/local/lib/android /usr/local/.ghcup
       - run: mkdir -p reports
       - env:
           LABCTL_TEST_GUEST_PYTHON: ${{ steps.guest.outputs.python-path }}

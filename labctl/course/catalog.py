@@ -130,7 +130,7 @@ def load(
                 code="course.directory_not_found",
             )
         exercises, errors = _read_files(files(folder), folder, variables)
-        added += exercises
+        added += [exercise.from_directory(folder.resolve()) for exercise in exercises]
         broken += errors
     own_files = {path.relative_to(OWN).with_suffix("").as_posix(): path for path in files(OWN)}
     if only and set(only) <= {*own_files, *(exercise.id for exercise in added)}:

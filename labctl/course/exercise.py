@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Annotated, Final, Literal
+from pathlib import Path
+from typing import Annotated, Final, Literal, Self
 
-from pydantic import Field
+from pydantic import Field, PrivateAttr
 
 from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.course.bilingual import Bilingual, NonEmpty
@@ -187,6 +188,17 @@ class Exercise(Frozen):
     links: Annotated[tuple[Manual, ...], Field(min_length=1)]
     experiment: Experiment | None = None
     cases: Mapping[CaseName, Case] = Field(default_factory=dict)
+    _directory: Path | None = PrivateAttr(default=None)
+
+    @property
+    def directory(self) -> Path | None:
+        """The teacher's course directory that it comes from; None for a built-in exercise."""
+        return self._directory
+
+    def from_directory(self, directory: Path | None) -> Self:
+        copy = self.model_copy()
+        copy._directory = directory
+        return copy
 
     @property
     def day(self) -> str:
@@ -213,7 +225,7 @@ class Exercise(Frozen):
         aim = self.aim.followed_by(case.aim) if case.aim else self.aim
         whole = self.model_copy(update={**added, "aim": aim, "cases": {name: Case()}}).model_dump_json()
         told = whole.replace(CASE, name).replace(CASES, ", ".join(sorted(self.cases)))
-        return Exercise.model_validate_json(told)
+        return Exercise.model_validate_json(told).from_directory(self.directory)
 
     def variants(self) -> list[Exercise]:
         """The exercise as learners get it: once for each of its cases."""

@@ -6,6 +6,7 @@ A capability comes from the lab's mode, its nodes' family, its storage driver or
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
@@ -83,7 +84,8 @@ class OtherLab:
         return ["up", *(word for key, value in pairs for word in (f"--{key.replace('_', '-')}", str(value)))]
 
     def command(self, exercise: Exercise) -> str:
-        return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}"
+        course = f" --course {shlex.quote(str(exercise.directory))}" if exercise.directory else ""
+        return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}{course}"
 
 
 def other_lab(

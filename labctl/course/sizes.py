@@ -23,7 +23,7 @@ def smallest(exercise: Exercise) -> Exercise:
     if not exercise.fewer_nodes:
         return exercise
     content = exercise.model_dump(mode="json", exclude={"fewer_nodes"})
-    return Exercise.model_validate(_renamed(content, exercise.fewer_nodes))
+    return Exercise.model_validate(_renamed(content, exercise.fewer_nodes)).from_directory(exercise.directory)
 
 
 def fitted(exercise: Exercise, lab: LabSpec) -> Exercise:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 
 import pytest
 
@@ -13,7 +14,7 @@ from labctl.base.errors import UsageError
 from labctl.base.language import load
 from labctl.base.paths import lab_paths
 from labctl.base.text import translate
-from labctl.course import catalog, needs
+from labctl.course import catalog, needs, sizes
 from labctl.course.variables import used
 from labctl.lab import resolved
 from labctl.lab.options import LabOptions
@@ -85,6 +86,15 @@ def test_a_failed_preparation_leads_to_a_proven_family():
         plan = needs.proven_lab(exercise, lab_with(family="centos"))
         assert plan.options["family"] == "debian"
         assert not needs.unmet(exercise, lab_with(**plan.options))
+
+
+def test_the_command_for_a_teachers_exercise_names_its_directory(tmp_path):
+    """One has a variant with fewer nodes, and the other has cases."""
+    directory = shutil.copytree(catalog.OWN, tmp_path / "my course")
+    course = catalog.load([directory])
+    for exercise in (course.find("ha-lvm"), course.find("break-fix").variants()[0]):
+        command = needs.OtherLab("second", {}).command(sizes.smallest(exercise))
+        assert shlex.split(command)[-2:] == ["--course", str(directory)]
 
 
 def test_disks_are_not_left_to_the_choice_that_gave_none():

@@ -6,6 +6,8 @@ import shutil
 import pytest
 
 from labctl.base.paths import image_store, state_root
+from labctl.image.build import build
+from labctl.image.inputs import stage
 from labctl.image.store import ImageStore
 from tests.rig.driver import Driver, labctl
 from tests.rig.linked_store import link_store
@@ -27,8 +29,9 @@ def family(image, tmp_path, monkeypatch):
         store.podman("untag", tag, tag, timeout=60)
     ranks = iter(range(-99, 0))
 
-    def add(name, finish="", **more):
+    def add(name, finish="", files=None, **more):
         (tmp_path / name).mkdir()
+        stage({path: text.encode() for path, text in (files or {}).items()}, tmp_path / name)
         keys = {"name": name, "extends": image.rpartition(":")[2], "auto": next(ranks), **more}
         (tmp_path / name / "family.yaml").write_text(json.dumps(keys))
         (tmp_path / name / "finish.sh").write_text(finish + "\n")
@@ -36,6 +39,17 @@ def family(image, tmp_path, monkeypatch):
     yield add
     labctl("down", "--all", "--wait", "60")
     shutil.rmtree(state)
+
+
+@pytest.fixture
+def debian(image):
+    """Debian's node image. A test lists this before `family`, which changes the state directory."""
+    return build("debian", store=ImageStore(image_store()), on_line=print)
+
+
+def keep(image):
+    """Give an image of the original store its name in the copy."""
+    ImageStore(image_store()).podman("tag", image.id, image.tag, timeout=60)
 
 
 def up(name, *words):

@@ -12,7 +12,9 @@ def text(words):
     return {"en": words, "ko": "연습입니다."}
 
 
-def write_course(directory, *, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, **step_keys):
+def write_course(
+    directory, *, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, repair=UNBLOCK, needs=(), **step_keys
+):
     """step_keys: more keys of the step that prepares the fault. Its check has the id `open`."""
     check = {"id": "open", "type": "command", "task": 1, "on": "node1", "run": f"! {{ {has_fault}; }}"}
     check |= {
@@ -34,8 +36,9 @@ def write_course(directory, *, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED,
         "hints": [text("Look at node1.")],
         "nodes": ["node1", "node2"],
         "start": start,
+        "needs": list(needs),
         "prepare": [{"on": "node1", "run": fault, **step_keys}],
-        "solution": [{"on": "node1", "run": UNBLOCK, "why": text("That was the fault.")}],
+        "solution": [{"on": "node1", "run": repair, "why": text("That was the fault.")}],
         "checks": [check],
         "at_start": ["open"],
         "near_miss": [miss],

@@ -11,13 +11,14 @@ from typing import Any
 
 from labctl.api.course.links import other_names
 from labctl.api.handle import LabHandle
-from labctl.base.errors import LabError, UsageError
+from labctl.base.errors import ActionFailed, LabError, UsageError
 from labctl.base.paths import lab_paths, labs_root
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.lab import resolved
+from labctl.labfile.family import AUTO, load_family
 from labctl.labfile.model import LabSpec
 
 
@@ -96,4 +97,24 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     home.context.say(Text("starting lab {lab} for {id}", lab=plan.name, id=exercise.id))
     options: dict[str, Any] = {**plan.options, "until": STARTS[exercise.start].value}
     other = LabHandle(plan.name, home.context)
-    return up(other, **options, keep_on_error=False, lock_timeout=lock_timeout).summary.created
+    try:
+        result = up(other, **options, keep_on_error=False, lock_timeout=lock_timeout)
+    except ActionFailed as error:
+        first = home.description()
+        if options["family"] == first.family and (proven := needs.proven_lab(exercise, first)):
+            raise _with_offer(error, exercise, proven) from error
+        raise
+    if options["family"] == AUTO:  # they say which family was chosen, and why
+        for note in result.notes:
+            home.context.note(note)
+    return result.summary.created
+
+
+def _with_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab) -> ActionFailed:
+    """A named family is never replaced, so the error offers a lab of a proven one."""
+    offer = Text(
+        "The command below runs the exercise with {proven} instead, on which the course has been tested.",
+        proven=load_family(str(proven.options["family"])).title,
+    )
+    details = Joined("\n", filter(None, [error.details, error.fix, offer]))
+    return ActionFailed(error.message, details=details, fix=proven.command(exercise), code=error.code)

@@ -1,3 +1,3 @@
 """Broken families for the tests of the acceptance test."""
 
-from tests.rig.broken_families import family  # noqa: F401 (a fixture)
+from tests.rig.broken_families import debian, family  # noqa: F401 (fixtures)

@@ -1,9 +1,9 @@
 # The lab: four nodes of the course. This is a Compose file with labctl's own keys under x-lab; `labctl schema`
 # prints a JSON Schema for editors. Make your changes in an override file.
 #
-# Other Compose tools can read it and build the node image: `podman-compose build node1`, with the build arguments
-# that Containerfile.node names. Start the nodes only with labctl: it creates the cluster, fencing and shared
-# disks, and keeps these privileged containers from the host's devices.
+# Other Compose tools can read it and build the node image: `podman-compose build node1` (1.0.6 or later), with
+# the build arguments that Containerfile.node names. Start the nodes only with labctl: it creates the cluster, fencing
+# and shared disks, and keeps these privileged containers from the host's devices.
 name: ha_cluster_lab
 
 x-node: &node

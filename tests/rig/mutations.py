@@ -2,6 +2,7 @@
 
 A mutation drops one step, or changes one value that a task states. If the exercise is still passed, a
 requirement has no check. An exercise file declares the exceptions with `graded: false` and `examples`.
+A step that is not printed has nothing to do on untouched nodes, so it is never dropped.
 """
 
 from __future__ import annotations
@@ -65,7 +66,9 @@ def effective_lines(script: str) -> list[str]:
 def mutations(exercise: Exercise) -> list[Mutation]:
     solution = exercise.solution
     graded = [
-        (index, step) for index, step in enumerate(solution) if step.graded and effective_lines(step.run)
+        (index, step)
+        for index, step in enumerate(solution)
+        if step.graded and step.printed and effective_lines(step.run)
     ]
     found = [
         Mutation(
@@ -91,7 +94,7 @@ def _replaced(step: ExplainedStep, pattern: str, other: str) -> ExerciseStep:
 
 def _stated_values(exercise: Exercise) -> Iterator[tuple[str, str, str]]:
     """Each value in the tasks, the pattern of its use in a command, and a wrong value."""
-    text = " ".join(task.en for task in exercise.tasks)
+    text = " ".join(task.en for task in exercise.tasks).replace("`", "")
     for number in re.findall(r"(?<![\w.{/:-])\d+(?![\w}]|\.\d)", text):
         # With a unit, or in milliseconds; but not a file descriptor, or a part of an address.
         yield (

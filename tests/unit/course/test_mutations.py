@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.course import catalog
+from labctl.course.bilingual import Bilingual
 from tests.rig.mutations import effective_lines, mutations, sample
 
 
@@ -52,6 +53,28 @@ def test_declared_exceptions_are_left_alone(health):
     assert {mutation.change for mutation in mutations(health) if mutation.id not in left} == {
         "without-step-1",
         "16-as-33",
+    }
+
+
+def test_a_step_that_is_not_printed_is_not_dropped(health):
+    first, *rest = health.solution
+    hidden = health.model_copy(update={"solution": (first.model_copy(update={"printed": False}), *rest)})
+    assert "without-step-1" not in {mutation.change for mutation in mutations(hidden)}
+
+
+@pytest.mark.parametrize("quote", ["", "`"])
+def test_values_are_found_in_prose_and_in_code(health, quote):
+    task = "Create a resource named `shop` for `{vip.web}` in `/srv/shop`, with a limit of `3`."
+    step = health.solution[0].model_copy(update={"run": "create shop ip={vip.web} dir=/srv/shop limit=3"})
+    exercise = health.model_copy(
+        update={"tasks": (Bilingual(en=task.replace("`", quote)),), "solution": (step,)}
+    )
+    assert {mutation.change for mutation in mutations(exercise)} == {
+        "without-step-1",
+        "shop-as-shop2",
+        "{vip.web}-as-{vip.nfs}",
+        "/srv/shop-as-/srv/shop2",
+        "3-as-7",
     }
 
 

@@ -8,23 +8,23 @@ path: 280
 stage: exam
 aim:
   en: >-
-    Somebody who only monitors a cluster does not need the right to change it. Members of the group haclient can
-    access Pacemaker's configuration (the CIB). Until access control lists (ACLs) are enabled, each of them can
-    change everything.
+    Someone who only monitors a cluster does not need the right to change it. Members of the group `haclient` can
+    access Pacemaker's configuration (the CIB). Until access control lists (ACLs) are enabled, each of them can change
+    everything.
   ko: >-
-    클러스터를 모니터링하기만 하는 사람에게는 변경 권한이 필요 없습니다. haclient 그룹의 사용자는 Pacemaker의
+    클러스터를 모니터링하기만 하는 사람에게는 변경 권한이 필요 없습니다. `haclient` 그룹의 사용자는 Pacemaker의
     설정(CIB)에 접근할 수 있으며, 접근 제어 목록(ACL)을 켜기 전에는 누구나 모든 것을 바꿀 수 있습니다.
 worked_example: acl
 tasks:
-  - en: On node4, create a user rouser without a login shell, in the group haclient.
-    ko: node4에 로그인 셸이 없는 사용자 rouser를 만들고 haclient 그룹에 넣으세요.
-  - en: Create an ACL role read-only that can read the whole CIB, give it to rouser, and enable ACLs.
-    ko: CIB 전체를 읽을 수 있는 ACL 역할 read-only를 만들어 rouser에게 주고, ACL을 켜세요.
+  - en: On node4, create a user `rouser` without a login shell, in the group `haclient`.
+    ko: node4에 로그인 셸이 없는 사용자 `rouser`를 만들고 `haclient` 그룹에 넣으세요.
+  - en: Create an ACL role `read-only` that can read the whole CIB, give it to `rouser`, and enable ACLs.
+    ko: CIB 전체를 읽을 수 있는 ACL 역할 `read-only`를 만들어 `rouser`에게 주고, ACL을 켜세요.
   - en: >-
-      Practice without instructions: create a second user, cluster-monitor, with the password readworld. Let it read
-      the whole CIB, but change nothing.
+      Practice without instructions: create a second user, `cluster-monitor`, with the password `readworld`. Let it
+      read the whole CIB, but change nothing.
     ko: >-
-      단계별 안내 없이 연습하세요. 두 번째 사용자 cluster-monitor를 암호 readworld로 만드세요. CIB 전체를 읽을 수
+      단계별 안내 없이 연습하세요. 두 번째 사용자 `cluster-monitor`를 암호 `readworld`로 만드세요. CIB 전체를 읽을 수
       있지만 아무것도 바꿀 수 없게 하세요.
 hints:
   - en: >-
@@ -53,8 +53,8 @@ solution:
     run: useradd --create-home --shell /usr/sbin/nologin --groups haclient rouser
     unless: id rouser
     why:
-      en: Creates the system user. Members of haclient can connect to Pacemaker.
-      ko: 시스템 사용자를 만듭니다. haclient 그룹에 속해야 Pacemaker에 접근할 수 있습니다.
+      en: Creates the system user. Members of `haclient` can connect to Pacemaker.
+      ko: 시스템 사용자를 만듭니다. `haclient` 그룹에 속해야 Pacemaker에 접근할 수 있습니다.
   - on: node4
     run: |
       pcs acl role create read-only description="Read only access to cluster" read xpath /cib
@@ -241,11 +241,11 @@ near_miss:
     says: cluster-monitor could change constraints
 debrief:
   remember:
-    en: ACLs take effect only after `pcs acl enable`. They never restrict root and hacluster.
-    ko: ACL은 `pcs acl enable` 명령을 실행해야 적용되며, root와 hacluster에는 적용되지 않습니다.
+    en: ACLs take effect only after `pcs acl enable`. They never restrict root and `hacluster`.
+    ko: ACL은 `pcs acl enable` 명령을 실행해야 적용되며, root와 `hacluster`에는 적용되지 않습니다.
   question:
-    en: A user has a role, but is not in the group haclient. What can that user read?
-    ko: 역할은 있지만 haclient 그룹에 속하지 않은 사용자는 무엇을 읽을 수 있을까요?
+    en: A user has a role, but is not in the group `haclient`. What can that user read?
+    ko: 역할은 있지만 `haclient` 그룹에 속하지 않은 사용자는 무엇을 읽을 수 있을까요?
   answer:
     en: Nothing. Only members of the group can connect to Pacemaker. The role then decides what they may do.
     ko: 아무것도 읽을 수 없습니다. 그룹에 속해야 Pacemaker에 접근할 수 있고, 역할은 그다음에 무엇을 할 수 있는지 정합니다.

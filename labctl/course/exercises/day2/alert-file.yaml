@@ -9,27 +9,27 @@ stage: exam
 aim:
   en: >-
     Pacemaker can run a script of yours, an alert agent, when something happens in the cluster: a node joins or
-    leaves, a resource starts or fails, a node is fenced. For an event of a node, every node runs the script; for
-    an event of a resource, the node of the resource runs it. So the script and its file must exist on every node.
-    The script runs as the user hacluster.
+    leaves, a resource starts or fails, a node is fenced. Every node runs the script for a node event; only the
+    resource's node runs it for a resource event. So the script and its file must exist on every node. The script runs
+    as the user `hacluster`.
   ko: >-
     클러스터에서 이벤트가 생기면 Pacemaker가 직접 준비한 스크립트(알림 에이전트)를 실행할 수 있습니다. 노드가
-    들어오거나 나갈 때, 리소스가 시작되거나 실패할 때, 노드가 펜싱될 때입니다. 노드의 이벤트는 모든 노드에서,
-    리소스의 이벤트는 그 리소스가 있는 노드에서 스크립트를 실행합니다. 그래서 스크립트와 기록할 파일이 모든 노드에
-    있어야 합니다. 스크립트는 hacluster 사용자로 실행됩니다.
+    들어오거나 나갈 때, 리소스가 시작되거나 실패할 때, 노드가 펜싱될 때입니다. 노드의 이벤트는 모든 노드에서, 리소스의
+    이벤트는 그 리소스가 있는 노드에서 스크립트를 실행합니다. 그래서 스크립트와 기록할 파일이 모든 노드에 있어야
+    합니다. 스크립트는 `hacluster` 사용자로 실행됩니다.
 worked_example: alert
 tasks:
   - en: >-
-      On all four nodes, install the sample agent alert_file.sh as /var/lib/pacemaker/alert_file.sh, so that
-      hacluster can run it.
+      On all four nodes, install the sample agent `alert_file.sh` as `/var/lib/pacemaker/alert_file.sh`, so that
+      `hacluster` can run it.
     ko: >-
-      네 노드 모두에 예제 에이전트 alert_file.sh를 /var/lib/pacemaker/alert_file.sh로 설치하세요. hacluster가
+      네 노드 모두에 예제 에이전트 `alert_file.sh`를 `/var/lib/pacemaker/alert_file.sh`로 설치하세요. `hacluster`가
       실행할 수 있어야 합니다.
   - en: >-
-      On all four nodes, create the file /var/log/pcmkn_alert_file.log. Make it writable for hacluster, and
+      On all four nodes, create the file `/var/log/pcmkn_alert_file.log`. Make it writable for `hacluster`, and
       neither readable nor writable for other users.
     ko: >-
-      네 노드 모두에 /var/log/pcmkn_alert_file.log 파일을 만드세요. hacluster가 쓸 수 있고 다른 사용자는 읽지도
+      네 노드 모두에 `/var/log/pcmkn_alert_file.log` 파일을 만드세요. `hacluster`가 쓸 수 있고 다른 사용자는 읽지도
       쓰지도 못하게 하세요.
   - en: >-
       Create an alert in the cluster that runs this agent, with this file as its recipient. Events on a node must
@@ -39,10 +39,10 @@ tasks:
       그 노드의 파일에 기록되어야 합니다.
 hints:
   - en: >-
-      The samples are in /usr/share/pacemaker/alerts. `install --mode=0755 SOURCE TARGET` copies a file and makes
-      it executable.
+      The samples are in `/usr/share/pacemaker/alerts`. `install --mode=0755 SOURCE TARGET` copies a file and makes it
+      executable.
     ko: >-
-      예제는 /usr/share/pacemaker/alerts에 있습니다. `install --mode=0755 원본 대상` 명령은 파일을 복사하고 실행
+      예제는 `/usr/share/pacemaker/alerts`에 있습니다. `install --mode=0755 원본 대상` 명령은 파일을 복사하고 실행
       권한을 줍니다.
     tasks: [1]
   - en: >-
@@ -71,8 +71,10 @@ solution:
     run: install --owner=hacluster --group=haclient --mode=0600 /dev/null /var/log/pcmkn_alert_file.log
     unless: runuser -u hacluster -- test -w /var/log/pcmkn_alert_file.log
     why:
-      en: Creates the file in advance. The agent runs as hacluster, which cannot create files in /var/log.
-      ko: 기록할 파일을 미리 만듭니다. 에이전트는 hacluster로 실행되며, hacluster는 /var/log에 파일을 만들 수 없습니다.
+      en: Creates the file in advance. The agent runs as `hacluster`, which cannot create files in `/var/log`.
+      ko: >-
+        기록할 파일을 미리 만듭니다. 에이전트는 `hacluster`로 실행되며, `hacluster`는 `/var/log`에 파일을 만들 수
+        없습니다.
   - on: node4
     run: |
       pcs alert create id=alert_file description="Log events to a file." path=/var/lib/pacemaker/alert_file.sh

@@ -6,43 +6,43 @@ title:
 minutes: 15
 aim:
   en: >-
-    At night nobody reads a log file. Another sample agent sends each event by mail. In this practice the mail
-    stays on the node: the node's own mail server delivers it to the mailbox of root.
+    Nobody reads a log file at night. Another sample agent sends each event by mail. In this exercise the mail stays
+    on the node: the node's own mail server delivers it to the mailbox of root.
   ko: >-
     밤에는 아무도 로그 파일을 보지 않습니다. 다른 예제 에이전트는 이벤트마다 메일을 보냅니다. 이 연습에서는 메일이
     노드 밖으로 나가지 않고, 노드의 메일 서버가 root의 메일함에 배달합니다.
 tasks:
   - en: >-
-      On all four nodes, start the mail server postfix and make it start at boot. Mail to root@localhost must arrive
-      in /var/mail/root.
+      On all four nodes, start the mail server `postfix` and make it start at boot. Mail to `root@localhost` must
+      arrive in `/var/mail/root`.
     ko: >-
-      네 노드 모두에서 메일 서버 postfix를 시작하고, 부팅할 때도 시작되게 하세요. root@localhost로 보낸 메일은
-      /var/mail/root에 도착해야 합니다.
+      네 노드 모두에서 메일 서버 `postfix`를 시작하고, 부팅할 때도 시작되게 하세요. `root@localhost`로 보낸 메일은
+      `/var/mail/root`에 도착해야 합니다.
   - en: >-
-      On all four nodes, install the sample agent alert_smtp.sh as /var/lib/pacemaker/alert_smtp.sh. Make it
-      executable for hacluster and writable only for root.
+      On all four nodes, install the sample agent `alert_smtp.sh` as `/var/lib/pacemaker/alert_smtp.sh`. Make it
+      executable for `hacluster` and writable only for root.
     ko: >-
-      네 노드 모두에 예제 에이전트 alert_smtp.sh를 /var/lib/pacemaker/alert_smtp.sh로 설치하세요. hacluster가 실행할
-      수 있고 root만 쓸 수 있게 하세요.
-  - en: Create an alert in the cluster that sends every event to root@localhost.
-    ko: 모든 이벤트를 root@localhost로 보내는 클러스터 알림을 만드세요.
+      네 노드 모두에 예제 에이전트 `alert_smtp.sh`를 `/var/lib/pacemaker/alert_smtp.sh`로 설치하세요. `hacluster`가
+      실행할 수 있고 root만 쓸 수 있게 하세요.
+  - en: Create an alert in the cluster that sends every event to `root@localhost`.
+    ko: 모든 이벤트를 `root@localhost`로 보내는 클러스터 알림을 만드세요.
 hints:
-  - en: This is the same as the exercise alert-file, with another agent and another recipient.
-    ko: "alert-file 실습과 같고, 에이전트와 recipient만 다릅니다."
+  - en: This works like the exercise `alert-file`, with another agent and another recipient.
+    ko: "`alert-file` 실습과 같고, 에이전트와 recipient만 다릅니다."
     tasks: [2, 3]
   - en: >-
       Test the mail server first: `printf 'Subject: test\n\n' | sendmail root@localhost`. Then look at
-      /var/mail/root, and run `mailq` to see undelivered mail.
+      `/var/mail/root`, and run `mailq` to see undelivered mail.
     ko: >-
-      메일 서버부터 테스트하세요. `printf 'Subject: test\n\n' | sendmail root@localhost` 명령을 실행한
-      뒤 /var/mail/root를 확인합니다. 배달되지 않은 메일은 `mailq` 명령으로 볼 수 있습니다.
+      메일 서버부터 테스트하세요. `printf 'Subject: test\n\n' | sendmail root@localhost` 명령을 실행한 뒤
+      `/var/mail/root`를 확인합니다. 배달되지 않은 메일은 `mailq` 명령으로 볼 수 있습니다.
     tasks: [1]
   - en: >-
-      The recipient must be root@localhost, not root. Without an @ the agent adds the full name of the node, and
-      mail to root@{node1.hostname} may leave the node.
+      The recipient must be `root@localhost`, not `root`. Without an `@` the agent adds the full name of the node, and
+      mail to `root@{node1.hostname}` may leave the node.
     ko: >-
-      recipient는 root가 아니라 root@localhost여야 합니다. @가 없으면 에이전트가 노드의 전체 이름을 붙이는데,
-      root@{node1.hostname}으로 보낸 메일은 노드 밖으로 나갈 수 있습니다.
+      recipient는 `root`가 아니라 `root@localhost`여야 합니다. `@`가 없으면 에이전트가 노드의 전체 이름을 붙이는데,
+      `root@{node1.hostname}`으로 보낸 메일은 노드 밖으로 나갈 수 있습니다.
     tasks: [3]
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -53,11 +53,11 @@ solution:
       systemctl enable --now {unit.postfix}
     why:
       en: >-
-        newaliases builds the table of local mail names that postfix needs. Then postfix starts, now and at every
-        boot.
+        `newaliases` builds the table of local mail names that `postfix` needs. Then `postfix` starts, now and at
+        every boot.
       ko: >-
-        newaliases는 postfix에 필요한 로컬 메일 이름의 표를 만듭니다. 그다음 postfix를 지금 시작하고, 부팅할 때도
-        시작되게 합니다.
+        `newaliases`는 `postfix`에 필요한 로컬 메일 이름의 표를 만듭니다. 그다음 `postfix`를 지금 시작하고, 부팅할
+        때도 시작되게 합니다.
   - on: all
     run: install --owner=root --group=root --mode=0755 /usr/share/pacemaker/alerts/alert_smtp.sh.sample /var/lib/pacemaker/alert_smtp.sh
     why:
@@ -224,12 +224,12 @@ debrief:
     en: Do not rely on an alert that you have never tested. Cause an event and check the mailbox.
     ko: 테스트해 보지 않은 알림은 믿을 수 없습니다. 이벤트를 일으키고 메일함을 확인하세요.
   question:
-    en: The network fails, and the mails leave over the same network. Who informs you?
+    en: The network fails, and mail is sent over the same network. How do you find out?
     ko: 네트워크가 끊겼는데 메일도 같은 네트워크로 나갑니다. 누가 알려 줄까요?
   answer:
     en: >-
-      Nobody inside the cluster can; the mails wait in the queues of the nodes. So a system outside the cluster
-      must check regularly that the service answers.
+      Not from the cluster: the messages wait in the nodes' mail queues. So a system outside the cluster must check
+      regularly that the service answers.
     ko: >-
       클러스터 안에서는 알릴 방법이 없고 메일은 각 노드의 대기열에 쌓입니다. 그래서 외부에서 서비스가 응답하는지
       주기적으로 확인해야 합니다.

@@ -6,32 +6,35 @@ title:
 minutes: 40
 aim:
   en: >-
-    Two sites with a cluster each must never run the same service at the same time, but they cannot fence each other when the
-    connection between them is lost. Booth gives a ticket to one of them, by majority: an arbitrator at a third place
-    has a vote as well. A site that is cut off loses the ticket, and the other one can take over without a person.
+    Two sites, each with its own cluster, must never run the same service at the same time. But they cannot fence each
+    other when the connection between them is lost. Booth gives a ticket to one of them by majority vote, in which an
+    arbitrator at a third location takes part. A site that is cut off loses the ticket, and the other one can take
+    over automatically.
   ko: >-
     클러스터가 따로 있는 두 사이트는 같은 서비스를 동시에 실행하면 안 되지만, 사이트 사이의 연결이 끊기면 서로를 펜싱할 수
     없습니다. Booth는 과반수 투표로 그중 한 곳에만 티켓을 줍니다. 제3의 장소에 있는 중재자(arbitrator)도 투표합니다. 고립된
     사이트는 티켓을 잃고, 다른 사이트가 사람의 개입 없이 이어받을 수 있습니다.
 tasks:
   - en: >-
-      Set up and start Booth at both sites and on the arbitrator. Use the Booth address {vip.nfs} for siteA (node1,
-      node2), {vip.mariadb} for siteB (node3, node4), and {arbitrator.internal} for the arbitrator. Either node of a
-      site must be able to run Booth, and the arbitrator must start it at every boot.
+      Set up and start Booth at both sites and on the arbitrator. Use the Booth address `{vip.nfs}` for siteA (node1,
+      node2), `{vip.mariadb}` for siteB (node3, node4), and `{arbitrator.internal}` for the arbitrator. Either node of
+      a site must be able to run Booth, and the arbitrator must start it at every boot.
     ko: >-
-      두 사이트와 arbitrator에서 Booth를 실행하세요. siteA(node1, node2)의 Booth 주소는 {vip.nfs}, siteB(node3, node4)의
-      주소는 {vip.mariadb}, arbitrator의 주소는 {arbitrator.internal}입니다. 사이트에서는 두 노드 중 어느 쪽에서나 실행할 수
-      있어야 하고, arbitrator에서는 부팅할 때마다 시작되어야 합니다.
+      두 사이트와 arbitrator에서 Booth를 실행하세요. siteA(node1, node2)의 Booth 주소는 `{vip.nfs}`, siteB(node3,
+      node4)의 주소는 `{vip.mariadb}`, arbitrator의 주소는 `{arbitrator.internal}`입니다. 사이트에서는 두 노드 중 어느
+      쪽에서나 실행할 수 있어야 하고, arbitrator에서는 부팅할 때마다 시작되어야 합니다.
   - en: >-
-      Create a ticket called web that expires 30 seconds after its last renewal. Make the other site wait 15 seconds
+      Create a ticket called `web` that expires 30 seconds after its last renewal. Make the other site wait 15 seconds
       more before it takes the ticket, so that the first one has time to stop its service.
     ko: >-
-      이름이 web인 티켓을 만드세요. 마지막으로 갱신된 뒤 30초가 지나면 만료되어야 합니다. 그다음 다른 사이트는 15초를 더
-      기다렸다가 티켓을 가져가야 합니다. 그동안 원래 사이트가 서비스를 멈출 수 있습니다.
+      이름이 `web`인 티켓을 만드세요. 마지막으로 갱신된 뒤 30초가 지나면 만료되어야 합니다. 그다음 다른 사이트는
+      15초를 더 기다렸다가 티켓을 가져가야 합니다. 그동안 원래 사이트가 서비스를 멈출 수 있습니다.
   - en: >-
-      At both sites, create a resource for the address {vip.web}, and let it run only where the ticket is. Grant the
+      At both sites, create a resource for the address `{vip.web}`, and let it run only where the ticket is. Grant the
       ticket to one of the sites.
-    ko: "두 사이트 모두 주소 {vip.web}를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한 곳에 주세요."
+    ko: >-
+      두 사이트 모두 주소 `{vip.web}`를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한
+      곳에 주세요.
   - en: >-
       Make sure that the ticket and the address move to the other site when either site loses its connection to the
       others. They must never be on both.
@@ -58,11 +61,13 @@ hints:
 notes:
   - text:
       en: >-
-        The sites here know each other already; elsewhere `pcs host auth` comes first. The times are short for the exercise:
-        Booth's default is 600 seconds, and acquire-after must be longer than stopping or fencing takes.
+        The nodes of this lab are already authenticated to each other; elsewhere, run `pcs host auth` first. The times
+        are short for the exercise: Booth's default is 600 seconds, and `acquire-after` must be longer than stopping
+        or fencing takes.
       ko: >-
-        이 랩의 사이트들은 이미 서로를 압니다. 실제 환경에서는 먼저 `pcs host auth` 명령을 실행하세요. 시간은 실습을 위해 짧게
-        정했습니다. Booth의 기본값은 600초이며, acquire-after는 서비스 중지나 펜싱에 걸리는 시간보다 길어야 합니다.
+        이 랩의 사이트들은 이미 서로를 압니다. 실제 환경에서는 먼저 `pcs host auth` 명령을 실행하세요. 시간은 실습을
+        위해 짧게 정했습니다. Booth의 기본값은 600초이며, `acquire-after`는 서비스 중지나 펜싱에 걸리는 시간보다
+        길어야 합니다.
   - text:
       en: "Do not start Booth with systemd on a site's nodes: its unit conflicts with Pacemaker's and stops it."
       ko: "사이트의 노드에서는 Booth를 systemd로 시작하지 마세요. Booth의 유닛은 Pacemaker의 유닛과 충돌하여 Pacemaker를 멈춥니다."
@@ -77,18 +82,20 @@ solution:
     run: pcs booth setup sites {vip.nfs} {vip.mariadb} arbitrators {arbitrator.internal}
     unless: test -e /etc/booth/booth.conf
     why:
-      en: This writes /etc/booth/booth.conf and a key. pcs wants an odd number of members, so that there is always a majority.
-      ko: /etc/booth/booth.conf와 키를 만듭니다. 항상 과반수가 나오도록 pcs는 구성원 수가 홀수일 것을 요구합니다.
+      en: >-
+        This writes `/etc/booth/booth.conf` and a key. pcs requires an odd number of members, so that there is always
+        a majority.
+      ko: "`/etc/booth/booth.conf`와 키를 만듭니다. 항상 과반수가 나오도록 pcs는 구성원 수가 홀수일 것을 요구합니다."
   - on: node1
     run: pcs booth ticket add web expire=30 acquire-after=15 timeout=2 retries=3
     unless: grep -q '^ticket = "web"' /etc/booth/booth.conf
     why:
       en: >-
-        The ticket is renewed after half of expire. All retries must fit into that time, so timeout and retries are
-        smaller than the defaults, too.
+        The ticket is renewed after half of `expire`. All retries must fit into that time, so `timeout` and `retries`
+        are smaller than the defaults, too.
       ko: >-
-        티켓은 expire의 절반이 지나면 갱신됩니다. 재시도가 모두 그 시간 안에 끝나야 하므로 timeout과 retries도 기본값보다
-        작게 정합니다.
+        티켓은 `expire`의 절반이 지나면 갱신됩니다. 재시도가 모두 그 시간 안에 끝나야 하므로 `timeout`과 `retries`도
+        기본값보다 작게 정합니다.
   - on: node1
     run: pcs booth sync
     why:
@@ -102,7 +109,7 @@ solution:
   - on: node3
     run: pcs booth sync
     why:
-      en: The same for node4.
+      en: Sends the files to node4.
       ko: node4에도 전달합니다.
   - on: arbitrator
     run: |
@@ -116,14 +123,14 @@ solution:
     unless: pcs resource config | grep -q booth-site
     settle: true
     why:
-      en: At a site Booth is a resource, in a group with its address, so it moves to the other node when its own is lost.
+      en: At a site Booth is a resource, in a group with its address, so it moves to the other node if its node fails.
       ko: 사이트에서 Booth는 주소와 한 그룹에 있는 리소스이므로, 노드를 잃으면 다른 노드로 옮겨 갑니다.
   - on: node1
     run: pcs booth create ip {vip.nfs}
     unless: pcs resource config | grep -q booth-site
     settle: true
     why:
-      en: The same for siteA.
+      en: Creates the same group at siteA.
       ko: siteA에서도 똑같이 합니다.
   - on: [node1, node3]
     run: |
@@ -464,13 +471,17 @@ near_miss:
     says: is missing here
 debrief:
   remember:
-    en: "Fencing does not reach another site, so time replaces it: the ticket expires, the old site stops, then the new one starts."
+    en: >-
+      Fencing does not reach another site, so timeouts replace it: the ticket expires, the old site stops, then the
+      new one starts.
     ko: "다른 사이트까지는 펜싱할 수 없으므로 시간이 그 역할을 대신합니다. 티켓이 만료되고, 원래 사이트가 멈춘 다음, 새 사이트가 시작합니다."
   question:
-    en: "siteA has the ticket. Then all three places lose the connection to each other at the same moment. Who serves {vip.web}?"
-    ko: "siteA가 티켓을 가지고 있을 때 세 곳이 한꺼번에 서로 끊겼습니다. {vip.web}는 누가 서비스할까요?"
+    en: >-
+      siteA has the ticket. Then all three locations lose the connection to each other at the same moment. Which site
+      serves `{vip.web}`?
+    ko: siteA가 티켓을 가지고 있을 때 세 곳이 한꺼번에 서로 끊겼습니다. `{vip.web}`는 누가 서비스할까요?
   answer:
-    en: "Nobody, once the ticket has expired: each is alone, and one of three votes is no majority."
+    en: "Neither, once the ticket has expired: each site has only one of three votes, which is not a majority."
     ko: "티켓이 만료되면 아무도 서비스하지 않습니다. 모두 혼자이고, 3표 중 1표는 과반수가 아니기 때문입니다."
 slide: Booth (BOOTH, BOOTH 랩)
 links:

@@ -17,40 +17,40 @@ aim:
 worked_example: backup
 tasks:
   - en: >-
-      Somebody has deleted the resource db. Bring it back as it was, with its parameter and its constraint; the
-      checkpoints on node1 still contain it. The resource-stickiness of 100 was set after db was created; it must
+      Somebody has deleted the resource `db`. Bring it back as it was, with its parameter and its constraint; the
+      checkpoints on node1 still contain it. The `resource-stickiness` of 100 was set after `db` was created; it must
       still be set afterwards.
     ko: >-
-      누군가 db 리소스를 삭제했습니다. 매개변수와 제약 조건까지 원래대로 되살리세요. node1의 checkpoint에 아직 남아
-      있습니다. resource-stickiness 100은 db를 만든 뒤에 설정한 것이며, 되살린 뒤에도 남아 있어야 합니다.
-  - en: Save the configuration to /root/cluster.tar.bz2 on each of the four nodes, because any of them may fail.
-    ko: 네 노드 모두에서 설정을 /root/cluster.tar.bz2에 저장하세요. 어느 노드가 고장 날지 모르기 때문입니다.
+      누군가 `db` 리소스를 삭제했습니다. 매개변수와 제약 조건까지 원래대로 되살리세요. node1의 checkpoint에 아직 남아
+      있습니다. `resource-stickiness` 100은 `db`를 만든 뒤에 설정한 것이며, 되살린 뒤에도 남아 있어야 합니다.
+  - en: Save the configuration to `/root/cluster.tar.bz2` on each of the four nodes, because any of them may fail.
+    ko: 네 노드 모두에서 설정을 `/root/cluster.tar.bz2`에 저장하세요. 어느 노드가 고장 날지 모르기 때문입니다.
   - en: >-
-      Now break the configuration: delete the resource web. Then stop the cluster on all nodes and restore the whole
+      Now break the configuration: delete the resource `web`. Then stop the cluster on all nodes and restore the whole
       configuration from the files. At the end, the cluster must run with the same configuration as before.
     ko: >-
-      이제 설정을 망가뜨려 보세요. web 리소스를 삭제하세요. 그다음 모든 노드에서 클러스터를 멈추고 파일로 전체 설정을
-      되돌리세요. 마지막에는 클러스터가 이전과 같은 설정으로 실행 중이어야 합니다.
+      이제 설정을 망가뜨려 보세요. `web` 리소스를 삭제하세요. 그다음 모든 노드에서 클러스터를 멈추고 파일로 전체
+      설정을 되돌리세요. 마지막에는 클러스터가 이전과 같은 설정으로 실행 중이어야 합니다.
 hints:
   - en: >-
-      `pcs config checkpoint` lists the checkpoints, `pcs config checkpoint view NUMBER` shows one of them. Look
-      for the newest one that contains db, and restore it with `pcs config checkpoint restore NUMBER`.
+      `pcs config checkpoint` lists the checkpoints, `pcs config checkpoint view NUMBER` shows one of them. Look for
+      the newest one that contains `db`, and restore it with `pcs config checkpoint restore NUMBER`.
     ko: >-
-      `pcs config checkpoint` 명령으로 목록을, `pcs config checkpoint view 번호` 명령으로 내용을 볼 수
-      있습니다. db가 들어 있는 가장 최근 것을 찾아 `pcs config checkpoint restore 번호` 명령으로 되돌리세요.
+      `pcs config checkpoint` 명령으로 목록을, `pcs config checkpoint view 번호` 명령으로 내용을 볼 수 있습니다.
+      `db`가 들어 있는 가장 최근 것을 찾아 `pcs config checkpoint restore 번호` 명령으로 되돌리세요.
     tasks: [1]
   - en: >-
-      The checkpoints are the files /var/lib/pacemaker/cib/cib-NUMBER.raw. `grep -l` finds those with db, `ls -t`
+      The checkpoints are the files `/var/lib/pacemaker/cib/cib-NUMBER.raw`. `grep -l` finds those with `db`, `ls -t`
       sorts them by time, newest first.
     ko: >-
-      checkpoint는 /var/lib/pacemaker/cib/cib-번호.raw 파일입니다. `grep -l` 명령으로 db가 있는 파일을
-      찾고, `ls -t` 명령으로 최근 순서대로 볼 수 있습니다.
+      checkpoint는 `/var/lib/pacemaker/cib/cib-번호.raw` 파일입니다. `grep -l` 명령으로 `db`가 있는 파일을 찾고, `ls
+      -t` 명령으로 최근 순서대로 볼 수 있습니다.
     tasks: [1]
   - en: >-
-      `pcs config backup /root/cluster` adds .tar.bz2 to the name. Without a name, pcs prints the archive itself
-      to the terminal.
+      `pcs config backup /root/cluster` adds `.tar.bz2` to the name. Without a name, pcs prints the archive itself to
+      the terminal.
     ko: >-
-      `pcs config backup /root/cluster` 명령은 이름에 .tar.bz2를 붙입니다. 이름이 없으면 압축 파일 내용이 터미널에
+      `pcs config backup /root/cluster` 명령은 이름에 `.tar.bz2`를 붙입니다. 이름이 없으면 압축 파일 내용이 터미널에
       출력됩니다.
     tasks: [2]
   - en: >-
@@ -63,8 +63,8 @@ hints:
     tasks: [3]
 notes:
   - text:
-      en: "The cluster of this exercise elects its DC faster than usual: dc-deadtime is 3 s instead of 20 s."
-      ko: 이 실습의 클러스터는 평소보다 DC를 빨리 선출합니다. dc-deadtime이 20초가 아니라 3초입니다.
+      en: "The cluster of this exercise elects its DC faster than usual: `dc-deadtime` is 3 s instead of 20 s."
+      ko: 이 실습의 클러스터는 평소보다 DC를 빨리 선출합니다. `dc-deadtime`이 20초가 아니라 3초입니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:
@@ -95,11 +95,11 @@ solution:
     settle: true
     why:
       en: >-
-        The newest checkpoint with db contains every change made before the deletion, including the stickiness.
-        Its number varies, so the third line looks it up; `pcs config checkpoint view NUMBER` also lets you find it.
+        The newest checkpoint with `db` contains every change made before the deletion, including the stickiness. Its
+        number varies, so the third line looks it up; `pcs config checkpoint view NUMBER` also lets you find it.
       ko: >-
-        db가 있는 가장 최근 checkpoint에는 stickiness를 포함하여 삭제 전의 변경이 모두 들어 있습니다. 번호는 그때마다
-        다르므로 셋째 줄에서 찾습니다. `pcs config checkpoint view 번호` 명령으로 직접 찾아도 됩니다.
+        `db`가 있는 가장 최근 checkpoint에는 stickiness를 포함하여 삭제 전의 변경이 모두 들어 있습니다. 번호는
+        그때마다 다르므로 셋째 줄에서 찾습니다. `pcs config checkpoint view 번호` 명령으로 직접 찾아도 됩니다.
   - on: all
     run: |
       rm -f /root/cluster.tar.bz2
@@ -108,8 +108,12 @@ solution:
       python3 -c 'import tarfile; read = tarfile.open("/root/cluster.tar.bz2").extractfile;
       assert b"\"db\"" in read("cib.xml").read()'
     why:
-      en: pcs does not overwrite an older archive. The archive contains the CIB, corosync.conf and the keys. Keep it where nobody else can read it.
-      ko: pcs는 이미 있는 파일을 덮어쓰지 않습니다. 파일에는 CIB, corosync.conf, 인증 키가 들어 있습니다. 다른 사람이 볼 수 없게 보관하세요.
+      en: >-
+        pcs does not overwrite an older archive. The archive contains the CIB, `corosync.conf` and the keys. Keep it
+        where nobody else can read it.
+      ko: >-
+        pcs는 이미 있는 파일을 덮어쓰지 않습니다. 파일에는 CIB, `corosync.conf`, 인증 키가 들어 있습니다. 다른 사람이
+        볼 수 없게 보관하세요.
   - on: node1
     run: pcs resource delete web
     unless: "! crm_resource --resource web --query-xml"
@@ -129,10 +133,8 @@ solution:
   - on: all
     run: pcs config restore --local /root/cluster.tar.bz2
     why:
-      en: >-
-        Restores each node from its own file. Without --local, one node sends its file to all nodes, which takes
-        longer.
-      ko: 노드마다 자기 파일로 되돌립니다. --local이 없으면 한 노드가 모든 노드에 파일을 보내며 더 오래 걸립니다.
+      en: Restores each node from its own file. Without `--local`, one node sends its file to all nodes, which takes longer.
+      ko: 노드마다 자기 파일로 되돌립니다. `--local`이 없으면 한 노드가 모든 노드에 파일을 보내며 더 오래 걸립니다.
   - on: node1
     run: pcs cluster start --all --wait={pace.start}
     why:

@@ -17,31 +17,31 @@ aim:
 worked_example: constraints
 tasks:
   - en: >-
-      The resource log prefers node3, but does not run there. Find the constraint that prevents it, and delete
-      only this one.
-    ko: log 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 그것만 삭제하세요.
-  - en: db is running on node4. Make it prefer node2, and use node4 only when node2 is not available.
-    ko: db는 node4에서 실행 중입니다. node2를 선호하고, node2를 쓸 수 없을 때만 node4에서 실행되게 하세요.
+      The resource `log` prefers node3, but does not run there. Find the constraint that prevents it, and delete only
+      this one.
+    ko: "`log` 리소스는 node3을 선호하지만 거기에서 실행되지 않습니다. 이를 막는 제약 조건을 찾아 그것만 삭제하세요."
+  - en: "`db` is running on node4. Make it prefer node2, and use node4 only when node2 is not available."
+    ko: "`db`는 node4에서 실행 중입니다. node2를 선호하고, node2를 쓸 수 없을 때만 node4에서 실행되게 하세요."
   - en: >-
-      Make web always run on the same node as vip, whichever of the four that is. An existing constraint says the
+      Make `web` always run on the same node as `vip`, whichever of the four that is. An existing constraint says the
       opposite; delete it, too.
     ko: >-
-      vip가 네 노드 중 어디에 있든 web이 항상 같은 노드에서 실행되게 하세요. 반대로 지정한 제약 조건이 이미 있으니
+      `vip`가 네 노드 중 어디에 있든 `web`이 항상 같은 노드에서 실행되게 하세요. 반대로 지정한 제약 조건이 이미 있으니
       그것도 삭제하세요.
-  - en: Make vip start before web, and web stop before vip. Then restart vip, so that web restarts with it.
+  - en: Make `vip` start before `web`, and `web` stop before `vip`. Then restart `vip`, so that `web` restarts with it.
     ko: >-
-      vip가 web보다 먼저 시작되고, web이 vip보다 먼저 중지되게 하세요. 그런 다음 vip를 재시작해서 web도 함께
-      재시작되게 하세요.
+      `vip`가 `web`보다 먼저 시작되고, `web`이 `vip`보다 먼저 중지되게 하세요. 그런 다음 `vip`를 재시작해서 `web`도
+      함께 재시작되게 하세요.
 hints:
   - en: "`pcs constraint config --full` shows all constraints with their ids."
     ko: "`pcs constraint config --full` 명령은 모든 제약 조건을 ID와 함께 보여 줍니다."
     tasks: [1, 3]
   - en: >-
-      `pcs resource ban` leaves a constraint cli-ban-…, and `pcs resource move` of pcs before 0.11 leaves
-      cli-prefer-…. `pcs constraint delete ID` deletes one.
+      `pcs resource ban` leaves a constraint `cli-ban-…`, and `pcs resource move` of pcs before 0.11 leaves
+      `cli-prefer-…`. `pcs constraint delete ID` deletes one.
     ko: >-
-      cli-ban-…은 `pcs resource ban` 명령이, cli-prefer-…는 pcs 0.11 이전의 `pcs resource
-      move` 명령이 남긴 것입니다. `pcs constraint delete ID` 명령으로 삭제합니다.
+      `cli-ban-…`은 `pcs resource ban` 명령이, `cli-prefer-…`는 pcs 0.11 이전의 `pcs resource move` 명령이 남긴
+      것입니다. `pcs constraint delete ID` 명령으로 삭제합니다.
     tasks: [1, 3]
   - en: "Give node2 a higher score than node4: `pcs constraint location db prefers {node2.hostname}=100`."
     ko: "`pcs constraint location db prefers {node2.hostname}=100` 명령으로 node2에 node4보다 높은 점수를 줍니다."
@@ -64,25 +64,25 @@ solution:
     run: pcs constraint config --full
     why:
       en: >-
-        cli-ban-log-on-node3.example.com keeps log away from node3. web-apart-from-vip keeps web and vip on
+        `cli-ban-log-on-node3.example.com` keeps `log` away from node3. `web-apart-from-vip` keeps `web` and `vip` on
         different nodes.
       ko: >-
-        cli-ban-log-on-node3.example.com은 log가 node3에서 실행되지 못하게 하고, web-apart-from-vip는 web과 vip를
-        서로 다른 노드에 둡니다.
+        `cli-ban-log-on-node3.example.com`은 `log`가 node3에서 실행되지 못하게 하고, `web-apart-from-vip`는 `web`과
+        `vip`를 서로 다른 노드에 둡니다.
   - on: node1
     run: pcs constraint delete cli-ban-log-on-{node3.hostname}
     unless: "! cibadmin --query --xpath '//*[@id=\"cli-ban-log-on-{node3.hostname}\"]'"
     why:
-      en: Deletes only this constraint; log still prefers node3. `pcs resource clear log` would also remove it.
+      en: Deletes only this constraint; `log` still prefers node3. `pcs resource clear log` would also remove it.
       ko: >-
-        이 제약 조건만 삭제합니다. log가 node3을 선호하는 설정은 남습니다. `pcs resource clear log` 명령으로도
-        지울 수 있습니다.
+        이 제약 조건만 삭제합니다. `log`가 node3을 선호하는 설정은 남습니다. `pcs resource clear log` 명령으로도 지울
+        수 있습니다.
   - on: node1
     run: pcs constraint delete web-apart-from-vip
     unless: "! cibadmin --query --xpath '//*[@id=\"web-apart-from-vip\"]'"
     why:
-      en: If this constraint stayed, web could not run on any node after the next step.
-      ko: 이 제약 조건이 남아 있으면 뒤에서 공동 배치를 추가했을 때 web이 어디에서도 실행될 수 없습니다.
+      en: If this constraint stayed, `web` could not run on any node after the next step.
+      ko: 이 제약 조건이 남아 있으면 뒤에서 공동 배치를 추가했을 때 `web`이 어디에서도 실행될 수 없습니다.
   - on: node1
     run: pcs constraint location db prefers {node2.hostname}=100
     why:
@@ -93,11 +93,11 @@ solution:
     unless: cibadmin --query --xpath '//rsc_colocation[@rsc="web" and @with-rsc="vip" and @score="INFINITY"]'
     why:
       en: >-
-        The cluster first chooses a node for vip, then places web on the same node. Without a score, the
-        constraint has the score INFINITY: it must be met.
+        The cluster first chooses a node for `vip`, then places `web` on the same node. Without a score, the
+        constraint has the score `INFINITY`: it must be met.
       ko: >-
-        클러스터는 먼저 vip의 노드를 정하고 web을 같은 노드에 둡니다. 점수를 생략하면 INFINITY이며, 반드시 지켜야
-        한다는 뜻입니다.
+        클러스터는 먼저 `vip`의 노드를 정하고 `web`을 같은 노드에 둡니다. 점수를 생략하면 `INFINITY`이며, 반드시
+        지켜야 한다는 뜻입니다.
   - on: node1
     run: pcs constraint order vip then web
     unless: cibadmin --query --xpath '//rsc_order[@first="vip" and @then="web"]'
@@ -110,8 +110,8 @@ solution:
   - on: node1
     run: pcs resource restart vip
     why:
-      en: Restarting vip restarts web, too. The cluster stops web, stops vip, starts vip, and starts web.
-      ko: vip를 재시작하면 web도 함께 재시작됩니다. 순서는 web 중지, vip 중지, vip 시작, web 시작입니다.
+      en: Restarting `vip` restarts `web`, too. The cluster stops `web`, stops `vip`, starts `vip`, and starts `web`.
+      ko: "`vip`를 재시작하면 `web`도 함께 재시작됩니다. 순서는 `web` 중지, `vip` 중지, `vip` 시작, `web` 시작입니다."
 checks:
   - id: log
     type: scheduler
@@ -318,8 +318,8 @@ debrief:
       공동 배치는 위치를, 순서 제약 조건은 시작 순서를 정합니다. 하나를 정해도 다른 하나는 정해지지 않습니다.
       그룹은 두 가지를 모두 정합니다.
   question:
-    en: You banned web from node2 for an update. The update is done, but web does not return to node2. Why?
-    ko: 업데이트하려고 web을 node2에서 금지(ban)했습니다. 업데이트가 끝났는데도 web이 돌아오지 않습니다. 왜 그럴까요?
+    en: You banned `web` from node2 for an update. The update is done, but `web` does not return to node2. Why?
+    ko: 업데이트하려고 `web`을 node2에서 금지(ban)했습니다. 업데이트가 끝났는데도 `web`이 돌아오지 않습니다. 왜 그럴까요?
   answer:
     en: >-
       The ban is a constraint. It stays until you remove it with `pcs resource clear web`. `pcs constraint` shows

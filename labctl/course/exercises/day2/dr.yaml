@@ -6,25 +6,25 @@ title:
 minutes: 25
 aim:
   en: >-
-    When a whole site is lost, only a second cluster elsewhere helps. pcs dr connects the two, so that every
-    node knows both sites. Pacemaker starts nothing on the other site by itself; a person decides that. So
-    the service is prepared there and disabled.
+    When a whole site is lost, only a second cluster elsewhere helps. `pcs dr` connects the two, so that every node
+    knows both sites. Pacemaker starts nothing on the other site by itself; an administrator decides when to switch.
+    So the service is prepared there and disabled.
   ko: >-
-    사이트 전체를 잃는 재해에는 다른 곳에 있는 두 번째 클러스터만 도움이 됩니다. pcs dr로 두 클러스터를 연결하면
-    모든 노드가 양쪽 사이트를 알게 됩니다. Pacemaker는 다른 사이트의 서비스를 스스로 시작하지 않으며,
-    전환은 사람이 결정합니다. 그래서 그곳에 서비스를 미리 준비하고 비활성(disabled) 상태로 둡니다.
+    사이트 전체를 잃는 재해에는 다른 곳에 있는 두 번째 클러스터만 도움이 됩니다. `pcs dr`로 두 클러스터를 연결하면
+    모든 노드가 양쪽 사이트를 알게 됩니다. Pacemaker는 다른 사이트의 서비스를 스스로 시작하지 않으며, 전환은 사람이
+    결정합니다. 그래서 그곳에 서비스를 미리 준비하고 비활성(disabled) 상태로 둡니다.
 tasks:
   - en: >-
-      node1 and node2 are the primary site, node3 and node4 are the cluster DRsite. Make DRsite the recovery site.
-      Every node must know both sites, and from each site the nodes of the other must be reachable by pcs.
+      node1 and node2 are the primary site, node3 and node4 are the cluster `DRsite`. Make `DRsite` the recovery site.
+      Every node must know both sites, and each site must be able to reach the other's nodes with pcs.
     ko: >-
-      node1과 node2가 주 사이트이고, node3과 node4는 DRsite 클러스터입니다. DRsite를 복구 사이트로 지정하세요.
+      node1과 node2가 주 사이트이고, node3과 node4는 `DRsite` 클러스터입니다. `DRsite`를 복구 사이트로 지정하세요.
       모든 노드가 양쪽 사이트를 알고, 각 사이트의 pcs가 상대 사이트의 노드와 통신할 수 있어야 합니다.
   - en: >-
-      The primary site serves the address {vip.web} with the resource vip. Prepare a resource for the same
-      address on the recovery site, but disabled: the address must never be on both sites.
+      The primary site serves the address `{vip.web}` with the resource `vip`. Prepare a resource for the same address
+      on the recovery site, but disabled: the address must never be on both sites.
     ko: >-
-      주 사이트는 리소스 vip로 주소 {vip.web}를 서비스합니다. 복구 사이트에도 같은 주소의 리소스를 준비하되
+      주 사이트는 리소스 `vip`로 주소 `{vip.web}`를 서비스합니다. 복구 사이트에도 같은 주소의 리소스를 준비하되
       비활성(disabled) 상태로 두세요. 이 주소가 양쪽에 동시에 있으면 안 됩니다.
   - en: >-
       Make sure that the recovery site can take over. The check stops the primary site and enables what you
@@ -33,7 +33,9 @@ tasks:
       복구 사이트가 서비스를 이어받을 수 있게 하세요. 채점할 때 주 사이트를 멈추고 준비해 둔 리소스를 활성화하면
       주소가 다시 응답해야 합니다.
 hints:
-  - en: "The sites do not know each other yet. On one node of each site, run `pcs host auth` for both nodes of the other site."
+  - en: >-
+      The sites are not yet authenticated to each other. On one node of each site, run `pcs host auth` for both nodes
+      of the other site.
     ko: "두 사이트는 아직 서로를 모릅니다. 사이트마다 한 노드에서, 다른 사이트의 두 노드를 지정해 `pcs host auth` 명령을 실행하세요."
     tasks: [1]
   - en: "On node1: `pcs dr set-recovery-site {node3.hostname}`, then `pcs dr config`. `pcs pcsd status NODE` shows whether pcs can reach a node."
@@ -45,15 +47,15 @@ hints:
 notes:
   - text:
       en: >-
-        Both clusters exist already. The slides run set-recovery-site inside DRsite, which pcs refuses: the command
-        belongs on the primary site. `pcs dr destroy` removes the connection on all nodes of both.
-        `pcs dr status` should show both clusters together, but before pcs 0.12 it can end with "Unknown command"; then run
+        Both clusters exist already. The slides run `set-recovery-site` inside `DRsite`, which pcs refuses: the
+        command must run on the primary site. `pcs dr destroy` removes the connection on all nodes of both. `pcs dr
+        status` should show both clusters together, but before pcs 0.12 it can end with "Unknown command"; then run
         `pcs status` on a node of each site.
       ko: >-
-        이 랩에는 두 클러스터가 이미 있습니다. 슬라이드는 DRsite 안에서 set-recovery-site를 실행하지만 pcs가 거부합니다. 주
-        사이트에서 실행해야 합니다. `pcs dr destroy` 명령은 두 사이트의 모든 노드에서 연결 설정을 지웁니다.
-        `pcs dr status` 명령은 두 클러스터를 한 번에 보여 주지만, 0.12 이전의 pcs에서는 "Unknown command" 오류로 끝날 수
-        있습니다. 그럴 때는 사이트마다 한 노드에서 `pcs status` 명령을 실행하세요.
+        이 랩에는 두 클러스터가 이미 있습니다. 슬라이드는 `DRsite` 안에서 `set-recovery-site`를 실행하지만 pcs가
+        거부합니다. 주 사이트에서 실행해야 합니다. `pcs dr destroy` 명령은 두 사이트의 모든 노드에서 연결 설정을
+        지웁니다. `pcs dr status` 명령은 두 클러스터를 한 번에 보여 주지만, 0.12 이전의 pcs에서는 "Unknown command"
+        오류로 끝날 수 있습니다. 그럴 때는 사이트마다 한 노드에서 `pcs status` 명령을 실행하세요.
 needs: [dr]
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -74,12 +76,12 @@ solution:
   - on: node1
     run: pcs host auth {node3.hostname} {node4.hostname} -u hacluster -p {password.hacluster}
     why:
-      en: pcs asks the pcsd of the other site, so it needs their tokens. The nodes of a cluster share them.
+      en: pcs contacts pcsd on the other site's nodes, so it needs a token for each. The nodes of a cluster share them.
       ko: pcs는 다른 사이트의 pcsd에 물어보므로 토큰이 필요합니다. 같은 클러스터의 노드들은 토큰을 공유합니다.
   - on: node3
     run: pcs host auth {node1.hostname} {node2.hostname} -u hacluster -p {password.hacluster}
     why:
-      en: The same in the other direction. When the primary site is lost, somebody looks from here.
+      en: Authenticates in the other direction, so that you can check the primary site from here after a disaster.
       ko: 반대 방향도 필요합니다. 주 사이트를 잃으면 여기에서 상태를 확인하기 때문입니다.
   - on: node1
     run: |
@@ -94,14 +96,14 @@ solution:
       pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} op monitor interval=10s --disabled
     unless: pcs resource config vip
     why:
-      en: The resource is ready. Its target-role is Stopped until somebody enables it.
-      ko: 리소스가 준비되었습니다. 누군가 활성화할 때까지 target-role은 Stopped입니다.
+      en: The resource is ready. Its `target-role` is `Stopped` until somebody enables it.
+      ko: 리소스가 준비되었습니다. 누군가 활성화할 때까지 `target-role`은 `Stopped`입니다.
   - on: node3
     run: |
       pcs dr config
       pcs pcsd status {node1.hostname} {node2.hostname}
     why:
-      en: The recovery site knows both sites, too, and can ask the other one.
+      en: The recovery site knows both sites, too, and can reach the primary one.
       ko: 복구 사이트도 양쪽을 모두 알고, 상대 사이트에 물어볼 수 있습니다.
 checks:
   - id: sites
@@ -250,10 +252,12 @@ near_miss:
     says: does not know the other
 debrief:
   remember:
-    en: "`pcs dr` shows both sites and moves nothing. A person decides that the recovery site takes over, and enables the service there."
+    en: >-
+      `pcs dr` shows both sites and moves nothing. An administrator decides when the recovery site takes over, and
+      enables the service there.
     ko: "`pcs dr` 명령은 두 사이트를 보여 줄 뿐 아무것도 옮기지 않습니다. 전환은 사람이 결정하고, 복구 사이트에서 서비스를 활성화합니다."
   question:
-    en: "The recovery site has taken over, and the primary site gets its power back. What happens to the address?"
+    en: The recovery site has taken over, and the primary site is powered on again. What happens to the address?
     ko: "복구 사이트가 서비스를 이어받은 뒤 주 사이트의 전원이 돌아왔습니다. 주소는 어떻게 될까요?"
   answer:
     en: >-

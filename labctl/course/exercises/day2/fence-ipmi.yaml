@@ -17,15 +17,15 @@ aim:
 worked_example: fence-device
 tasks:
   - en: >-
-      For each node, create a fence device (agent fence_ipmilan) that switches this node off and on through its
-      BMC. All BMCs have the address {bmc.address}. The ports are {node1.bmc_port} for node1, {node2.bmc_port} for
-      node2, {node3.bmc_port} for node3 and {node4.bmc_port} for node4. The user is {bmc.user}, the password
-      {bmc.password}, the protocol IPMI 2.0 (lanplus).
+      For each node, create a fence device (agent `fence_ipmilan`) that switches this node off and on through its BMC.
+      All BMCs have the address `{bmc.address}`. The ports are `{node1.bmc_port}` for node1, `{node2.bmc_port}` for
+      node2, `{node3.bmc_port}` for node3 and `{node4.bmc_port}` for node4. The user is `{bmc.user}`, the password
+      `{bmc.password}`, the protocol IPMI 2.0 (`lanplus`).
     ko: >-
-      노드마다 펜스 장치(fence_ipmilan 에이전트)를 하나씩 만드세요. 장치는 BMC를 통해 그 노드의 전원을 끄고 켭니다. 모든
-      BMC의 주소는 {bmc.address}이고, 포트는 node1이 {node1.bmc_port}, node2가
-      {node2.bmc_port}, node3이 {node3.bmc_port}, node4가 {node4.bmc_port}입니다. 사용자는
-      {bmc.user}, 암호는 {bmc.password}, 프로토콜은 IPMI 2.0(lanplus)입니다.
+      노드마다 펜스 장치(`fence_ipmilan` 에이전트)를 하나씩 만드세요. 장치는 BMC를 통해 그 노드의 전원을 끄고 켭니다.
+      모든 BMC의 주소는 `{bmc.address}`이고, 포트는 node1이 `{node1.bmc_port}`, node2가 `{node2.bmc_port}`, node3이
+      `{node3.bmc_port}`, node4가 `{node4.bmc_port}`입니다. 사용자는 `{bmc.user}`, 암호는 `{bmc.password}`, 프로토콜은
+      IPMI 2.0(`lanplus`)입니다.
   - en: Keep each fence device from running on the node that it fences.
     ko: 펜스 장치가 자신이 펜싱할 노드에서는 실행되지 않게 하세요.
   - en: Enable fencing, and make sure that all four fence devices are started.
@@ -39,12 +39,12 @@ hints:
       -a 주소 -u 포트 -l 사용자 -p 암호 -o status` 명령으로 BMC를 직접 테스트해 보세요.
     checks: [devices, started]
   - en: >-
-      `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options ip, ipport,
-      username, password and lanplus=1. Set pcmk_host_list to the full name of the node that the device fences.
+      `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options `ip`, `ipport`,
+      `username`, `password` and `lanplus=1`. Set `pcmk_host_list` to the full name of the node that the device
+      fences.
     ko: >-
-      `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다.
-      ip, ipport, username, password, lanplus=1 옵션을 지정하세요. pcmk_host_list에는 장치가 펜싱할 노드의 전체
-      이름을 적습니다.
+      `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다. `ip`, `ipport`, `username`,
+      `password`, `lanplus=1` 옵션을 지정하세요. `pcmk_host_list`에는 장치가 펜싱할 노드의 전체 이름을 적습니다.
     checks: [devices, started, proof]
   - en: >-
       `pcs constraint location fence-node1 avoids {node1.hostname}`, the same for the other devices, then `pcs
@@ -96,10 +96,10 @@ solution:
     why:
       en: >-
         Creates one device for each node and keeps it away from this node, because a node that hangs cannot fence
-        itself. power_wait=0: this BMC switches the power off immediately, so the agent does not have to wait.
+        itself. `power_wait=0`: this BMC switches the power off immediately, so the agent does not have to wait.
       ko: >-
         노드마다 장치를 하나씩 만들고 그 노드에서 실행되지 않게 합니다. 멈춘 노드는 스스로를 펜싱할 수 없기
-        때문입니다. 이 BMC는 전원을 바로 끄므로 에이전트가 기다릴 필요가 없습니다(power_wait=0).
+        때문입니다. 이 BMC는 전원을 바로 끄므로 에이전트가 기다릴 필요가 없습니다(`power_wait=0`).
     timeout: 180
   - on: node1
     run: pcs property set stonith-enabled=true
@@ -112,7 +112,7 @@ solution:
     run: pcs stonith status
     why:
       en: All four devices are started, which means that their BMCs answer.
-      ko: 네 장치가 모두 Started입니다. BMC가 응답한다는 뜻입니다.
+      ko: 네 장치가 모두 `Started`입니다. BMC가 응답한다는 뜻입니다.
 checks:
   - id: devices
     type: command

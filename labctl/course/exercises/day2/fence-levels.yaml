@@ -7,35 +7,34 @@ minutes: 20
 aim:
   en: >-
     After a kernel crash, a server writes a dump that shows the cause, unless fencing cuts its power first. The agent
-    fence_kdump waits for a message that such a server sends. After any other failure, no message comes and the
+    `fence_kdump` waits for a message that such a server sends. After any other failure, no message comes and the
     agent fails, so the cluster needs a second device. Fencing levels define the order in which it tries them.
   ko: >-
-    커널이 멈춘 서버는 원인을 알려 주는 덤프를 기록하는데, 펜싱이 먼저 전원을 끊으면 덤프가 남지 않습니다. fence_kdump
-    에이전트는 덤프 중인 서버가 보내는 메시지를 기다립니다. 다른 장애에서는 메시지가 오지 않아 에이전트가 실패하므로 두
-    번째 장치가 필요합니다. 장치를 시도하는 순서는 펜싱 레벨로 정합니다.
+    커널이 멈춘 서버는 원인을 알려 주는 덤프를 기록하는데, 펜싱이 먼저 전원을 끊으면 덤프가 남지 않습니다.
+    `fence_kdump` 에이전트는 덤프 중인 서버가 보내는 메시지를 기다립니다. 다른 장애에서는 메시지가 오지 않아
+    에이전트가 실패하므로 두 번째 장치가 필요합니다. 장치를 시도하는 순서는 펜싱 레벨로 정합니다.
 tasks:
   - en: >-
-      Create a fence device named kdump (agent fence_kdump) for all four nodes, which waits 5 seconds for the
+      Create a fence device named `kdump` (agent `fence_kdump`) for all four nodes, which waits 5 seconds for the
       message. Make sure that it is started.
     ko: >-
-      네 노드 모두를 대상으로 메시지를 5초 동안 기다리는 펜스 장치 kdump(fence_kdump 에이전트)를 만드세요. 장치가
+      네 노드 모두를 대상으로 메시지를 5초 동안 기다리는 펜스 장치 `kdump`(`fence_kdump` 에이전트)를 만드세요. 장치가
       시작되었는지 확인하세요.
-  - en: >-
-      For every node, make the cluster try kdump first, and use the node's own BMC device only if kdump fails.
-    ko: 모든 노드에 대해 클러스터가 kdump를 먼저 시도하고, kdump가 실패할 때만 그 노드의 BMC 장치를 쓰게 하세요.
+  - en: For every node, make the cluster try `kdump` first, and use the node's own BMC device only if `kdump` fails.
+    ko: 모든 노드에 대해 클러스터가 `kdump`를 먼저 시도하고, `kdump`가 실패할 때만 그 노드의 BMC 장치를 쓰게 하세요.
   - en: Have the cluster fence node3, and follow both attempts in the journal. Wait until node3 is online again.
     ko: 클러스터가 node3을 펜싱하게 하고, 두 번의 시도를 저널에서 확인하세요. node3이 다시 online이 될 때까지 기다리세요.
 hints:
   - en: >-
-      `pcs stonith describe fence_kdump` lists the options. You need timeout, pcmk_host_list with the full names of
-      the nodes, and the option from the note.
+      `pcs stonith describe fence_kdump` lists the options. You need `timeout`, `pcmk_host_list` with the full names
+      of the nodes, and the option from the note.
     ko: >-
-      옵션은 `pcs stonith describe fence_kdump` 명령으로 볼 수 있습니다. timeout, 노드의 전체 이름을 적은 pcmk_host_list,
-      그리고 참고 사항에 나온 옵션이 필요합니다.
+      옵션은 `pcs stonith describe fence_kdump` 명령으로 볼 수 있습니다. `timeout`, 노드의 전체 이름을 적은
+      `pcmk_host_list`, 그리고 참고 사항에 나온 옵션이 필요합니다.
     tasks: [1]
   - en: >-
-      The cluster tries the levels of a node from the lowest number up, until one succeeds. All devices of one level
-      must succeed. `pcs stonith level` shows that the BMC devices now have level 1.
+      The cluster tries the levels of a node in ascending order, until one succeeds. All devices of one level must
+      succeed. `pcs stonith level` shows that the BMC devices now have level 1.
     ko: >-
       클러스터는 노드의 레벨을 낮은 번호부터 하나가 성공할 때까지 시도합니다. 한 레벨 안의 장치는 모두 성공해야 합니다.
       `pcs stonith level` 명령을 보면 지금은 BMC 장치가 레벨 1입니다.
@@ -55,13 +54,13 @@ hints:
 notes:
   - text:
       en: >-
-        The nodes have no crash kernel, so kdump fails at every fencing. The agent's monitor action looks for that
-        kernel, too: set pcmk_monitor_action=metadata, or the device does not start. Real servers need a longer
+        The nodes have no crash kernel, so `kdump` fails at every fencing. The agent's `monitor` action looks for that
+        kernel, too: set `pcmk_monitor_action=metadata`, or the device does not start. Real servers need a longer
         wait; the default is 60 seconds.
       ko: >-
-        이 랩의 노드에는 크래시 커널이 없어서 kdump는 펜싱할 때마다 실패합니다. 에이전트의 monitor 동작도 그 커널을 찾으므로
-        pcmk_monitor_action=metadata를 지정해야 장치가 시작됩니다. 실제 서버에서는 더 오래 기다려야 하며 기본값은
-        60초입니다.
+        이 랩의 노드에는 크래시 커널이 없어서 `kdump`는 펜싱할 때마다 실패합니다. 에이전트의 `monitor` 동작도 그
+        커널을 찾으므로 `pcmk_monitor_action=metadata`를 지정해야 장치가 시작됩니다. 실제 서버에서는 더 오래 기다려야
+        하며 기본값은 60초입니다.
   - text:
       en: "`labctl check` freezes corosync on node3 as a test, so the cluster fences this node once more."
       ko: "`labctl check` 명령은 테스트로 node3의 corosync를 멈춥니다. 그러면 클러스터가 node3을 한 번 더 펜싱합니다."
@@ -75,8 +74,8 @@ solution:
     unless: crm_resource --resource kdump --query-xml
     settle: true
     why:
-      en: One device serves all nodes. The agent cannot reboot a node; its action off only waits for the message.
-      ko: 장치 하나가 모든 노드를 맡습니다. 이 에이전트는 노드를 재부팅하지 못하며, off 동작은 메시지를 기다리기만 합니다.
+      en: One device serves all nodes. The agent cannot reboot a node; its action `off` only waits for the message.
+      ko: 장치 하나가 모든 노드를 맡습니다. 이 에이전트는 노드를 재부팅하지 못하며, `off` 동작은 메시지를 기다리기만 합니다.
   - on: node1
     run: |
       pcs stonith level clear
@@ -104,8 +103,12 @@ solution:
     settle: true
     timeout: 300
     why:
-      en: kdump gets no message and fails. The cluster continues with level 2, and the BMC restarts node3. Wait until it is online again.
-      ko: kdump는 메시지를 받지 못해 실패합니다. 클러스터가 레벨 2로 넘어가고, BMC가 node3을 재시작합니다. 다시 online이 될 때까지 기다리세요.
+      en: >-
+        `kdump` gets no message and fails. The cluster continues with level 2, and the BMC restarts node3. Wait until
+        it is online again.
+      ko: >-
+        `kdump`는 메시지를 받지 못해 실패합니다. 클러스터가 레벨 2로 넘어가고, BMC가 node3을 재시작합니다. 다시
+        online이 될 때까지 기다리세요.
 checks:
   - id: device
     type: command

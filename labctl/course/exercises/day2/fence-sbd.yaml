@@ -6,57 +6,56 @@ title:
 minutes: 40
 aim:
   en: >-
-    Without a BMC nobody can switch a node off from outside, so the node has to reset itself. With SBD, each node
-    has a slot on a shared disk. To fence a node, the cluster writes a message into its slot, the poison pill. The
-    node reads it and resets itself. A node that hangs cannot read the message, but it also stops updating its
-    watchdog, and the watchdog resets it. In both cases the node is certainly off after a fixed time (msgwait),
-    and the others take over.
+    Without a BMC, a node cannot be switched off remotely, so it has to reset itself. With SBD, each node has a slot
+    on a shared disk. To fence a node, the cluster writes a message into its slot, the poison pill. The node reads it
+    and resets itself. A node that hangs cannot read the message, but it also stops updating its watchdog, and the
+    watchdog resets it. In both cases the node is certainly off after a fixed time (`msgwait`), and the others take
+    over.
   ko: >-
-    BMC가 없으면 밖에서 노드를 끌 수 없으므로 노드가 스스로 리셋해야 합니다. SBD에서는 공유 디스크에 노드마다
-    슬롯이 하나씩 있습니다. 노드를 펜싱할 때 클러스터는 그 노드의 슬롯에 메시지(poison pill)를 쓰고, 노드는 그것을
-    읽고 스스로 리셋합니다. 멈춘 노드는 메시지를 읽지 못하지만 워치독도 갱신하지 못하므로 워치독이 노드를
-    리셋합니다. 어느 쪽이든 정해진 시간(msgwait)이 지나면 그 노드는 확실히 꺼진 것이고, 나머지 노드가 일을
-    이어받습니다.
+    BMC가 없으면 밖에서 노드를 끌 수 없으므로 노드가 스스로 리셋해야 합니다. SBD에서는 공유 디스크에 노드마다 슬롯이
+    하나씩 있습니다. 노드를 펜싱할 때 클러스터는 그 노드의 슬롯에 메시지(poison pill)를 쓰고, 노드는 그것을 읽고
+    스스로 리셋합니다. 멈춘 노드는 메시지를 읽지 못하지만 워치독도 갱신하지 못하므로 워치독이 노드를 리셋합니다. 어느
+    쪽이든 정해진 시간(`msgwait`)이 지나면 그 노드는 확실히 꺼진 것이고, 나머지 노드가 일을 이어받습니다.
 tasks:
   - en: >-
-      Create the SBD header and slots on the disk {disk.sdb}, with a watchdog timeout of {pace.watchdog} s and a
-      msgwait of {pace.msgwait} s.
+      Create the SBD header and slots on the disk `{disk.sdb}`, with a watchdog timeout of {pace.watchdog} s and a
+      `msgwait` of {pace.msgwait} s.
     ko: >-
-      {disk.sdb} 디스크에 SBD 헤더와 슬롯을 만드세요. 워치독 제한 시간은 {pace.watchdog}초, msgwait는
+      `{disk.sdb}` 디스크에 SBD 헤더와 슬롯을 만드세요. 워치독 제한 시간은 {pace.watchdog}초, `msgwait`는
       {pace.msgwait}초입니다.
   - en: >-
       On every node, make sbd watch this disk (configure it with exactly this name) and use the watchdog
-      /dev/watchdog. Make sbd start together with the cluster, also at boot.
+      `/dev/watchdog`. Make sbd start together with the cluster, also at boot.
     ko: >-
-      모든 노드에서 sbd가 이 디스크를 감시하고 /dev/watchdog 워치독을 쓰게 하세요. 디스크는 정확히 이 이름으로
+      모든 노드에서 sbd가 이 디스크를 감시하고 `/dev/watchdog` 워치독을 쓰게 하세요. 디스크는 정확히 이 이름으로
       지정하세요. sbd는 부팅할 때도 클러스터와 함께 시작되게 하세요.
   - en: >-
       After a reset, a node must not join the cluster before its fencing is finished. So delay the start of sbd by
-      more than the sum of corosync's token timeout, its consensus timeout and msgwait.
+      more than the sum of corosync's token timeout, its consensus timeout and `msgwait`.
     ko: >-
       리셋된 노드는 자신에 대한 펜싱이 끝나기 전에 클러스터에 들어오면 안 됩니다. 그러려면 corosync의 token 시간,
-      consensus 시간, msgwait를 더한 것보다 오래 sbd의 시작을 늦추세요.
+      consensus 시간, `msgwait`를 더한 것보다 오래 sbd의 시작을 늦추세요.
   - en: >-
-      Create a fence device fence-sbd (agent fence_sbd) that fences all nodes through the disk. Make the
-      cluster use only this device: remove the fencing levels of the BMC devices.
+      Create a fence device `fence-sbd` (agent `fence_sbd`) that fences all nodes through the disk. Make the cluster
+      use only this device: remove the fencing levels of the BMC devices.
     ko: >-
-      디스크로 모든 노드를 펜싱하는 펜스 장치 fence-sbd(fence_sbd 에이전트)를 만드세요. 클러스터가 이 장치만
+      디스크로 모든 노드를 펜싱하는 펜스 장치 `fence-sbd`(`fence_sbd` 에이전트)를 만드세요. 클러스터가 이 장치만
       쓰도록 BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      Make sure that stonith-timeout is longer than msgwait. Leave stonith-watchdog-timeout unset or 0, because
+      Make sure that `stonith-timeout` is longer than `msgwait`. Leave `stonith-watchdog-timeout` unset or 0, because
       nodes are fenced by a message on the disk.
     ko: >-
-      stonith-timeout은 msgwait보다 길게 잡으세요. 디스크의 메시지로 펜싱하므로 stonith-watchdog-timeout은 설정하지
-      않거나 0으로 두세요.
+      `stonith-timeout`은 `msgwait`보다 길게 잡으세요. 디스크의 메시지로 펜싱하므로 `stonith-watchdog-timeout`은
+      설정하지 않거나 0으로 두세요.
 hints:
   - en: >-
-      In this order: create the header once, on one node. Edit {path.sysconfig}/sbd and enable the service on
-      every node. Stop and start the whole cluster. Create the fence device. The type of the watchdog is in
-      /sys/class/watchdog/watchdog0/identity.
+      In this order: create the header once, on one node. Edit `{path.sysconfig}/sbd` and enable the service on every
+      node. Stop and start the whole cluster. Create the fence device. The type of the watchdog is in
+      `/sys/class/watchdog/watchdog0/identity`.
     ko: >-
-      순서는 이렇습니다. 헤더는 한 노드에서 한 번만 만듭니다. {path.sysconfig}/sbd 파일과 서비스 enable은 모든 노드에서
-      합니다. 클러스터 전체를 멈췄다가 시작합니다. 그다음 펜스 장치를 만듭니다. 워치독의 종류는
-      /sys/class/watchdog/watchdog0/identity에 있습니다.
+      순서는 이렇습니다. 헤더는 한 노드에서 한 번만 만듭니다. `{path.sysconfig}/sbd` 파일과 서비스 enable은 모든
+      노드에서 합니다. 클러스터 전체를 멈췄다가 시작합니다. 그다음 펜스 장치를 만듭니다. 워치독의 종류는
+      `/sys/class/watchdog/watchdog0/identity`에 있습니다.
   - en: >-
       `sbd -d DISK -1 WATCHDOG -4 MSGWAIT create` creates the header and the slots. `sbd -d DISK dump` shows the
       header, `sbd -d DISK list` the slots. A node takes its slot when sbd starts there.
@@ -65,27 +64,26 @@ hints:
       헤더를, `sbd -d 디스크 list` 명령은 슬롯을 보여 줍니다. 노드는 sbd가 시작될 때 자기 슬롯을 차지합니다.
     tasks: [1]
   - en: >-
-      In {path.sysconfig}/sbd, set SBD_DEVICE, SBD_WATCHDOG_DEV and SBD_DELAY_START (a number of seconds; yes
-      would only wait for msgwait). `corosync-cmapctl` shows runtime.config.totem.token and
-      runtime.config.totem.consensus, in milliseconds. Then run `systemctl enable sbd`. You cannot start sbd by
-      hand; it starts together with corosync. Or do all of this from one node with `pcs stonith sbd device setup`
-      and `pcs stonith sbd enable`.
+      In `{path.sysconfig}/sbd`, set `SBD_DEVICE`, `SBD_WATCHDOG_DEV` and `SBD_DELAY_START` (a number of seconds;
+      `yes` would only wait for `msgwait`). `corosync-cmapctl` shows `runtime.config.totem.token` and
+      `runtime.config.totem.consensus`, in milliseconds. Then run `systemctl enable sbd`. You cannot start sbd by
+      hand; it starts together with corosync. Or do all of this from one node with `pcs stonith sbd device setup` and
+      `pcs stonith sbd enable`.
     ko: >-
-      {path.sysconfig}/sbd에서 SBD_DEVICE, SBD_WATCHDOG_DEV, SBD_DELAY_START를 설정합니다.
-      SBD_DELAY_START에는 초 단위 숫자를 쓰세요(yes는 msgwait만큼만 기다립니다).
-      runtime.config.totem.token과 runtime.config.totem.consensus 값(밀리초)은
-      `corosync-cmapctl` 명령으로 볼 수 있습니다. 그다음 `systemctl enable sbd` 명령을 실행합니다. sbd는
-      직접 시작할 수 없고 corosync와 함께 시작됩니다. 한 노드에서 `pcs stonith sbd device setup` 명령과 `pcs
-      stonith sbd enable` 명령으로 모두 할 수도 있습니다.
+      `{path.sysconfig}/sbd`에서 `SBD_DEVICE`, `SBD_WATCHDOG_DEV`, `SBD_DELAY_START`를 설정합니다.
+      `SBD_DELAY_START`에는 초 단위 숫자를 쓰세요(`yes`는 `msgwait`만큼만 기다립니다). `runtime.config.totem.token`과
+      `runtime.config.totem.consensus` 값(밀리초)은 `corosync-cmapctl` 명령으로 볼 수 있습니다. 그다음 `systemctl
+      enable sbd` 명령을 실행합니다. sbd는 직접 시작할 수 없고 corosync와 함께 시작됩니다. 한 노드에서 `pcs stonith
+      sbd device setup` 명령과 `pcs stonith sbd enable` 명령으로 모두 할 수도 있습니다.
     tasks: [2, 3]
   - en: >-
-      Restart the cluster with `pcs cluster stop --all` and `pcs cluster start --all`. Or on every node:
-      `systemctl stop pacemaker`, `systemctl stop corosync`, then `systemctl start corosync pacemaker`. The start
-      takes at least as long as SBD_DELAY_START.
+      Restart the cluster with `pcs cluster stop --all` and `pcs cluster start --all`. Or on every node: `systemctl
+      stop pacemaker`, `systemctl stop corosync`, then `systemctl start corosync pacemaker`. The start takes at least
+      as long as `SBD_DELAY_START`.
     ko: >-
-      `pcs cluster stop --all` 명령과 `pcs cluster start --all` 명령으로 클러스터를 다시 시작합니다. 또는
-      모든 노드에서 `systemctl stop pacemaker`, `systemctl stop corosync`, `systemctl
-      start corosync pacemaker` 명령을 차례로 실행합니다. 시작하는 데 적어도 SBD_DELAY_START만큼 걸립니다.
+      `pcs cluster stop --all` 명령과 `pcs cluster start --all` 명령으로 클러스터를 다시 시작합니다. 또는 모든
+      노드에서 `systemctl stop pacemaker`, `systemctl stop corosync`, `systemctl start corosync pacemaker` 명령을
+      차례로 실행합니다. 시작하는 데 적어도 `SBD_DELAY_START`만큼 걸립니다.
     tasks: [2, 3]
   - en: >-
       `pcs stonith create fence-sbd fence_sbd devices={disk.sdb} pcmk_host_list=…` creates the device. Then `pcs
@@ -107,9 +105,9 @@ notes:
     text:
       en: >-
         In this slow lab, that test takes a quarter of an hour or more. `pcs stonith fence` gives up after two
-        minutes. If msgwait is nearly that long, use `stonith_admin --reboot NODE --timeout SECONDS`.
+        minutes. If `msgwait` is nearly that long, use `stonith_admin --reboot NODE --timeout SECONDS`.
       ko: >-
-        이 랩은 느려서 그 테스트가 15분 넘게 걸립니다. `pcs stonith fence` 명령은 2분이 지나면 포기합니다. msgwait가
+        이 랩은 느려서 그 테스트가 15분 넘게 걸립니다. `pcs stonith fence` 명령은 2분이 지나면 포기합니다. `msgwait`가
         그만큼 길면 `stonith_admin --reboot 노드 --timeout 초` 명령을 쓰세요.
 needs: [block, vm]
 nodes: [node1, node2, node3, node4]
@@ -130,12 +128,11 @@ solution:
     examples: ["0"]
     why:
       en: >-
-        The same settings for every node. A virtual machine boots in less time than msgwait. Without the delay it
-        would rejoin while the others are still fencing it, learn of its own fencing, and leave the cluster for
-        good.
+        The same settings for every node. A virtual machine boots in less time than `msgwait`. Without the delay it
+        would rejoin while the others are still fencing it, learn of its own fencing, and leave the cluster for good.
       ko: >-
-        모든 노드에 같은 설정을 합니다. 가상 머신은 msgwait보다 빨리 부팅됩니다. 시작을 늦추지 않으면 펜싱이
-        끝나기 전에 클러스터에 다시 들어와서, 자신이 펜싱되었다는 사실을 알고 클러스터에서 완전히 빠집니다.
+        모든 노드에 같은 설정을 합니다. 가상 머신은 `msgwait`보다 빨리 부팅됩니다. 시작을 늦추지 않으면 펜싱이 끝나기
+        전에 클러스터에 다시 들어와서, 자신이 펜싱되었다는 사실을 알고 클러스터에서 완전히 빠집니다.
   - on: all
     run: systemctl enable sbd
     timeout: 120
@@ -160,10 +157,10 @@ solution:
     timeout: 300
     why:
       en: >-
-        Run this once, on one node, while sbd is not running. It deletes what was on the disk. msgwait is twice
-        the watchdog timeout, so a node that does not read the message has been reset by then.
+        Run this once, on one node, while sbd is not running. It deletes what was on the disk. `msgwait` is twice the
+        watchdog timeout, so a node that does not read the message has been reset by then.
       ko: >-
-        sbd가 실행되지 않는 동안 한 노드에서 한 번만 실행합니다. 디스크에 있던 내용은 지워집니다. msgwait는 워치독
+        sbd가 실행되지 않는 동안 한 노드에서 한 번만 실행합니다. 디스크에 있던 내용은 지워집니다. `msgwait`는 워치독
         제한 시간의 두 배입니다. 메시지를 읽지 못하는 노드도 그 안에 워치독이 리셋합니다.
   - on: node4
     run: pcs cluster start --all --wait={pace.start}
@@ -179,11 +176,11 @@ solution:
     timeout: 180
     why:
       en: >-
-        One device fences all nodes, and every node can use it. It writes "reset" into the slot of the node and
-        waits for msgwait.
+        One device fences all nodes, and every node can use it. It writes `reset` into the slot of the node and waits
+        for `msgwait`.
       ko: >-
-        장치 하나로 모든 노드를 펜싱하며, 어느 노드에서나 쓸 수 있습니다. 장치는 노드의 슬롯에 "reset"을 쓰고
-        msgwait만큼 기다립니다.
+        장치 하나로 모든 노드를 펜싱하며, 어느 노드에서나 쓸 수 있습니다. 장치는 노드의 슬롯에 `reset`을 쓰고
+        `msgwait`만큼 기다립니다.
   - on: node4
     run: |
       pcs stonith level clear
@@ -201,12 +198,12 @@ solution:
     timeout: 180
     why:
       en: >-
-        Twice msgwait, as the manual page sbd(8) recommends, plus a minute for the agent. With a timeout below
-        msgwait, every fencing would fail. stonith-watchdog-timeout stays unset, because it is for SBD without a
+        Twice `msgwait`, as the manual page sbd(8) recommends, plus a minute for the agent. With a timeout below
+        `msgwait`, every fencing would fail. `stonith-watchdog-timeout` stays unset, because it is for SBD without a
         disk.
       ko: >-
-        매뉴얼 페이지 sbd(8)의 권고대로 msgwait의 두 배에, 에이전트가 쓸 1분을 더합니다. msgwait보다 짧으면 펜싱이 항상
-        실패합니다. stonith-watchdog-timeout은 디스크 없는 SBD를 위한 것이므로 설정하지 않습니다.
+        매뉴얼 페이지 sbd(8)의 권고대로 `msgwait`의 두 배에, 에이전트가 쓸 1분을 더합니다. `msgwait`보다 짧으면 펜싱이
+        항상 실패합니다. `stonith-watchdog-timeout`은 디스크 없는 SBD를 위한 것이므로 설정하지 않습니다.
   - on: node4
     run: crm_resource --wait
     timeout: 600
@@ -517,9 +514,9 @@ near_miss:
 debrief:
   remember:
     en: >-
-      msgwait must be longer than the watchdog timeout. Then a node that did not read its message has been reset
-      in time.
-    ko: msgwait는 워치독 제한 시간보다 길어야 합니다. 그래야 메시지를 읽지 못한 노드도 그 안에 리셋됩니다.
+      `msgwait` must be longer than the watchdog timeout. Then a node that did not read its message has been reset in
+      time.
+    ko: "`msgwait`는 워치독 제한 시간보다 길어야 합니다. 그래야 메시지를 읽지 못한 노드도 그 안에 리셋됩니다."
   question:
     en: All nodes lose the shared disk at the same time. Do they all reset themselves?
     ko: 모든 노드에서 공유 디스크가 동시에 사라졌습니다. 노드가 모두 스스로 리셋할까요?

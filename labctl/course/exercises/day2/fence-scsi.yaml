@@ -6,42 +6,43 @@ title:
 minutes: 20
 aim:
   en: >-
-    A node that has lost contact with the cluster must no longer write to the shared disk. fence_scsi does not
+    A node that has lost contact with the cluster must no longer write to the shared disk. `fence_scsi` does not
     switch the node off. Instead, every member registers a key on the disk, and the disk rejects writes from nodes
     without a key. To fence a node, the cluster removes its key. The node gets a new key only when it joins the
     cluster again; this is called unfencing.
   ko: >-
-    클러스터와 연결이 끊긴 노드는 더 이상 공유 디스크에 쓰면 안 됩니다. fence_scsi는 노드를 끄지 않습니다. 각
+    클러스터와 연결이 끊긴 노드는 더 이상 공유 디스크에 쓰면 안 됩니다. `fence_scsi`는 노드를 끄지 않습니다. 각
     구성원이 디스크에 키를 등록하고, 디스크는 키가 없는 노드의 쓰기를 거부합니다. 클러스터는 노드의 키를 지워서 그
     노드를 펜싱합니다. 노드는 클러스터에 다시 들어올 때만 새 키를 받으며, 이를 unfencing이라고 합니다.
 tasks:
   - en: >-
-      Create a fence device scsi-shooter (agent fence_scsi) that protects the disk {disk.sdb} from all nodes
-      and also does the unfencing.
+      Create a fence device `scsi-shooter` (agent `fence_scsi`) that protects the disk `{disk.sdb}` from all nodes and
+      also does the unfencing.
     ko: >-
-      {disk.sdb} 디스크에 대해 모든 노드를 펜싱하고 unfencing도 하는 펜스 장치 scsi-shooter(fence_scsi 에이전트)를
-      만드세요.
+      `{disk.sdb}` 디스크에 대해 모든 노드를 펜싱하고 unfencing도 하는 펜스 장치 `scsi-shooter`(`fence_scsi`
+      에이전트)를 만드세요.
+  - en: "Make the cluster use only `scsi-shooter` for fencing: remove the fencing levels of the BMC devices."
+    ko: 클러스터가 `scsi-shooter`로만 펜싱하게 하세요. BMC 장치의 펜싱 레벨은 지우세요.
   - en: >-
-      Make the cluster use only scsi-shooter for fencing: remove the fencing levels of the BMC devices.
-    ko: 클러스터가 scsi-shooter로만 펜싱하게 하세요. BMC 장치의 펜싱 레벨은 지우세요.
-  - en: >-
-      Make sure that the disk has a key for each node and the reservation "Write Exclusive, registrants only", and that every
-      node can write to it.
-    ko: 디스크에 노드마다 키가 하나씩 있고 "Write Exclusive, registrants only" 예약이 있으며, 모든 노드가 디스크에 쓸 수 있게 하세요.
+      Make sure that the disk has a key for each node and the reservation `Write Exclusive, registrants only`, and
+      that every node can write to it.
+    ko: >-
+      디스크에 노드마다 키가 하나씩 있고 `Write Exclusive, registrants only` 예약이 있으며, 모든 노드가 디스크에 쓸 수
+      있게 하세요.
 hints:
   - en: >-
-      Use the disk's name below /dev/disk/by-id: only this one is the same on every node. The device needs the
-      option devices= and the meta attribute provides=unfencing, which pcs adds automatically.
+      Use the disk's name in `/dev/disk/by-id`: only this one is the same on every node. The device needs the option
+      `devices=` and the meta attribute `provides=unfencing`, which pcs adds automatically.
     ko: >-
-      디스크 이름은 /dev/disk/by-id 아래의 것을 쓰세요. 이 이름만 모든 노드에서 같습니다. 장치에는 devices= 옵션과 메타
-      속성 provides=unfencing이 필요하며, 이 속성은 pcs가 자동으로 추가합니다.
+      디스크 이름은 `/dev/disk/by-id` 아래의 것을 쓰세요. 이 이름만 모든 노드에서 같습니다. 장치에는 `devices=` 옵션과
+      메타 속성 `provides=unfencing`이 필요하며, 이 속성은 pcs가 자동으로 추가합니다.
     tasks: [1]
   - en: >-
-      `pcs stonith level` shows which device fences which node. The target of a level can be a regular expression
-      for several nodes: regexp%node[1-4].
+      `pcs stonith level` shows which device fences which node. The target of a level can be a regular expression for
+      several nodes: `regexp%node[1-4]`.
     ko: >-
-      `pcs stonith level` 명령은 어떤 장치가 어떤 노드를 펜싱하는지 보여 줍니다. 레벨의 대상에는 여러 노드를
-      가리키는 정규식 regexp%node[1-4]도 쓸 수 있습니다.
+      `pcs stonith level` 명령은 어떤 장치가 어떤 노드를 펜싱하는지 보여 줍니다. 레벨의 대상에는 여러 노드를 가리키는
+      정규식 `regexp%node[1-4]`도 쓸 수 있습니다.
     tasks: [2]
   - en: >-
       Add the fencing level before you create the device (this needs `--force`). While BMC devices can still fence
@@ -62,12 +63,11 @@ hints:
 notes:
   - text:
       en: >-
-        A node that has lost its key keeps running, without the cluster. After a reboot it can join again. The
-        cluster does not reboot it; on real machines the watchdog service can do that
-        (fence_scsi_check_hardreboot).
+        A node that has lost its key keeps running, without the cluster. After a reboot it can join again. The cluster
+        does not reboot it; on real machines the watchdog service can do that (`fence_scsi_check_hardreboot`).
       ko: >-
         키를 잃은 노드는 클러스터에서 빠진 채 계속 켜져 있으며, 재부팅하면 다시 들어올 수 있습니다. 클러스터가
-        재부팅해 주지는 않습니다. 실제 서버에서는 watchdog 서비스(fence_scsi_check_hardreboot)가 이 일을 할 수
+        재부팅해 주지는 않습니다. 실제 서버에서는 watchdog 서비스(`fence_scsi_check_hardreboot`)가 이 일을 할 수
         있습니다.
 needs: [block, pr]
 nodes: [node1, node2, node3, node4]
@@ -85,12 +85,11 @@ solution:
     timeout: 180
     why:
       en: >-
-        Adds the fencing level first, for all nodes together. --force is needed because the device does not exist
-        yet. Without this level, the existing BMC devices would answer the unfencing, and no key would be
-        registered.
+        Adds the fencing level first, for all nodes together. `--force` is needed because the device does not exist
+        yet. Without this level, the existing BMC devices would answer the unfencing, and no key would be registered.
       ko: >-
-        먼저 모든 노드의 펜싱 레벨을 한 번에 추가합니다. 장치가 아직 없으므로 --force가 필요합니다. 이 레벨이
-        없으면 이미 있는 BMC 장치가 unfencing에 응답해서 키가 등록되지 않습니다.
+        먼저 모든 노드의 펜싱 레벨을 한 번에 추가합니다. 장치가 아직 없으므로 `--force`가 필요합니다. 이 레벨이 없으면
+        이미 있는 BMC 장치가 unfencing에 응답해서 키가 등록되지 않습니다.
   - on: node4
     run: >-
       pcs stonith create scsi-shooter fence_scsi devices={disk.sdb}
@@ -99,8 +98,8 @@ solution:
     unless: crm_resource --resource scsi-shooter --query-xml
     timeout: 180
     why:
-      en: With provides=unfencing, every node registers its key before it may run resources.
-      ko: provides=unfencing이 있으면 각 노드는 리소스를 실행하기 전에 자기 키를 등록합니다.
+      en: With `provides=unfencing`, every node registers its key before it may run resources.
+      ko: "`provides=unfencing`이 있으면 각 노드는 리소스를 실행하기 전에 자기 키를 등록합니다."
   - on: node4
     run: crm_resource --wait
     graded: false
@@ -269,12 +268,12 @@ near_miss:
 debrief:
   remember:
     en: >-
-      fence_scsi blocks the access to the disk; it does not switch the node off. The fenced node keeps running,
-      but cannot write.
-    ko: fence_scsi는 전원을 끄지 않고 디스크 접근을 막습니다. 펜싱된 노드는 계속 실행되지만 디스크에 쓸 수 없습니다.
+      `fence_scsi` blocks access to the disk; it does not switch the node off. The fenced node keeps running, but
+      cannot write.
+    ko: "`fence_scsi`는 전원을 끄지 않고 디스크 접근을 막습니다. 펜싱된 노드는 계속 실행되지만 디스크에 쓸 수 없습니다."
   question:
-    en: A service has only an address, and no data on this disk. Is fence_scsi enough?
-    ko: 어떤 서비스가 이 디스크에 데이터를 두지 않고 주소만 사용합니다. fence_scsi로 충분할까요?
+    en: A service has only an address, and no data on this disk. Is `fence_scsi` enough?
+    ko: 어떤 서비스가 이 디스크에 데이터를 두지 않고 주소만 사용합니다. `fence_scsi`로 충분할까요?
   answer:
     en: No. The fenced node keeps the address and still answers, alongside the node that has taken over.
     ko: 충분하지 않습니다. 펜싱된 노드가 주소를 그대로 가진 채 계속 응답하므로, 서비스를 이어받은 노드와 충돌합니다.

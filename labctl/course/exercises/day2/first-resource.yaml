@@ -17,23 +17,25 @@ aim:
 worked_example: resource
 tasks:
   - en: >-
-      Create a resource named vip for the address {vip.nfs}. The address must answer a ping, and the cluster must
+      Create a resource named `vip` for the address `{vip.nfs}`. The address must answer a ping, and the cluster must
       monitor it.
-    ko: 주소 {vip.nfs}에 대한 리소스 vip를 만드세요. 주소가 ping에 응답하고, 클러스터가 주소를 감시해야 합니다.
+    ko: 주소 `{vip.nfs}`에 대한 리소스 `vip`를 만드세요. 주소가 ping에 응답하고, 클러스터가 주소를 감시해야 합니다.
   - en: >-
-      Move vip to node3, which the cluster knows as {node3.hostname}. After the move, it must still be able to run
+      Move `vip` to node3, which the cluster knows as `{node3.hostname}`. After the move, it must still be able to run
       on any of the four nodes.
-    ko: vip를 node3(클러스터에서의 이름은 {node3.hostname})으로 옮기세요. 옮긴 뒤에도 네 노드 어디에서나 실행될 수 있어야 합니다.
-  - en: >-
-      While vip is running on node3, make node3 fail: reset it immediately, without a shutdown. Watch the cluster
-      fence node3 and start vip on another node, and leave vip there. Wait until all four nodes are online again.
     ko: >-
-      vip가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋하세요. 클러스터가 node3을
-      펜싱하고 vip를 다른 노드에서 시작하는 것을 지켜보세요. vip는 그 노드에 그대로 두고, 네 노드가 모두 다시
+      `vip`를 node3(클러스터에서의 이름은 `{node3.hostname}`)으로 옮기세요. 옮긴 뒤에도 네 노드 어디에서나 실행될 수
+      있어야 합니다.
+  - en: >-
+      While `vip` is running on node3, make node3 fail: reset it immediately, without a shutdown. Watch the cluster
+      fence node3 and start `vip` on another node, and leave `vip` there. Wait until all four nodes are online again.
+    ko: >-
+      `vip`가 node3에서 실행 중일 때 node3에 장애를 일으키세요. 정상 종료하지 말고 즉시 리셋하세요. 클러스터가 node3을
+      펜싱하고 `vip`를 다른 노드에서 시작하는 것을 지켜보세요. `vip`는 그 노드에 그대로 두고, 네 노드가 모두 다시
       online이 될 때까지 기다리세요.
 hints:
-  - en: "`pcs resource describe ocf:heartbeat:IPaddr2` lists the options. Only ip is required."
-    ko: "`pcs resource describe ocf:heartbeat:IPaddr2` 명령으로 옵션을 볼 수 있습니다. ip만 반드시 필요합니다."
+  - en: "`pcs resource describe ocf:heartbeat:IPaddr2` lists the options. Only `ip` is required."
+    ko: "`pcs resource describe ocf:heartbeat:IPaddr2` 명령으로 옵션을 볼 수 있습니다. `ip`만 반드시 필요합니다."
     tasks: [1]
   - en: >-
       `pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal}` creates the
@@ -64,10 +66,10 @@ notes:
       ko: 이 실습에서는 펜싱이 이미 구성되어 있습니다. 이어지는 실습에서 직접 구성합니다.
   - text:
       en: >-
-        The cluster has a default resource-stickiness of 100, so a resource stays where it is running. Without
-        it, the cluster may move a resource at any time to spread the load.
+        The cluster has a default `resource-stickiness` of 100, so a resource stays where it is running. Without it,
+        the cluster may move a resource at any time to spread the load.
       ko: >-
-        이 클러스터는 resource-stickiness의 기본값이 100이어서 리소스가 실행 중인 노드에 머무릅니다. 이 값이 없으면
+        이 클러스터는 `resource-stickiness`의 기본값이 100이어서 리소스가 실행 중인 노드에 머무릅니다. 이 값이 없으면
         클러스터가 부하를 나누려고 언제든지 리소스를 옮길 수 있습니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -84,21 +86,21 @@ solution:
     settle: true
     why:
       en: >-
-        The agent IPaddr2 adds the address to the interface of its network. The monitor operation checks every 10
+        The agent `IPaddr2` adds the address to the interface of its network. The monitor operation checks every 10
         seconds that the address is still there.
       ko: >-
-        IPaddr2 에이전트는 해당 네트워크의 인터페이스에 주소를 추가합니다. monitor 동작이 있으면 클러스터가
-        10초마다 주소가 아직 있는지 확인합니다.
+        `IPaddr2` 에이전트는 해당 네트워크의 인터페이스에 주소를 추가합니다. monitor 동작이 있으면 클러스터가 10초마다
+        주소가 아직 있는지 확인합니다.
   - on: node1
     run: pcs resource move vip {node3.hostname}
     unless: stonith_admin --history {node3.hostname} | grep successful
     why:
       en: >-
-        pcs adds a location constraint and removes it after the move. The resource stays on node3, because no node
-        is preferred, and this cluster's resource-stickiness of 100 counts for the node where it is running.
+        pcs adds a location constraint and removes it after the move. The resource stays on node3, because no node is
+        preferred, and this cluster's `resource-stickiness` of 100 counts for the node where it is running.
       ko: >-
         pcs는 위치 제약 조건을 추가했다가 리소스가 옮겨지면 지웁니다. 특별히 선호하는 노드가 없고 이 클러스터의
-        resource-stickiness 100이 실행 중인 노드의 점수에 더해지므로 리소스는 node3에 그대로 머무릅니다.
+        `resource-stickiness` 100이 실행 중인 노드의 점수에 더해지므로 리소스는 node3에 그대로 머무릅니다.
   - on: node3
     run: systemd-run --quiet --on-active=1 systemctl reboot --force --force
     unless: stonith_admin --history {node3.hostname} | grep successful
@@ -123,8 +125,8 @@ solution:
   - on: node1
     run: pcs status
     why:
-      en: All four nodes are online again, and vip has stayed on its new node.
-      ko: 네 노드가 모두 다시 online이고, vip는 옮겨 간 노드에 그대로 있습니다.
+      en: All four nodes are online again, and `vip` has stayed on its new node.
+      ko: 네 노드가 모두 다시 online이고, `vip`는 옮겨 간 노드에 그대로 있습니다.
 checks:
   - id: address
     type: cib
@@ -315,8 +317,8 @@ debrief:
     ko: 클러스터가 펜싱하지 않고 바로 다른 노드에서 주소를 시작했는데, 사실 node3이 잠시 느렸을 뿐이라면 어떻게 될까요?
   answer:
     en: >-
-      Two nodes would have the same address, and clients would reach sometimes one, sometimes the other. If it
-      were a disk instead of an address, both nodes would write to it.
+      Two nodes would have the same address, and clients would reach either of them unpredictably. If it were a disk
+      instead of an address, both nodes would write to it.
     ko: >-
       두 노드가 같은 주소를 가지게 되어, 클라이언트가 어떤 때는 이 노드에, 어떤 때는 저 노드에 연결됩니다. 주소가
       아니라 디스크였다면 두 노드가 함께 쓰게 됩니다.

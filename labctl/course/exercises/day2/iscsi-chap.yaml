@@ -13,11 +13,11 @@ aim:
     CHAP을 쓰면 암호를 알고 있다는 것도 증명해야 하며, 암호 자체는 네트워크로 전송되지 않습니다.
 tasks:
   - en: >-
-      The target on node4 ({node4.storage}) offers three disks to node1 and node2. Make it require CHAP from both
-      nodes, with the user username and the password password. Save the configuration of the target.
+      The target on node4 (`{node4.storage}`) offers three disks to node1 and node2. Make it require CHAP from both
+      nodes, with the user `username` and the password `password`. Save the configuration of the target.
     ko: >-
-      node4({node4.storage})의 타깃이 node1과 node2에 디스크 세 개를 제공합니다. 타깃이 두 노드에 CHAP을 요구하게
-      하세요. 사용자는 username, 암호는 password입니다. 타깃의 설정도 저장하세요.
+      node4(`{node4.storage}`)의 타깃이 node1과 node2에 디스크 세 개를 제공합니다. 타깃이 두 노드에 CHAP을 요구하게
+      하세요. 사용자는 `username`, 암호는 `password`입니다. 타깃의 설정도 저장하세요.
   - en: Log node1 and node2 in with this user and password, so that each has its three disks.
     ko: node1과 node2에서 이 사용자와 암호로 로그인해 각각 디스크 세 개를 연결하세요.
 hints:
@@ -41,29 +41,28 @@ hints:
       authentication=1` 명령을 실행하고 `targetcli saveconfig` 명령으로 저장하세요.
     tasks: [1]
   - en: >-
-      /etc/iscsi/iscsid.conf applies only to records created later. Change the existing record: `iscsiadm -m node
-      -T {target.name} -o update -n node.session.auth.authmethod -v CHAP`, the same for node.session.auth.username
-      and node.session.auth.password. An open session does not change: log out with `iscsiadm -m node -u` and in
-      again with `iscsiadm -m node -l`.
+      `/etc/iscsi/iscsid.conf` applies only to records created later. Change the existing record: `iscsiadm -m node -T
+      {target.name} -o update -n node.session.auth.authmethod -v CHAP`, the same for `node.session.auth.username` and
+      `node.session.auth.password`. An open session does not change: log out with `iscsiadm -m node -u` and in again
+      with `iscsiadm -m node -l`.
     ko: >-
-      /etc/iscsi/iscsid.conf는 나중에 만드는 레코드에만 적용됩니다. 이미 있는 레코드는 `iscsiadm -m node -T
-      {target.name} -o update -n node.session.auth.authmethod -v CHAP` 명령으로 바꾸고,
-      node.session.auth.username과 node.session.auth.password도 바꾸세요. 열린 세션은 바뀌지 않으므로
-      `iscsiadm -m node -u` 명령으로 로그아웃한 뒤 `iscsiadm -m node -l` 명령으로 다시 로그인하세요.
+      `/etc/iscsi/iscsid.conf`는 나중에 만드는 레코드에만 적용됩니다. 이미 있는 레코드는 `iscsiadm -m node -T
+      {target.name} -o update -n node.session.auth.authmethod -v CHAP` 명령으로 바꾸고, `node.session.auth.username`과
+      `node.session.auth.password`도 바꾸세요. 열린 세션은 바뀌지 않으므로 `iscsiadm -m node -u` 명령으로 로그아웃한
+      뒤 `iscsiadm -m node -l` 명령으로 다시 로그인하세요.
     tasks: [2]
 notes:
   - mode: container
     text:
       en: >-
-        If the host's kernel has no iSCSI target, the target of this lab requires the password of one ACL from
-        every initiator, whether the attribute authentication is set or not. A real target needs both the
-        attribute and a password in each ACL. To change a password that is set in both ACLs, remove it from one of
-        them first (acls/NAME set auth userid= password=).
+        If the host's kernel has no iSCSI target, the target of this lab requires the password of one ACL from every
+        initiator, whether the attribute `authentication` is set or not. A real target needs both the attribute and a
+        password in each ACL. To change a password that is set in both ACLs, remove it from one of them first
+        (`acls/NAME set auth userid= password=`).
       ko: >-
-        호스트 커널에 iSCSI 타깃이 없으면, 이 랩의 타깃은 ACL 하나에만 암호를 지정해도 authentication 속성과
-        관계없이 모든 이니시에이터에 그 암호를 요구합니다. 실제 타깃에서는 이 속성과 각 ACL의 암호가 모두
-        필요합니다. 두 ACL에 지정한 암호를 바꾸려면 먼저 한쪽의 암호를 지우세요(acls/이름 set auth userid=
-        password=).
+        호스트 커널에 iSCSI 타깃이 없으면, 이 랩의 타깃은 ACL 하나에만 암호를 지정해도 `authentication` 속성과
+        관계없이 모든 이니시에이터에 그 암호를 요구합니다. 실제 타깃에서는 이 속성과 각 ACL의 암호가 모두 필요합니다.
+        두 ACL에 지정한 암호를 바꾸려면 먼저 한쪽의 암호를 지우세요(`acls/이름 set auth userid= password=`).
 needs: [block]
 nodes: [node1, node2, node4]
 start: nodes
@@ -96,9 +95,9 @@ solution:
       iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.session.auth.password -v password
     why:
       en: >-
-        Changes the node's record of this target. The record exists already, so a change in iscsid.conf would not
+        Changes the node's record of this target. The record exists already, so a change in `iscsid.conf` would not
         affect it.
-      ko: 이 타깃에 대한 노드의 레코드를 바꿉니다. 이미 만들어진 레코드이므로 iscsid.conf를 바꿔도 적용되지 않습니다.
+      ko: 이 타깃에 대한 노드의 레코드를 바꿉니다. 이미 만들어진 레코드이므로 `iscsid.conf`를 바꿔도 적용되지 않습니다.
   - on: [node1, node2]
     run: iscsiadm -m node -T {target.name} -p {node4.storage} --login
     unless: iscsiadm -m session | grep -q {node4.storage}
@@ -291,10 +290,10 @@ near_miss:
 debrief:
   remember:
     en: >-
-      iscsid.conf applies only to targets discovered later. A target that is already known has its own record,
-      which you change with `iscsiadm -m node -o update`.
+      `iscsid.conf` applies only to targets discovered later. A target that is already known has its own record, which
+      you change with `iscsiadm -m node -o update`.
     ko: >-
-      iscsid.conf는 앞으로 discovery로 찾을 타깃에만 적용됩니다. 이미 아는 타깃의 레코드는 `iscsiadm -m node -o
+      `iscsid.conf`는 앞으로 discovery로 찾을 타깃에만 적용됩니다. 이미 아는 타깃의 레코드는 `iscsiadm -m node -o
       update` 명령으로 바꿉니다.
   question:
     en: CHAP is enabled. Can somebody on the storage network still read your data?

@@ -15,11 +15,11 @@ aim:
     아무것도 방해하지 않습니다.
 tasks:
   - en: >-
-      On node4, add a fourth disk named sde to the target {target.name}: 2 GiB, in the file
-      /var/lib/iscsi_disks/sde_disk.img. Save the configuration of the target.
+      On node4, add a fourth disk named `sde` to the target `{target.name}`: 2 GiB, in the file
+      `/var/lib/iscsi_disks/sde_disk.img`. Save the configuration of the target.
     ko: >-
-      node4의 {target.name} 타깃에 네 번째 디스크 sde를 추가하세요. 크기는 2GiB, 파일은
-      /var/lib/iscsi_disks/sde_disk.img입니다. 타깃의 설정도 저장하세요.
+      node4의 `{target.name}` 타깃에 네 번째 디스크 `sde`를 추가하세요. 크기는 2GiB, 파일은
+      `/var/lib/iscsi_disks/sde_disk.img`입니다. 타깃의 설정도 저장하세요.
   - en: Make node1 and node2 see the new disk in their current sessions, without logging in again.
     ko: node1과 node2가 다시 로그인하지 않고 지금의 세션에서 새 디스크를 볼 수 있게 하세요.
 hints:
@@ -40,9 +40,9 @@ hints:
     ko: 노드는 새 디스크를 스스로 찾지 않습니다. node1과 node2에서 `iscsiadm -m session --rescan` 명령을 실행하세요.
     tasks: [2]
   - en: >-
-      If you gave the LUN a wrong file or size: on a real target you can delete it at any time (the LUN, the
-      backstore, then the file). If the target runs in user space, this works only while no node is logged in, and
-      here the nodes must stay logged in. Then start again: `labctl exercise day2/iscsi-grow --reset`.
+      If you gave the LUN a wrong file or size, a real target lets you delete it at any time (the LUN, the backstore,
+      then the file). If the target runs in user space, this works only while no node is logged in, and here the nodes
+      must stay logged in. Then start again: `labctl exercise day2/iscsi-grow --reset`.
     ko: >-
       LUN의 파일이나 크기를 잘못 지정했다면, 실제 타깃에서는 언제든지 LUN, 백스토어, 파일 순서로 지울 수 있습니다.
       타깃이 사용자 공간에서 실행될 때는 로그인한 노드가 없어야 지울 수 있는데, 이 실습에서는 로그아웃하면 안
@@ -86,7 +86,7 @@ solution:
   - on: [node1, node2]
     run: iscsiadm -m session --rescan
     why:
-      en: The node asks in its session which disks there are. The other three disks stay in use.
+      en: The node queries the target for its disks in the open session. The other three disks stay in use.
       ko: 노드가 열린 세션에서 어떤 디스크가 있는지 다시 확인합니다. 다른 세 디스크는 계속 쓸 수 있습니다.
 checks:
   - id: served

@@ -17,25 +17,21 @@ aim:
     자동으로 다시 연결되어야 합니다.
 worked_example: iscsi-login
 tasks:
-  - en: >-
-      Give each node its own initiator name: {node1.initiator} on node1, and so on up to {node4.initiator} on
-      node4.
+  - en: "Give each node its own initiator name: `{node1.initiator}` on node1, and so on up to `{node4.initiator}` on node4."
     ko: >-
-      각 노드에 고유한 이니시에이터 이름을 지정하세요. node1은 {node1.initiator}이고, node4의
-      {node4.initiator}까지 같은 방식입니다.
+      각 노드에 고유한 이니시에이터 이름을 지정하세요. node1은 `{node1.initiator}`이고, node4의
+      `{node4.initiator}`까지 같은 방식입니다.
   - en: >-
-      Log each node in to the target {target.name} at {node4.storage} (node4 in the storage network), so that it has
-      three disks of 2 GiB from it.
+      Log each node in to the target `{target.name}` at `{node4.storage}` (node4 in the storage network), so that it
+      has three disks of 2 GiB from it.
     ko: >-
-      각 노드에서 {node4.storage}(storage 네트워크의 node4)의 {target.name} 타깃에 로그인해 2GiB 디스크 세 개를
+      각 노드에서 `{node4.storage}`(storage 네트워크의 node4)의 `{target.name}` 타깃에 로그인해 2GiB 디스크 세 개를
       연결하세요.
   - en: Make each node connect its disks again automatically after a reboot.
     ko: 재부팅하면 각 노드에 디스크가 자동으로 다시 연결되게 하세요.
 hints:
-  - en: >-
-      The name is in {path.initiatorname}. iscsid reads this file only when it starts, so restart it after the
-      change.
-    ko: 이름은 {path.initiatorname}에 있습니다. iscsid는 시작할 때만 이 파일을 읽으므로 바꾼 뒤에는 재시작하세요.
+  - en: The name is in `{path.initiatorname}`. iscsid reads this file only when it starts, so restart it after the change.
+    ko: 이름은 `{path.initiatorname}`에 있습니다. iscsid는 시작할 때만 이 파일을 읽으므로 바꾼 뒤에는 재시작하세요.
     tasks: [1]
   - en: >-
       First ask the target what it offers (discovery): `iscsiadm -m discovery -t sendtargets -p {node4.storage}`.
@@ -45,18 +41,18 @@ hints:
       제공하는지 묻고(discovery), `iscsiadm -m node --login` 명령으로 로그인합니다.
     tasks: [2]
   - en: >-
-      `iscsiadm -m node -o show` shows the node's record of the target. With node.startup = manual, the default on
+      `iscsiadm -m node -o show` shows the node's record of the target. With `node.startup = manual`, the default on
       Debian, the node does not log in at boot.
     ko: >-
-      `iscsiadm -m node -o show` 명령으로 타깃에 대한 레코드를 볼 수 있습니다. Debian의 기본값인 node.startup =
-      manual이면 부팅할 때 로그인하지 않습니다.
+      `iscsiadm -m node -o show` 명령으로 타깃에 대한 레코드를 볼 수 있습니다. Debian의 기본값인 `node.startup =
+      manual`이면 부팅할 때 로그인하지 않습니다.
     tasks: [3]
   - en: >-
-      Change the record: `iscsiadm -m node -o update -n node.startup -v automatic`. The service {unit.iscsi_login}
+      Change the record: `iscsiadm -m node -o update -n node.startup -v automatic`. The service `{unit.iscsi_login}`
       logs in at boot, so it must be enabled.
     ko: >-
-      `iscsiadm -m node -o update -n node.startup -v automatic` 명령으로 레코드를 바꾸세요. 부팅할
-      때 {unit.iscsi_login} 서비스가 로그인하므로 이 서비스가 enable되어 있어야 합니다.
+      `iscsiadm -m node -o update -n node.startup -v automatic` 명령으로 레코드를 바꾸세요. 부팅할 때
+      `{unit.iscsi_login}` 서비스가 로그인하므로 이 서비스가 enable되어 있어야 합니다.
     tasks: [3]
 notes:
   - mode: container
@@ -95,8 +91,8 @@ solution:
       iscsiadm -m discovery -t sendtargets -p {node4.storage}
       iscsiadm -m node -T {target.name} -p {node4.storage} -o update -n node.startup -v automatic
     why:
-      en: The discovery creates a record of each target on offer. With automatic, the node logs in at boot.
-      ko: discovery는 제공되는 타깃마다 레코드를 만듭니다. automatic으로 지정하면 부팅할 때 로그인합니다.
+      en: The discovery creates a record of each target that it finds. With `automatic`, the node logs in at boot.
+      ko: discovery는 제공되는 타깃마다 레코드를 만듭니다. `automatic`으로 지정하면 부팅할 때 로그인합니다.
   - on: all
     run: iscsiadm -m node -T {target.name} -p {node4.storage} --login
     unless: iscsiadm -m session | grep -q {node4.storage}

@@ -6,22 +6,22 @@ title:
 minutes: 20
 aim:
   en: >-
-    The message "error (1020 - ISCSI_ERR_TCP_CONN_CLOSE)" in the journal means that the target closed the
-    connection. If you stop iscsid, only the message goes away. Almost always the two sides do not match: in a
-    name, a password or an address. So look at both sides before you change anything.
+    The message `error (1020 - ISCSI_ERR_TCP_CONN_CLOSE)` in the journal means that the target closed the connection.
+    If you stop iscsid, only the message goes away. The cause is almost always a name, a password or an address that
+    differs between the two sides. So look at both sides before you change anything.
   ko: >-
-    저널의 "error (1020 - ISCSI_ERR_TCP_CONN_CLOSE)"는 타깃이 연결을 끊었다는 뜻입니다. iscsid를 중지하면 메시지만
-    사라집니다. 원인은 거의 언제나 양쪽의 이름, 암호, 주소가 서로 다른 것입니다. 그러니 무엇을 바꾸기 전에 양쪽을
-    모두 확인하세요.
+    저널의 `error (1020 - ISCSI_ERR_TCP_CONN_CLOSE)`는 타깃이 연결을 끊었다는 뜻입니다. iscsid를 중지하면 메시지만
+    사라집니다. 원인은 거의 언제나 양쪽의 이름, 암호, 주소가 서로 다른 것입니다. 그러니 무엇을 바꾸기 전에 양쪽을 모두
+    확인하세요.
 tasks:
   - en: >-
-      node1 and node2 should each have three disks from node4 ({node4.storage}), but the target rejects both
-      nodes, each for another reason. Fix both causes, so that the nodes are logged in with their correct
-      initiator names, {node1.initiator} and {node2.initiator}.
+      node1 and node2 should each have three disks from node4 (`{node4.storage}`), but the target rejects both nodes,
+      each for a different reason. Fix both causes, so that the nodes are logged in with their correct initiator
+      names, `{node1.initiator}` and `{node2.initiator}`.
     ko: >-
-      node1과 node2는 node4({node4.storage})의 디스크를 세 개씩 써야 하는데, 타깃이 서로 다른 이유로 두 노드를
-      거부합니다. 두 원인을 모두 고쳐서, 두 노드가 올바른 이니시에이터 이름인 {node1.initiator}과
-      {node2.initiator}으로 로그인해 있게 하세요.
+      node1과 node2는 node4(`{node4.storage}`)의 디스크를 세 개씩 써야 하는데, 타깃이 서로 다른 이유로 두 노드를
+      거부합니다. 두 원인을 모두 고쳐서, 두 노드가 올바른 이니시에이터 이름인 `{node1.initiator}`과
+      `{node2.initiator}`으로 로그인해 있게 하세요.
   - en: Make sure that both nodes can read and write their three disks.
     ko: 두 노드가 디스크 세 개를 모두 읽고 쓸 수 있는지 확인하세요.
   - en: >-
@@ -37,24 +37,22 @@ hints:
       이름과 타깃이 기다리는 이름을 비교하세요.
     tasks: [1]
   - en: >-
-      The name of a node is in its file {path.initiatorname}. The names that the target expects: `targetcli ls
+      The name of a node is in its file `{path.initiatorname}`. The names that the target expects: `targetcli ls
       iscsi/{target.name}/tpg1/acls` on node4.
     ko: >-
-      노드의 이름은 그 노드의 {path.initiatorname} 파일에 있습니다. 타깃이 기다리는 이름은 node4에서 `targetcli
-      ls iscsi/{target.name}/tpg1/acls` 명령으로 볼 수 있습니다.
+      노드의 이름은 그 노드의 `{path.initiatorname}` 파일에 있습니다. 타깃이 기다리는 이름은 node4에서 `targetcli ls
+      iscsi/{target.name}/tpg1/acls` 명령으로 볼 수 있습니다.
     tasks: [1]
-  - en: >-
-      Compare the names letter by letter. One node has a typing error in its own name, the other in its ACL on the
-      target.
+  - en: Compare the names letter by letter. One node has a typo in its own name, the other in its ACL on the target.
     ko: 이름을 한 글자씩 비교하세요. 한 노드는 자신의 이름에, 다른 노드는 타깃의 ACL에 오타가 있습니다.
     tasks: [1]
   - en: >-
-      After you have corrected the file, run `systemctl restart {unit.iscsi_initiator}` and log in again. To
-      correct the ACL, delete the wrong one and create the right one in `targetcli` (acls/ delete OLD, acls/
-      create NEW), then run `targetcli saveconfig`.
+      After you have corrected the file, run `systemctl restart {unit.iscsi_initiator}` and log in again. To correct
+      the ACL, delete the wrong one and create the right one in `targetcli` (`acls/ delete OLD`, `acls/ create NEW`),
+      then run `targetcli saveconfig`.
     ko: >-
       파일을 고친 뒤에는 `systemctl restart {unit.iscsi_initiator}` 명령을 실행하고 다시 로그인하세요. ACL은
-      `targetcli`에서 잘못된 것을 지우고 올바른 것을 만든 다음(acls/ delete 이전이름, acls/ create 새이름)
+      `targetcli`에서 잘못된 것을 지우고 올바른 것을 만든 다음(`acls/ delete 이전이름`, `acls/ create 새이름`)
       `targetcli saveconfig` 명령으로 저장합니다.
     tasks: [1, 2, 3]
 notes:
@@ -88,7 +86,7 @@ solution:
       echo InitiatorName={node1.initiator} >{path.initiatorname}
       systemctl restart {unit.iscsi_initiator}
     why:
-      en: The name of node1 had a typing error, so it was not in the target's list.
+      en: The name of node1 had a typo, so it was not in the target's list.
       ko: node1의 이름에 오타가 있어서 타깃의 목록에 없는 이름이었습니다.
   - on: node4
     run: |
@@ -221,8 +219,8 @@ debrief:
       한쪽을 고치기 전에 양쪽을 모두 확인하세요. 이니시에이터는 거부당했다는 것만 압니다. 누구를 받아들이는지는
       타깃의 목록에 있습니다.
   question:
-    en: With generate_node_acls=1 both nodes could log in. Why is that not a solution?
-    ko: generate_node_acls=1로 설정하면 두 노드 모두 로그인됩니다. 왜 이것은 해결이 아닐까요?
+    en: With `generate_node_acls=1` both nodes could log in. Why is that not a solution?
+    ko: "`generate_node_acls=1`로 설정하면 두 노드 모두 로그인됩니다. 왜 이것은 해결이 아닐까요?"
   answer:
     en: >-
       The target would then accept every machine that can reach it. The wrong names would still be there, and your

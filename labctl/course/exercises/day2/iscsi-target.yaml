@@ -6,35 +6,35 @@ title:
 minutes: 25
 aim:
   en: >-
-    A service that moves between nodes needs its data where every node can access it. Storage arrays are
-    expensive; iSCSI does the same over the existing network. The machine that offers the disks is called the
-    target, the nodes that use them are initiators. The target's list of accepted initiator names (its ACLs) is
-    the first protection of your data.
+    A service that moves between nodes needs its data where every node can access it. Storage arrays are expensive;
+    iSCSI does the same over the existing network. The machine that offers the disks is called the target, the nodes
+    that use them are initiators. The target's list of accepted initiator names (its ACLs) is the first line of
+    defense for your data.
   ko: >-
     노드 사이를 옮겨 다니는 서비스의 데이터는 모든 노드가 접근할 수 있는 곳에 있어야 합니다. 스토리지 장비는
     비싸지만 iSCSI는 기존 네트워크로 같은 일을 합니다. 디스크를 제공하는 서버를 타깃, 디스크를 쓰는 노드를
     이니시에이터라고 합니다. 타깃이 받아들이는 이니시에이터 이름의 목록(ACL)이 데이터를 지키는 첫 번째 장치입니다.
 tasks:
   - en: >-
-      On node4, create the target {target.name} with three disks of 2 GiB each: sdb, sdc and sdd, as LUNs in this
-      order. Store each disk as a file in /var/lib/iscsi_disks.
+      On node4, create the target `{target.name}` with three disks of 2 GiB each: `sdb`, `sdc` and `sdd`, as LUNs in
+      this order. Store each disk as a file in `/var/lib/iscsi_disks`.
     ko: >-
-      node4에 {target.name} 타깃을 만들고 2GiB 디스크 sdb, sdc, sdd를 이 순서의 LUN으로 제공하세요. 각 디스크는
-      /var/lib/iscsi_disks에 파일로 만드세요.
+      node4에 `{target.name}` 타깃을 만들고 2GiB 디스크 `sdb`, `sdc`, `sdd`를 이 순서의 LUN으로 제공하세요. 각
+      디스크는 `/var/lib/iscsi_disks`에 파일로 만드세요.
   - en: >-
-      Let the initiators {node1.initiator} to {node4.initiator} see all three disks. Any other initiator must see
+      Let the initiators `{node1.initiator}` to `{node4.initiator}` see all three disks. Any other initiator must see
       none.
     ko: >-
-      {node1.initiator}부터 {node4.initiator}까지의 이니시에이터는 세 디스크를 모두 볼 수 있고, 다른
+      `{node1.initiator}`부터 `{node4.initiator}`까지의 이니시에이터는 세 디스크를 모두 볼 수 있고, 다른
       이니시에이터에는 아무것도 보이지 않게 하세요.
   - en: Make the target start at boot, and make its configuration survive a restart of its service.
     ko: 타깃이 부팅할 때 시작되고, 타깃 서비스를 재시작해도 설정이 모두 남게 하세요.
 hints:
   - en: >-
-      In targetcli you create three kinds of objects: a backstore (where the data is stored), a LUN (a disk of the
+      In `targetcli` you create three kinds of objects: a backstore (where the data is stored), a LUN (a disk of the
       target), and an ACL (an initiator that may log in).
     ko: >-
-      targetcli에서는 세 가지를 만듭니다. 백스토어(데이터가 있는 곳), LUN(타깃의 디스크), ACL(로그인할 수 있는
+      `targetcli`에서는 세 가지를 만듭니다. 백스토어(데이터가 있는 곳), LUN(타깃의 디스크), ACL(로그인할 수 있는
       이니시에이터)입니다.
     tasks: [1, 2]
   - en: >-
@@ -55,29 +55,29 @@ hints:
       {node1.initiator}` 명령을 실행합니다. LUN을 먼저 만들면 새 ACL에 모두 연결됩니다.
     tasks: [1, 2]
   - en: >-
-      The changes are only in memory until you run `targetcli saveconfig`. The service of the target reads the
-      saved configuration when it starts. Enable it with `systemctl enable --now target`; in Debian's virtual
-      machines it is called rtslib-fb-targetctl.
+      The changes are only in memory until you run `targetcli saveconfig`. The service of the target reads the saved
+      configuration when it starts. Enable it with `systemctl enable --now target`; in Debian's virtual machines it is
+      called `rtslib-fb-targetctl`.
     ko: >-
-      targetcli로 만든 것은 `targetcli saveconfig` 명령으로 저장하기 전에는 메모리에만 있습니다. 타깃 서비스는 시작할
-      때 저장된 설정을 읽습니다. `systemctl enable --now target` 명령으로 서비스를 enable하세요. Debian 가상
-      머신에서는 서비스 이름이 rtslib-fb-targetctl입니다.
+      `targetcli`로 만든 것은 `targetcli saveconfig` 명령으로 저장하기 전에는 메모리에만 있습니다. 타깃 서비스는
+      시작할 때 저장된 설정을 읽습니다. `systemctl enable --now target` 명령으로 서비스를 enable하세요. Debian 가상
+      머신에서는 서비스 이름이 `rtslib-fb-targetctl`입니다.
     tasks: [3]
 notes:
   - mode: container
     text:
       en: >-
-        If the host's kernel has no iSCSI target, targetcli controls tgtd, a target in user space. The commands
-        and paths are the same, but the LUN numbers begin at 1 instead of 0.
+        If the host's kernel has no iSCSI target, `targetcli` controls tgtd, a target in user space. The commands and
+        paths are the same, but the LUN numbers begin at 1 instead of 0.
       ko: >-
-        호스트 커널에 iSCSI 타깃이 없으면 targetcli는 사용자 공간의 타깃인 tgtd를 제어합니다. 명령과 경로는 같지만
+        호스트 커널에 iSCSI 타깃이 없으면 `targetcli`는 사용자 공간의 타깃인 tgtd를 제어합니다. 명령과 경로는 같지만
         LUN 번호가 0이 아니라 1부터 시작합니다.
   - text:
       en: >-
-        The lab has its own target with the same name at {target.address}. It is another machine and is not used
-        in this exercise. firewalld is not running, so you do not have to open a port.
+        The lab has its own target with the same name at `{target.address}`. It is another machine and is not used in
+        this exercise. firewalld is not running, so you do not have to open a port.
       ko: >-
-        랩 자체의 타깃({target.address})도 이름이 같지만 다른 서버이며, 이 실습에서는 쓰지 않습니다. firewalld가
+        랩 자체의 타깃(`{target.address}`)도 이름이 같지만 다른 서버이며, 이 실습에서는 쓰지 않습니다. firewalld가
         실행되지 않으므로 포트를 열 필요는 없습니다.
 needs: [block]
 nodes: [node1, node2, node3, node4]
@@ -91,11 +91,11 @@ solution:
     run: systemctl enable --now {unit.target}
     why:
       en: >-
-        Enables the service that restores the saved target at boot. It is called target, or rtslib-fb-targetctl in
+        Enables the service that restores the saved target at boot. It is called `target`, or `rtslib-fb-targetctl` in
         Debian's own packages.
       ko: >-
-        부팅할 때 저장된 타깃을 복원하는 서비스를 enable합니다. 이름은 target이며, Debian 자체의 이름은
-        rtslib-fb-targetctl입니다.
+        부팅할 때 저장된 타깃을 복원하는 서비스를 enable합니다. 이름은 `target`이며, Debian 자체의 이름은
+        `rtslib-fb-targetctl`입니다.
   - on: node4
     run: |
       mkdir -p /var/lib/iscsi_disks

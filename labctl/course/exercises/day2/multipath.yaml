@@ -13,14 +13,16 @@ aim:
     디스크가 두 번 보입니다. multipath는 두 경로를 장치 하나로 묶고, 한 경로가 고장 나면 요청을 다른 경로로 다시 보냅니다.
 tasks:
   - en: >-
-      Log node1 in to the target {target.name} on node2 through two networks: at {node2.storage} and at
-      {node2.internal}.
-    ko: node1에서 node2의 {target.name} 타깃에 두 네트워크로 로그인하세요. 주소는 {node2.storage}와 {node2.internal}입니다.
-  - en: Join both paths into the device /dev/mapper/shared. It must keep working when either path fails.
-    ko: 두 경로를 /dev/mapper/shared 장치로 묶으세요. 어느 경로가 고장 나도 장치가 계속 동작해야 합니다.
+      Log node1 in to the target `{target.name}` on node2 through two networks: at `{node2.storage}` and at
+      `{node2.internal}`.
+    ko: >-
+      node1에서 node2의 `{target.name}` 타깃에 두 네트워크로 로그인하세요. 주소는 `{node2.storage}`와
+      `{node2.internal}`입니다.
+  - en: Join both paths into the device `/dev/mapper/shared`. It must keep working when either path fails.
+    ko: 두 경로를 `/dev/mapper/shared` 장치로 묶으세요. 어느 경로가 고장 나도 장치가 계속 동작해야 합니다.
   - en: >-
-      Make requests to this device fail when no path is left, instead of being queued. A cluster can only react to
-      an error that it gets.
+      Make requests to this device fail when no path is left, instead of being queued. A cluster can only react to an
+      error that is reported.
     ko: >-
       남은 경로가 없으면 이 장치에 대한 요청이 대기하지 않고 실패하게 하세요. 클러스터는 오류를 받아야 대응할 수
       있습니다.
@@ -28,11 +30,11 @@ tasks:
     ko: node1을 재부팅해도 장치와 두 경로가 다시 생기게 하세요.
 hints:
   - en: >-
-      Run the discovery for each address: `iscsiadm -m discovery -t sendtargets -p ADDRESS`. Set node.startup to
-      automatic in both records, and log in. `lsblk --scsi` then shows two disks.
+      Run the discovery for each address: `iscsiadm -m discovery -t sendtargets -p ADDRESS`. Set `node.startup` to
+      `automatic` in both records, and log in. `lsblk --scsi` then shows two disks.
     ko: >-
-      주소마다 `iscsiadm -m discovery -t sendtargets -p 주소` 명령을 실행하세요. 두 레코드의 node.startup을 automatic으로
-      바꾸고 로그인하면 `lsblk --scsi` 명령에 디스크 두 개가 나옵니다.
+      주소마다 `iscsiadm -m discovery -t sendtargets -p 주소` 명령을 실행하세요. 두 레코드의 `node.startup`을
+      `automatic`으로 바꾸고 로그인하면 `lsblk --scsi` 명령에 디스크 두 개가 나옵니다.
     tasks: [1, 4]
   - en: >-
       Multipath recognizes the paths of a disk by its WWID, which `/usr/lib/udev/scsi_id -g -u DISK` prints. It is
@@ -42,19 +44,20 @@ hints:
       있으며 두 디스크의 값이 같습니다.
     tasks: [2]
   - en: >-
-      Create /etc/multipath.conf with a section multipaths, and in it a section multipath with wwid, alias and
-      no_path_retry; see `man multipath.conf`. In the section defaults, no_path_retry would be overridden by the
-      built-in settings for this kind of disk.
+      Create `/etc/multipath.conf` with a section `multipaths`, and in it a section `multipath` with `wwid`, `alias`
+      and `no_path_retry`; see `man multipath.conf`. In the section `defaults`, `no_path_retry` would be overridden by
+      the built-in settings for this kind of disk.
     ko: >-
-      /etc/multipath.conf에 multipaths 섹션을 만들고, 그 안의 multipath 섹션에 wwid, alias, no_path_retry를 적으세요(`man
-      multipath.conf`). no_path_retry를 defaults 섹션에 적으면 이 종류의 디스크에 대한 내장 설정이 우선합니다.
+      `/etc/multipath.conf`에 `multipaths` 섹션을 만들고, 그 안의 `multipath` 섹션에 `wwid`, `alias`,
+      `no_path_retry`를 적으세요(`man multipath.conf`). `no_path_retry`를 `defaults` 섹션에 적으면 이 종류의 디스크에
+      대한 내장 설정이 우선합니다.
     tasks: [2, 3]
   - en: >-
-      `multipath -a DISK` adds the disk to those that multipath manages. Enable and restart {unit.multipath}, and
-      look at `multipath -ll`. The features must not include queue_if_no_path.
+      `multipath -a DISK` adds the disk to those that multipath manages. Enable and restart `{unit.multipath}`, and
+      look at `multipath -ll`. The features must not include `queue_if_no_path`.
     ko: >-
-      `multipath -a 디스크` 명령으로 multipath가 관리할 디스크에 추가합니다. {unit.multipath} 서비스를 enable하고 재시작한 뒤
-      `multipath -ll` 명령으로 확인하세요. features에 queue_if_no_path가 없어야 합니다.
+      `multipath -a 디스크` 명령으로 multipath가 관리할 디스크에 추가합니다. `{unit.multipath}` 서비스를 enable하고
+      재시작한 뒤 `multipath -ll` 명령으로 확인하세요. features에 `queue_if_no_path`가 없어야 합니다.
     tasks: [2, 4]
 notes:
   - text:
@@ -115,9 +118,9 @@ solution:
       multipath -a "$(readlink -f "$disk")"
     why:
       en: >-
-        The WWID identifies the disk on any path and any node. The section multipaths takes precedence over the
+        The WWID identifies the disk on any path and any node. The section `multipaths` takes precedence over the
         built-in settings.
-      ko: WWID는 어느 경로, 어느 노드에서나 같은 디스크를 가리킵니다. multipaths 섹션은 내장 설정보다 우선합니다.
+      ko: WWID는 어느 경로, 어느 노드에서나 같은 디스크를 가리킵니다. `multipaths` 섹션은 내장 설정보다 우선합니다.
   - on: node1
     run: |
       systemctl enable {unit.multipath}
@@ -125,7 +128,7 @@ solution:
     until: >-
       [ "$(dmsetup status shared | grep -oE '[0-9]+:[0-9]+ A' | wc -l)" = 2 ]
     why:
-      en: multipathd creates the device, tests its paths, and takes a path back when it has recovered.
+      en: multipathd creates the device, tests its paths, and uses a path again when it has recovered.
       ko: multipathd가 장치를 만들고 경로를 검사하며, 복구된 경로를 다시 사용합니다.
 checks:
   - id: sessions
@@ -278,22 +281,24 @@ near_miss:
 debrief:
   remember:
     en: >-
-      Put file systems and LVM on the multipath device, never on one of its paths. Give it the same name on every
-      node with an alias; names such as mpatha can differ between nodes.
+      Put file systems and LVM on the multipath device, never on one of its paths. Give it the same name on every node
+      with an alias; names such as `mpatha` can differ between nodes.
     ko: >-
-      파일 시스템과 LVM은 개별 경로가 아니라 multipath 장치 위에 만드세요. mpatha 같은 이름은 노드마다 다를 수 있으므로
-      alias로 모든 노드에서 같은 이름을 쓰세요.
+      파일 시스템과 LVM은 개별 경로가 아니라 multipath 장치 위에 만드세요. `mpatha` 같은 이름은 노드마다 다를 수
+      있으므로 alias로 모든 노드에서 같은 이름을 쓰세요.
   question:
-    en: A node of a cluster has no_path_retry queue, and loses both paths. What happens to its Filesystem resource?
-    ko: no_path_retry queue로 설정한 클러스터 노드가 두 경로를 모두 잃었습니다. 그 노드의 Filesystem 리소스는 어떻게 될까요?
+    en: A node of a cluster has `no_path_retry queue`, and loses both paths. What happens to its `Filesystem` resource?
+    ko: >-
+      `no_path_retry queue`로 설정한 클러스터 노드가 두 경로를 모두 잃었습니다. 그 노드의 `Filesystem` 리소스는 어떻게
+      될까요?
   answer:
     en: >-
       Every request waits. A monitor operation that only looks at the mount still succeeds, so the service hangs
-      unnoticed. One that reads the disk (OCF_CHECK_LEVEL=10) times out; then the stop hangs too, and the node is
+      unnoticed. One that reads the disk (`OCF_CHECK_LEVEL=10`) times out; then the stop hangs too, and the node is
       fenced.
     ko: >-
-      모든 요청이 대기합니다. 마운트 여부만 보는 monitor는 계속 성공하므로 서비스가 멈춰도 클러스터가 모릅니다. 디스크를
-      읽는 monitor(OCF_CHECK_LEVEL=10)는 시간 초과로 실패하고, 이어서 stop도 멈추므로 노드가 펜싱됩니다.
+      모든 요청이 대기합니다. 마운트 여부만 보는 monitor는 계속 성공하므로 서비스가 멈춰도 클러스터가 모릅니다.
+      디스크를 읽는 monitor(`OCF_CHECK_LEVEL=10`)는 시간 초과로 실패하고, 이어서 stop도 멈추므로 노드가 펜싱됩니다.
 slide: none, this is an additional topic (없음, 추가 주제)
 links:
   - https://manpages.debian.org/bookworm/multipath-tools/multipath.conf.5.en.html

@@ -9,8 +9,8 @@ aim:
   en: >-
     Before you repair a node, put it into standby: the cluster moves its resources to other nodes. To work on a
     service without interference, put its node into maintenance: the resources keep running there, but the cluster
-    neither restarts nor moves them. With utilization you tell the cluster the capacity of each node, and it does
-    not place more there.
+    neither restarts nor moves them. With utilization you tell the cluster the capacity of each node, and it places no
+    more resources there than fit.
   ko: >-
     노드를 수리하기 전에는 standby로 바꿉니다. 클러스터가 그 노드의 리소스를 다른 노드로 옮깁니다. 클러스터의 간섭
     없이 서비스를 점검하려면 노드를 maintenance로 바꿉니다. 리소스는 계속 실행되지만 클러스터가 다시 시작하거나
@@ -18,31 +18,31 @@ aim:
 worked_example: node-states
 tasks:
   - en: >-
-      node1 is in standby. Make it available again. Then web, which prefers node1, must run there again, and
-      cache, which has a high stickiness, must stay where it is.
+      node1 is in standby. Make it available again. Then `web`, which prefers node1, must run there again, and
+      `cache`, which has a high stickiness, must stay where it is.
     ko: >-
-      node1이 standby 상태입니다. 다시 쓸 수 있게 하세요. 그러면 node1을 선호하는 web은 node1으로 돌아오고,
-      stickiness가 높은 cache는 지금 노드에 그대로 있어야 합니다.
-  - en: node2 needs a repair. Put it into standby, so that db runs on another node.
-    ko: node2를 수리하려고 합니다. standby로 바꿔서 db가 다른 노드에서 실행되게 하세요.
+      node1이 standby 상태입니다. 다시 쓸 수 있게 하세요. 그러면 node1을 선호하는 `web`은 node1으로 돌아오고,
+      stickiness가 높은 `cache`는 지금 노드에 그대로 있어야 합니다.
+  - en: node2 needs a repair. Put it into standby, so that `db` runs on another node.
+    ko: node2를 수리하려고 합니다. standby로 바꿔서 `db`가 다른 노드에서 실행되게 하세요.
   - en: >-
-      You want to work on mon, which can run only on node3. First put node3 into maintenance, then stop mon by
-      deleting /run/mon.state on node3. The cluster must not start it again.
+      You want to work on `mon`, which can run only on node3. First put node3 into maintenance, then stop `mon` by
+      deleting `/run/mon.state` on node3. The cluster must not start it again.
     ko: >-
-      node3에서만 실행될 수 있는 mon을 점검하려고 합니다. 먼저 node3을 maintenance로 바꾸고, 그다음 node3의
-      /run/mon.state를 지워서 mon을 멈추세요. 클러스터가 mon을 다시 시작하면 안 됩니다.
+      node3에서만 실행될 수 있는 `mon`을 점검하려고 합니다. 먼저 node3을 maintenance로 바꾸고, 그다음 node3의
+      `/run/mon.state`를 지워서 `mon`을 멈추세요. 클러스터가 `mon`을 다시 시작하면 안 됩니다.
   - en: >-
-      node4 is in maintenance, so nobody has noticed that log has failed there (/run/log.state is missing). End
-      the maintenance, so that the cluster recovers log.
+      node4 is in maintenance, so nobody has noticed that `log` has failed there (`/run/log.state` is missing). End
+      the maintenance, so that the cluster recovers `log`.
     ko: >-
-      node4가 maintenance 상태여서 log가 실패한 것을 아무도 알아차리지 못했습니다(/run/log.state가 없음).
-      maintenance를 끝내서 클러스터가 log를 복구하게 하세요.
+      node4가 maintenance 상태여서 `log`가 실패한 것을 아무도 알아차리지 못했습니다(`/run/log.state`가 없음).
+      maintenance를 끝내서 클러스터가 `log`를 복구하게 하세요.
   - en: >-
-      Set the capacity of node1 to cpu=2 and that of node4 to cpu=4, and make the cluster respect these values.
-      report needs cpu=4, so it can no longer run on node1, although it prefers node1. batch needs cpu=2.
+      Set the capacity of node1 to `cpu=2` and that of node4 to `cpu=4`, and make the cluster respect these values.
+      `report` needs `cpu=4`, so it can no longer run on node1, although it prefers node1. `batch` needs `cpu=2`.
     ko: >-
-      node1의 용량을 cpu=2, node4의 용량을 cpu=4로 설정하고, 클러스터가 이 값을 지키게 하세요. report는 cpu=4가
-      필요하므로 node1을 선호하더라도 거기에서 실행될 수 없습니다. batch는 cpu=2가 필요합니다.
+      node1의 용량을 `cpu=2`, node4의 용량을 `cpu=4`로 설정하고, 클러스터가 이 값을 지키게 하세요. `report`는
+      `cpu=4`가 필요하므로 node1을 선호하더라도 거기에서 실행될 수 없습니다. `batch`는 `cpu=2`가 필요합니다.
 hints:
   - en: >-
       Use `pcs node standby`, `pcs node unstandby`, `pcs node maintenance` and `pcs node unmaintenance`, each with
@@ -52,8 +52,8 @@ hints:
       unmaintenance` 명령에 노드의 전체 이름을 지정합니다.
     tasks: [1, 2, 3, 4]
   - en: >-
-      `pcs node utilization {node1.hostname} cpu=2` sets the capacity of a node. What the resources need is
-      already set: `pcs resource utilization` shows it.
+      `pcs node utilization {node1.hostname} cpu=2` sets the capacity of a node. The resources' requirements are
+      already set; `pcs resource utilization` shows them.
     ko: >-
       `pcs node utilization {node1.hostname} cpu=2` 명령으로 노드의 용량을 설정합니다. 리소스에 필요한 값은
       이미 설정되어 있으며 `pcs resource utilization` 명령으로 볼 수 있습니다.
@@ -70,10 +70,10 @@ hints:
 notes:
   - text:
       en: >-
-        The seven resources use the agent Dummy. A running one only has a file /run/NAME.state; without this file,
+        The seven resources use the agent `Dummy`. A running one only has a file `/run/NAME.state`; without this file,
         the agent reports it as stopped.
       ko: >-
-        일곱 리소스는 Dummy 에이전트를 씁니다. 실행 중일 때 /run/이름.state 파일이 있을 뿐이며, 이 파일이 없으면
+        일곱 리소스는 `Dummy` 에이전트를 씁니다. 실행 중일 때 `/run/이름.state` 파일이 있을 뿐이며, 이 파일이 없으면
         에이전트는 중지된 것으로 보고합니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -96,10 +96,10 @@ solution:
     unless: "! cibadmin --query --xpath '//node[@uname=\"{node1.hostname}\"]//nvpair[@name=\"standby\" and @value=\"on\"]'"
     why:
       en: >-
-        web has a score of 100 on node1 and 0 on the other nodes, so it returns. cache has a stickiness of 500
+        `web` has a score of 100 on node1 and 0 on the other nodes, so it returns. `cache` has a stickiness of 500
         where it is running, which is more than its 100 on node1, so it stays.
       ko: >-
-        web의 점수는 node1에서 100, 다른 노드에서 0이므로 돌아옵니다. cache는 지금 노드의 stickiness 500이 node1의
+        `web`의 점수는 node1에서 100, 다른 노드에서 0이므로 돌아옵니다. `cache`는 지금 노드의 stickiness 500이 node1의
         점수 100보다 높아서 그대로 있습니다.
   - on: node1
     run: pcs node standby {node2.hostname}
@@ -111,19 +111,19 @@ solution:
     run: pcs node maintenance {node3.hostname} --wait={pace.operation}
     unless: cibadmin --query --xpath '//node[@uname="{node3.hostname}"]//nvpair[@name="maintenance" and @value!="off"]'
     why:
-      en: The maintenance must come first. Otherwise the cluster would restart mon at its next monitor operation.
-      ko: maintenance로 먼저 바꿔야 합니다. 그러지 않으면 클러스터가 다음 monitor 때 mon을 다시 시작합니다.
+      en: The maintenance must come first. Otherwise the cluster would restart `mon` at its next monitor operation.
+      ko: maintenance로 먼저 바꿔야 합니다. 그러지 않으면 클러스터가 다음 monitor 때 `mon`을 다시 시작합니다.
   - on: node3
     run: rm -f /run/mon.state
     why:
-      en: Stops mon. `pcs status` still shows it as Started (unmanaged), because the cluster does not monitor it.
-      ko: mon을 멈춥니다. 클러스터가 감시하지 않으므로 `pcs status` 명령에는 여전히 Started (unmanaged)로 나옵니다.
+      en: Stops `mon`. `pcs status` still shows it as `Started (unmanaged)`, because the cluster does not monitor it.
+      ko: "`mon`을 멈춥니다. 클러스터가 감시하지 않으므로 `pcs status` 명령에는 여전히 `Started (unmanaged)`로 나옵니다."
   - on: node1
     run: pcs node unmaintenance {node4.hostname}
     unless: "! cibadmin --query --xpath '//node[@uname=\"{node4.hostname}\"]//nvpair[@name=\"maintenance\" and @value!=\"off\"]'"
     why:
-      en: The cluster monitors log again, finds the failure, and restarts log.
-      ko: 클러스터가 log를 다시 감시해서 실패를 발견하고 재시작합니다.
+      en: The cluster monitors `log` again, finds the failure, and restarts `log`.
+      ko: 클러스터가 `log`를 다시 감시해서 실패를 발견하고 재시작합니다.
   - on: node1
     run: |
       pcs node utilization {node1.hostname} cpu=2
@@ -135,8 +135,8 @@ solution:
       nodes/node[@uname="{node1.hostname}"]/utilization/nvpair[@value="2"] and
       nodes/node[@uname="{node4.hostname}"]/utilization/nvpair[@value="4"]]'
     why:
-      en: A node without a value for cpu has a capacity of 0. So report fits only on node4, and batch on node1.
-      ko: cpu 값이 없는 노드의 용량은 0입니다. 따라서 report는 node4에만, batch는 node1에 배치됩니다.
+      en: A node without a value for `cpu` has a capacity of 0. So `report` fits only on node4, and `batch` on node1.
+      ko: "`cpu` 값이 없는 노드의 용량은 0입니다. 따라서 `report`는 node4에만, `batch`는 node1에 배치됩니다."
 checks:
   - id: back
     type: command

@@ -13,54 +13,52 @@ aim:
     쉬운 이름을 붙이면 나중에 파일 시스템, NFS, GFS2에 쓸 디스크를 쉽게 찾을 수 있습니다.
 tasks:
   - en: >-
-      Create a cluster named pcs-lab from node1, node3 and node4, by their full names. Start it so that it has
+      Create a cluster named `pcs-lab` from node1, node3 and node4, by their full names. Start it so that it has
       quorum, and make it start at boot.
     ko: >-
-      node1, node3, node4로 pcs-lab이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를 시작해
+      node1, node3, node4로 `pcs-lab`이라는 클러스터를 만드세요. 노드는 전체 이름으로 지정하세요. 클러스터를 시작해
       쿼럼을 갖추고, 부팅할 때도 시작되게 하세요.
   - en: >-
-      On node4, create the target {target.name} with three disks of 2 GiB each: file-block, nfs-block and
-      gfs2-block. Store them as file-block.raw, nfs-block.raw and gfs2-block.raw in /var/lib/iscsi_disks. Save the
-      configuration of the target, and make its service start at boot.
+      On node4, create the target `{target.name}` with three disks of 2 GiB each: `file-block`, `nfs-block` and
+      `gfs2-block`. Store them as `file-block.raw`, `nfs-block.raw` and `gfs2-block.raw` in `/var/lib/iscsi_disks`.
+      Save the configuration of the target, and make its service start at boot.
     ko: >-
-      node4에 {target.name} 타깃을 만들고 2GiB 디스크 file-block, nfs-block, gfs2-block을 제공하세요. 파일은
-      /var/lib/iscsi_disks의 file-block.raw, nfs-block.raw, gfs2-block.raw입니다. 타깃의 설정을 저장하고, 타깃
+      node4에 `{target.name}` 타깃을 만들고 2GiB 디스크 `file-block`, `nfs-block`, `gfs2-block`을 제공하세요. 파일은
+      `/var/lib/iscsi_disks`의 `file-block.raw`, `nfs-block.raw`, `gfs2-block.raw`입니다. 타깃의 설정을 저장하고, 타깃
       서비스가 부팅할 때 시작되게 하세요.
   - en: >-
-      Let only the three members of the cluster log in to the target. Log each of them in at {node4.storage}, so
+      Let only the three members of the cluster log in to the target. Log each of them in at `{node4.storage}`, so
       that it has the three disks, and make it log in automatically at boot.
     ko: >-
-      클러스터의 세 구성원만 타깃에 로그인할 수 있게 하세요. 각 구성원에서 {node4.storage}에 로그인해 디스크 세 개를
+      클러스터의 세 구성원만 타깃에 로그인할 수 있게 하세요. 각 구성원에서 `{node4.storage}`에 로그인해 디스크 세 개를
       연결하고, 부팅할 때 자동으로 로그인하게 하세요.
 hints:
   - en: >-
-      Earlier exercises have shown every step: cluster (host auth, setup, start, enable), iscsi-target and
-      iscsi-initiator.
+      Earlier exercises have shown every step: `cluster` (`host auth`, `setup`, `start`, `enable`), `iscsi-target` and
+      `iscsi-initiator`.
     ko: >-
-      모든 단계를 앞의 실습에서 해 봤습니다. cluster(host auth, setup, start, enable), iscsi-target,
-      iscsi-initiator를 참고하세요.
+      모든 단계를 앞의 실습에서 해 봤습니다. `cluster`(`host auth`, `setup`, `start`, `enable`), `iscsi-target`,
+      `iscsi-initiator`를 참고하세요.
   - en: >-
       `mkdir -p /var/lib/iscsi_disks`, then `targetcli backstores/fileio create file-block
-      /var/lib/iscsi_disks/file-block.raw 2G`. Enable the service with `systemctl enable --now target`; in
-      Debian's virtual machines it is called rtslib-fb-targetctl. The nodes already have the right initiator
-      names.
+      /var/lib/iscsi_disks/file-block.raw 2G`. Enable the service with `systemctl enable --now target`; in Debian's
+      virtual machines it is called `rtslib-fb-targetctl`. The nodes already have the right initiator names.
     ko: >-
-      `mkdir -p /var/lib/iscsi_disks`, `targetcli backstores/fileio create
-      file-block /var/lib/iscsi_disks/file-block.raw 2G` 명령을 차례로 실행합니다. 서비스는
-      `systemctl enable --now target` 명령으로 enable합니다. Debian 가상 머신에서는 서비스 이름이
-      rtslib-fb-targetctl입니다. 노드의 이니시에이터 이름은 이미 맞게 설정되어 있습니다.
+      `mkdir -p /var/lib/iscsi_disks`, `targetcli backstores/fileio create file-block
+      /var/lib/iscsi_disks/file-block.raw 2G` 명령을 차례로 실행합니다. 서비스는 `systemctl enable --now target`
+      명령으로 enable합니다. Debian 가상 머신에서는 서비스 이름이 `rtslib-fb-targetctl`입니다. 노드의 이니시에이터
+      이름은 이미 맞게 설정되어 있습니다.
     tasks: [2]
   - en: >-
       `pcs host auth -u hacluster -p {password.hacluster}` and `pcs cluster setup pcs-lab`, both followed by
-      {node1.hostname} {node3.hostname} {node4.hostname}. Then `pcs cluster start --all` and `pcs cluster enable
-      --all`. node2 is not a member. If you made a mistake in the setup, run `pcs cluster destroy --all` on a
-      member and set up again.
+      `{node1.hostname} {node3.hostname} {node4.hostname}`. Then `pcs cluster start --all` and `pcs cluster enable
+      --all`. node2 is not a member. If you made a mistake in the setup, run `pcs cluster destroy --all` on a member
+      and set up again.
     ko: >-
-      `pcs host auth -u hacluster -p {password.hacluster}` 명령과 `pcs cluster setup
-      pcs-lab` 명령 뒤에 각각 {node1.hostname} {node3.hostname} {node4.hostname}을 적어
-      실행합니다. 그다음 `pcs cluster start --all` 명령과 `pcs cluster enable --all` 명령을 실행합니다.
-      node2는 구성원이 아닙니다. 잘못 만들었다면 구성원 노드에서 `pcs cluster destroy --all` 명령으로 지우고 다시
-      만드세요.
+      `pcs host auth -u hacluster -p {password.hacluster}` 명령과 `pcs cluster setup pcs-lab` 명령 뒤에 각각
+      `{node1.hostname} {node3.hostname} {node4.hostname}`을 적어 실행합니다. 그다음 `pcs cluster start --all` 명령과
+      `pcs cluster enable --all` 명령을 실행합니다. node2는 구성원이 아닙니다. 잘못 만들었다면 구성원 노드에서 `pcs
+      cluster destroy --all` 명령으로 지우고 다시 만드세요.
     tasks: [1]
 notes:
   - mode: container
@@ -331,10 +329,10 @@ near_miss:
 debrief:
   remember:
     en: >-
-      A name such as /dev/sdb can mean another disk after the next boot. The links in /dev/disk/by-id always lead
+      A name such as `/dev/sdb` can mean another disk after the next boot. The links in `/dev/disk/by-id` always lead
       to the same disk.
     ko: >-
-      /dev/sdb 같은 이름은 재부팅하면 다른 디스크를 가리킬 수 있습니다. /dev/disk/by-id의 링크는 항상 같은
+      `/dev/sdb` 같은 이름은 재부팅하면 다른 디스크를 가리킬 수 있습니다. `/dev/disk/by-id`의 링크는 항상 같은
       디스크를 가리킵니다.
   question:
     en: node2 is not a member of the cluster, but the target accepts it. What can go wrong?

@@ -6,30 +6,30 @@ title:
 minutes: 20
 aim:
   en: >-
-    A property applies to the whole cluster, so a single one can stop every service. And when somebody forgets to
-    reset one, it is often the last place where people look. This exercise is about three common properties:
-    stop-all-resources, no-quorum-policy and maintenance-mode.
+    A property applies to the whole cluster, so a single one can stop every service. A property that someone forgot to
+    reset is often the last thing that people check. This exercise is about three common properties:
+    `stop-all-resources`, `no-quorum-policy` and `maintenance-mode`.
   ko: >-
-    속성은 클러스터 전체에 적용되므로 속성 하나로 모든 서비스가 멈출 수 있습니다. 되돌리는 것을 잊은 속성은 다른
-    곳을 모두 찾아본 뒤에야 발견되곤 합니다. 이 실습에서는 자주 쓰는 stop-all-resources, no-quorum-policy,
-    maintenance-mode를 다룹니다.
+    속성은 클러스터 전체에 적용되므로 속성 하나로 모든 서비스가 멈출 수 있습니다. 되돌리는 것을 잊은 속성은 다른 곳을
+    모두 찾아본 뒤에야 발견되곤 합니다. 이 실습에서는 자주 쓰는 `stop-all-resources`, `no-quorum-policy`,
+    `maintenance-mode`를 다룹니다.
 tasks:
   - en: >-
-      web and db are not running, although nothing is wrong with them. Find the property that stops them, and
+      `web` and `db` are not running, although nothing is wrong with them. Find the property that stops them, and
       reset it.
-    ko: web과 db에 문제가 없는데도 실행되지 않습니다. 원인이 되는 속성을 찾아 되돌리세요.
+    ko: "`web`과 `db`에 문제가 없는데도 실행되지 않습니다. 원인이 되는 속성을 찾아 되돌리세요."
   - en: >-
-      Configure the cluster so that a part that loses quorum keeps its running resources and starts no new ones
-      (freeze), instead of stopping all of them.
+      Configure the cluster so that a partition that loses quorum keeps its running resources and starts no new ones
+      (`freeze`), instead of stopping all of them.
     ko: >-
       클러스터의 일부가 쿼럼을 잃으면, 리소스를 모두 멈추는 대신 실행 중인 것은 유지하고 새로 시작하지는
-      않도록(freeze) 설정하세요.
+      않도록(`freeze`) 설정하세요.
   - en: >-
-      Stop and restart Pacemaker on node2, as you would for an update. web is running there and must not be
-      interrupted. Use maintenance-mode, and end it when node2 is online again.
+      Stop and restart Pacemaker on node2, as you would for an update. `web` is running there and must not be
+      interrupted. Use `maintenance-mode`, and end it when node2 is online again.
     ko: >-
-      업데이트할 때처럼 node2의 Pacemaker를 멈췄다가 다시 시작하세요. node2에서 실행 중인 web이 중단되면 안 됩니다.
-      maintenance-mode를 사용하고, node2가 다시 online이 되면 해제하세요.
+      업데이트할 때처럼 node2의 Pacemaker를 멈췄다가 다시 시작하세요. node2에서 실행 중인 `web`이 중단되면 안 됩니다.
+      `maintenance-mode`를 사용하고, node2가 다시 online이 되면 해제하세요.
 hints:
   - en: >-
       `pcs property` shows the properties that are set, `pcs property config --defaults` shows all properties with
@@ -81,16 +81,18 @@ solution:
       test "$(crm_attribute --name no-quorum-policy --query --quiet)" = freeze &&
       crm_resource --resource db --locate --quiet | grep -q .
     why:
-      en: One command can set several properties. freeze takes effect when quorum is lost.
-      ko: 명령 하나로 여러 속성을 설정할 수 있습니다. freeze는 쿼럼을 잃었을 때 적용됩니다.
+      en: One command can set several properties. `freeze` takes effect when quorum is lost.
+      ko: 명령 하나로 여러 속성을 설정할 수 있습니다. `freeze`는 쿼럼을 잃었을 때 적용됩니다.
   - on: node1
     run: crm_simulate --live-check --simulate --quorum no
     graded: false
     why:
       en: >-
-        The `Transition Summary` shows that no resource would stop without quorum. crm_simulate only calculates; it does not change the
-        cluster.
-      ko: 출력의 `Transition Summary`를 보면 쿼럼이 없어도 멈추는 리소스가 없습니다. crm_simulate는 계산만 하며 클러스터를 바꾸지 않습니다.
+        The `Transition Summary` shows that no resource would stop without quorum. `crm_simulate` only calculates; it
+        does not change the cluster.
+      ko: >-
+        출력의 `Transition Summary`를 보면 쿼럼이 없어도 멈추는 리소스가 없습니다. `crm_simulate`는 계산만 하며
+        클러스터를 바꾸지 않습니다.
   - on: node2
     run: |
       pcs property set maintenance-mode=true
@@ -104,11 +106,11 @@ solution:
       test "$(stat -c %Y /run/web.state)" -lt "${begun#@}"
     why:
       en: >-
-        In maintenance-mode the cluster does not control any resource, so web keeps running while Pacemaker is
-        stopped. When Pacemaker is back, it finds web running and controls it again.
+        In `maintenance-mode` the cluster does not control any resource, so `web` keeps running while Pacemaker is
+        stopped. When Pacemaker is back, it finds `web` running and controls it again.
       ko: >-
-        maintenance-mode에서는 클러스터가 리소스를 제어하지 않으므로 Pacemaker가 멈춰도 web은 계속 실행됩니다.
-        Pacemaker가 다시 시작되면 실행 중인 web을 찾아 다시 제어합니다.
+        `maintenance-mode`에서는 클러스터가 리소스를 제어하지 않으므로 Pacemaker가 멈춰도 `web`은 계속 실행됩니다.
+        Pacemaker가 다시 시작되면 실행 중인 `web`을 찾아 다시 제어합니다.
     timeout: 240
 checks:
   - id: runs
@@ -253,11 +255,11 @@ debrief:
     en: When no resource is running at all, check the properties of the cluster before you check the resources.
     ko: 아무 리소스도 실행되지 않으면 리소스보다 먼저 클러스터 속성을 확인하세요.
   question:
-    en: Somebody has forgotten to end maintenance-mode. At night a node fails. What happens to its services?
-    ko: 누군가 maintenance-mode를 끝내는 것을 잊었습니다. 밤에 노드 하나가 죽으면 그 서비스는 어떻게 될까요?
+    en: Somebody has forgotten to end `maintenance-mode`. At night a node fails. What happens to its services?
+    ko: 누군가 `maintenance-mode`를 끝내는 것을 잊었습니다. 밤에 노드 하나가 죽으면 그 서비스는 어떻게 될까요?
   answer:
-    en: They stay down. In maintenance-mode the cluster neither starts nor stops resources.
-    ko: 중지된 채로 있습니다. maintenance-mode에서는 클러스터가 아무것도 시작하거나 중지하지 않습니다.
+    en: They stay down. In `maintenance-mode` the cluster neither starts nor stops resources.
+    ko: 중지된 채로 있습니다. `maintenance-mode`에서는 클러스터가 아무것도 시작하거나 중지하지 않습니다.
 slide: Property, pcs property set maintenance-mode=true (속성, PROPERTY COMMAND)
 links:
   - https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/options.html

@@ -6,21 +6,21 @@ title:
 minutes: 30
 aim:
   en: >-
-    If four nodes split into two and two, neither half has a majority, and both stop their services. A host
-    outside the cluster can decide: the daemon corosync-qnetd runs there and gives its vote to one half only. On
-    each node, corosync-qdevice asks for this vote. With the algorithm lms, the device has so many votes that even
-    a single remaining node keeps quorum.
+    If four nodes split into two pairs, neither half has a majority, and both stop their services. A host outside the
+    cluster can break the tie: the daemon `corosync-qnetd` runs there and gives its vote to one half only. On each
+    node, `corosync-qdevice` asks for this vote. With the algorithm `lms`, the device has enough votes for even a
+    single remaining node to keep quorum.
   ko: >-
-    네 노드가 둘씩 나뉘면 어느 쪽도 과반수가 아니므로 양쪽 모두 서비스를 멈춥니다. 이때 클러스터 밖의 호스트가
-    결정할 수 있습니다. 그 호스트에서 실행되는 corosync-qnetd 데몬이 한쪽에만 표를 줍니다. 각 노드에서는
-    corosync-qdevice가 이 표를 요청합니다. lms 알고리즘에서는 장치의 표가 많아서 노드 하나만 남아도 쿼럼을
+    네 노드가 둘씩 나뉘면 어느 쪽도 과반수가 아니므로 양쪽 모두 서비스를 멈춥니다. 이때 클러스터 밖의 호스트가 결정할
+    수 있습니다. 그 호스트에서 실행되는 `corosync-qnetd` 데몬이 한쪽에만 표를 줍니다. 각 노드에서는
+    `corosync-qdevice`가 이 표를 요청합니다. `lms` 알고리즘에서는 장치의 표가 많아서 노드 하나만 남아도 쿼럼을
     유지합니다.
 tasks:
-  - en: On the host qdevice, set up and start corosync-qnetd, and make it start at boot.
-    ko: qdevice 호스트에서 corosync-qnetd를 설정해 시작하고, 부팅할 때도 시작되게 하세요.
+  - en: On the host `qdevice`, set up and start `corosync-qnetd`, and make it start at boot.
+    ko: "`qdevice` 호스트에서 `corosync-qnetd`를 설정해 시작하고, 부팅할 때도 시작되게 하세요."
   - en: >-
-      Make the cluster use this host as its quorum device. When the nodes split into two and two, exactly one half
-      must keep quorum.
+      Make the cluster use this host as its quorum device. When the nodes split into two pairs, exactly one half must
+      keep quorum.
     ko: >-
       클러스터가 이 호스트를 쿼럼 장치로 쓰게 하세요. 노드가 둘씩 나뉘면 정확히 한쪽만 쿼럼을 유지해야 합니다.
   - en: Choose the algorithm of the device so that a single node also keeps quorum when the other three are down.
@@ -32,13 +32,13 @@ hints:
     ko: qdevice 호스트의 데몬은 `pcs qdevice` 명령으로, 클러스터 쪽 설정은 `pcs quorum device` 명령으로 관리합니다.
     tasks: [1, 2]
   - en: >-
-      On qdevice: `pcs qdevice setup model net --enable --start`. On a node: `pcs host auth qdevice`, then `pcs
-      quorum device add model net host=qdevice algorithm=ffsplit`. ffsplit gives the device one vote,
-      which is enough for a split into halves.
+      On qdevice: `pcs qdevice setup model net --enable --start`. On a node: `pcs host auth qdevice`, then `pcs quorum
+      device add model net host=qdevice algorithm=ffsplit`. `ffsplit` gives the device one vote, which is enough for a
+      split into halves.
     ko: >-
-      qdevice에서 `pcs qdevice setup model net --enable --start` 명령을 실행합니다. 그다음 노드
-      하나에서 `pcs host auth qdevice` 명령과 `pcs quorum device add model net host=qdevice
-      algorithm=ffsplit` 명령을 실행합니다. ffsplit은 장치에 한 표를 주며, 절반씩 나뉘는 경우에는 이것으로 충분합니다.
+      qdevice에서 `pcs qdevice setup model net --enable --start` 명령을 실행합니다. 그다음 노드 하나에서 `pcs host
+      auth qdevice` 명령과 `pcs quorum device add model net host=qdevice algorithm=ffsplit` 명령을 실행합니다.
+      `ffsplit`은 장치에 한 표를 주며, 절반씩 나뉘는 경우에는 이것으로 충분합니다.
     tasks: [1, 2]
   - en: >-
       You can change the algorithm only while the cluster is stopped: `pcs cluster stop --all`, `pcs quorum device
@@ -57,15 +57,14 @@ hints:
 notes:
   - text:
       en: >-
-        The command pcs cluster auth of the slides is called `pcs host auth` since pcs 0.10. For maintenance of
-        the host, `pcs qdevice` has the commands stop, start, disable, enable and kill. `pcs quorum device remove`
-        removes the device from the cluster; after that, `pcs qdevice destroy net` also deletes the certificates
-        of the daemon.
+        The command `pcs cluster auth` of the slides is called `pcs host auth` since pcs 0.10. For maintenance of the
+        host, `pcs qdevice` has the commands `stop`, `start`, `disable`, `enable` and `kill`. `pcs quorum device
+        remove` removes the device from the cluster; after that, `pcs qdevice destroy net` also deletes the
+        certificates of the daemon.
       ko: >-
-        슬라이드의 pcs cluster auth는 pcs 0.10부터 `pcs host auth` 명령으로 바뀌었습니다. 호스트를 점검할 때는
-        `pcs qdevice` 명령의 stop, start, disable, enable, kill을 씁니다. `pcs quorum
-        device remove` 명령은 클러스터에서 장치를 제거하고, 그 뒤 `pcs qdevice destroy net` 명령은 데몬의
-        인증서까지 삭제합니다.
+        슬라이드의 `pcs cluster auth`는 pcs 0.10부터 `pcs host auth` 명령으로 바뀌었습니다. 호스트를 점검할 때는 `pcs
+        qdevice` 명령의 `stop`, `start`, `disable`, `enable`, `kill`을 씁니다. `pcs quorum device remove` 명령은
+        클러스터에서 장치를 제거하고, 그 뒤 `pcs qdevice destroy net` 명령은 데몬의 인증서까지 삭제합니다.
 needs: [qdevice]
 nodes: [node1, node2, node3, node4, qdevice]
 start: cluster
@@ -92,8 +91,10 @@ solution:
       pcs qdevice enable net
       pcs qdevice start net
     why:
-      en: Starts corosync-qnetd now, and at every boot. The options --enable and --start of setup do the same.
-      ko: corosync-qnetd를 지금 시작하고, 부팅할 때도 시작되게 합니다. setup의 --enable, --start 옵션으로도 됩니다.
+      en: Starts `corosync-qnetd` now, and at every boot. The options `--enable` and `--start` of `setup` do the same.
+      ko: >-
+        `corosync-qnetd`를 지금 시작하고, 부팅할 때도 시작되게 합니다. `setup`의 `--enable`, `--start` 옵션으로도
+        됩니다.
   - on: node4
     run: pcs host auth qdevice -u hacluster -p {password.hacluster}
     why:
@@ -110,10 +111,10 @@ solution:
     timeout: 300
     why:
       en: >-
-        The cluster now expects five votes, and quorum takes three: two nodes and the device. ffsplit gives the
+        The cluster now expects five votes, and quorum requires three: two nodes and the device. `ffsplit` gives the
         vote of the device to one half only.
       ko: >-
-        이제 예상 투표수는 5표이고 쿼럼은 3표입니다. 노드 두 대와 장치의 표를 합치면 됩니다. ffsplit은 장치의 표를
+        이제 예상 투표수는 5표이고 쿼럼은 3표입니다. 노드 두 대와 장치의 표를 합치면 됩니다. `ffsplit`은 장치의 표를
         한쪽에만 줍니다.
   - on: qdevice
     run: pcs qdevice status net --full
@@ -131,10 +132,11 @@ solution:
     settle: true
     why:
       en: >-
-        With lms (last man standing) the device has three votes, one less than all nodes together. The cluster
-        expects seven votes, and one node with the device has four of them. Wait until `pcs quorum status` shows all seven.
+        With `lms` (last man standing) the device has three votes, one less than all nodes together. The cluster
+        expects seven votes, and one node with the device has four of them. Wait until `pcs quorum status` shows all
+        seven.
       ko: >-
-        lms(last man standing)에서는 장치가 전체 노드보다 하나 적은 3표를 가집니다. 예상 투표수는 7표이고, 노드
+        `lms`(last man standing)에서는 장치가 전체 노드보다 하나 적은 3표를 가집니다. 예상 투표수는 7표이고, 노드
         하나와 장치를 합치면 4표입니다. `pcs quorum status` 명령에 7표가 모두 나올 때까지 기다리세요.
 checks:
   - id: qnetd
@@ -281,14 +283,14 @@ near_miss:
 debrief:
   remember:
     en: >-
-      A quorum device decides when the cluster splits into equal halves. It is not a node and runs no resources,
-      and one host can serve many clusters.
+      A quorum device breaks the tie when the cluster splits into equal halves. It is not a node and runs no
+      resources, and one host can serve many clusters.
     ko: >-
       쿼럼 장치는 클러스터가 똑같이 둘로 나뉘었을 때 결정합니다. 노드가 아니므로 리소스를 실행하지 않으며, 호스트
       하나가 여러 클러스터를 맡을 수 있습니다.
   question:
-    en: With lms the device has three of seven votes. What happens to the four nodes when the device fails?
-    ko: lms에서는 장치가 7표 중 3표를 가집니다. 장치에 장애가 나면 네 노드는 어떻게 될까요?
+    en: With `lms` the device has three of seven votes. What happens to the four nodes when the device fails?
+    ko: "`lms`에서는 장치가 7표 중 3표를 가집니다. 장치에 장애가 나면 네 노드는 어떻게 될까요?"
   answer:
     en: They keep quorum with four of seven votes. But no node may fail until the device is back.
     ko: 7표 중 4표가 있으므로 쿼럼을 유지합니다. 그러나 장치가 돌아올 때까지 한 노드도 잃으면 안 됩니다.

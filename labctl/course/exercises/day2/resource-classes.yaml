@@ -6,57 +6,56 @@ title:
 minutes: 35
 aim:
   en: >-
-    A resource agent knows how to control one kind of service. Pacemaker only calls its actions start, stop and
-    monitor. systemd units can also be used as agents, but then only the cluster may start them. For a service
-    without an agent you can write one in about thirty lines, and ocf-tester checks whether it follows the rules.
+    A resource agent knows how to control one kind of service. Pacemaker only calls its actions `start`, `stop` and
+    `monitor`. systemd units can also be used as agents, but then only the cluster may start them. For a service
+    without an agent you can write one in about thirty lines, and `ocf-tester` checks whether it follows the rules.
   ko: >-
-    리소스 에이전트는 한 종류의 서비스를 제어하는 방법을 압니다. Pacemaker는 에이전트의 start, stop, monitor
+    리소스 에이전트는 한 종류의 서비스를 제어하는 방법을 압니다. Pacemaker는 에이전트의 `start`, `stop`, `monitor`
     동작을 호출할 뿐입니다. systemd 유닛도 에이전트로 쓸 수 있지만, 그때는 클러스터만 유닛을 시작해야 합니다.
-    에이전트가 없는 서비스는 서른 줄 정도로 직접 만들 수 있고, ocf-tester로 규칙을 지키는지 검사할 수 있습니다.
+    에이전트가 없는 서비스는 서른 줄 정도로 직접 만들 수 있고, `ocf-tester`로 규칙을 지키는지 검사할 수 있습니다.
 tasks:
   - en: >-
-      The web server ({value.web_server}) and the mail server (postfix) are running on every node and start at boot.
-      Hand them over to the cluster: they must not start at boot on any node, and each of them must run on one node
-      only.
+      The web server (`{value.web_server}`) and the mail server (`postfix`) are running on every node and start at
+      boot. Hand them over to the cluster: they must not start at boot on any node, and each of them must run on one
+      node only.
     ko: >-
-      웹 서버({value.web_server})와 메일 서버(postfix)가 모든 노드에서 실행 중이고 부팅할 때 시작됩니다. 이제 클러스터가
-      제어하게 하세요. 어느 노드에서도 부팅할 때 시작되면 안 되고, 각각 한 노드에서만 실행되어야 합니다.
+      웹 서버(`{value.web_server}`)와 메일 서버(`postfix`)가 모든 노드에서 실행 중이고 부팅할 때 시작됩니다. 이제
+      클러스터가 제어하게 하세요. 어느 노드에서도 부팅할 때 시작되면 안 되고, 각각 한 노드에서만 실행되어야 합니다.
   - en: >-
-      Create the resource web with the class systemd (unit {value.web_server}), and the resource mail with the
-      class service (unit {value.mail_server}).
+      Create the resource `web` with the class `systemd` (unit `{value.web_server}`), and the resource `mail` with the
+      class `service` (unit `{value.mail_server}`).
     ko: >-
-      web 리소스를 systemd 클래스({value.web_server} 유닛)로, mail 리소스를 service 클래스({value.mail_server}
-      유닛)로 만드세요.
+      `web` 리소스를 `systemd` 클래스(`{value.web_server}` 유닛)로, `mail` 리소스를 `service`
+      클래스(`{value.mail_server}` 유닛)로 만드세요.
   - en: >-
-      Write an OCF agent ocf:course:greeter and install it on every node. While a resource of this agent is running,
-      a file must contain the name of the node. Give the agent a parameter file that sets the path of this file,
-      with the default /run/greeter. The agent must pass ocf-tester.
+      Write an OCF agent `ocf:course:greeter` and install it on every node. While a resource of this agent is running,
+      a file must contain the name of the node. Give the agent a parameter `file` that sets the path of this file,
+      with the default `/run/greeter`. The agent must pass `ocf-tester`.
     ko: >-
-      OCF 에이전트 ocf:course:greeter를 만들어 모든 노드에 설치하세요. 이 에이전트의 리소스가 실행 중이면 파일에
-      노드 이름이 들어 있어야 합니다. 파일의 경로는 매개변수 file로 지정하며 기본값은 /run/greeter입니다.
-      에이전트는 ocf-tester를 통과해야 합니다.
-  - en: Create a resource greeter with this agent, and make sure that it starts.
-    ko: 이 에이전트로 greeter 리소스를 만들고, 시작되는지 확인하세요.
+      OCF 에이전트 `ocf:course:greeter`를 만들어 모든 노드에 설치하세요. 이 에이전트의 리소스가 실행 중이면 파일에
+      노드 이름이 들어 있어야 합니다. 파일의 경로는 매개변수 `file`로 지정하며 기본값은 `/run/greeter`입니다.
+      에이전트는 `ocf-tester`를 통과해야 합니다.
+  - en: Create a resource `greeter` with this agent, and make sure that it starts.
+    ko: 이 에이전트로 `greeter` 리소스를 만들고, 시작되는지 확인하세요.
 hints:
   - en: Run `systemctl disable --now` for both units on every node, before you create the resources.
     ko: 리소스를 만들기 전에 모든 노드에서 두 유닛에 `systemctl disable --now` 명령을 실행하세요.
     tasks: [1]
   - en: >-
-      `pcs resource create web systemd:{value.web_server}` and `pcs resource create mail
-      service:{value.mail_server}`. The resource must use the unit to which the processes belong (see `systemctl
-      status`). On Debian 12, postfix.service only starts postfix@-, and is always shown as active.
+      `pcs resource create web systemd:{value.web_server}` and `pcs resource create mail service:{value.mail_server}`.
+      The resource must use the unit to which the processes belong (see `systemctl status`). On Debian 12,
+      `postfix.service` only starts `postfix@-`, and is always shown as active.
     ko: >-
-      `pcs resource create web systemd:{value.web_server}` 명령과 `pcs resource create
-      mail service:{value.mail_server}` 명령을 실행합니다. 리소스에는 프로세스가 속한 유닛을 써야
-      합니다(`systemctl status` 명령으로 확인). Debian 12의 postfix.service는 postfix@-를 시작할 뿐이며
-      항상 active로 보입니다.
+      `pcs resource create web systemd:{value.web_server}` 명령과 `pcs resource create mail
+      service:{value.mail_server}` 명령을 실행합니다. 리소스에는 프로세스가 속한 유닛을 써야 합니다(`systemctl status`
+      명령으로 확인). Debian 12의 `postfix.service`는 `postfix@-`를 시작할 뿐이며 항상 active로 보입니다.
     tasks: [2]
   - en: >-
-      The agent is the file /usr/lib/ocf/resource.d/course/greeter, with mode 755. Use
-      /usr/lib/ocf/resource.d/pacemaker/Dummy as an example.
+      The agent is the file `/usr/lib/ocf/resource.d/course/greeter`, with mode 755. Use
+      `/usr/lib/ocf/resource.d/pacemaker/Dummy` as an example.
     ko: >-
-      에이전트는 /usr/lib/ocf/resource.d/course/greeter 파일이고 권한은 755입니다.
-      /usr/lib/ocf/resource.d/pacemaker/Dummy를 예제로 참고하세요.
+      에이전트는 `/usr/lib/ocf/resource.d/course/greeter` 파일이고 권한은 755입니다.
+      `/usr/lib/ocf/resource.d/pacemaker/Dummy`를 예제로 참고하세요.
     tasks: [3]
   - en: >-
       The exit codes: 0 means success, or running; 7 means not running; 3 means an unknown action. Stopping a
@@ -98,17 +97,17 @@ solution:
     script: scripts/resource-classes-write-agent.sh
     why:
       en: >-
-        The folder is the provider, the file name is the type. A node without the agent cannot run the resource,
-        so every node gets the file.
-      ko: 폴더가 provider, 파일이 type입니다. 에이전트가 없는 노드는 리소스를 실행할 수 없으므로 모든 노드에 둡니다.
+        The directory is the provider, the file name is the type. A node without the agent cannot run the resource, so
+        every node gets the file.
+      ko: 디렉터리가 provider, 파일이 type입니다. 에이전트가 없는 노드는 리소스를 실행할 수 없으므로 모든 노드에 둡니다.
   - on: node1
     run: ocf-tester -n test -o file=/run/test /usr/lib/ocf/resource.d/course/greeter
     graded: false
     why:
       en: >-
-        ocf-tester calls the agent's actions in different orders. The option file gives it a separate file for the
+        `ocf-tester` calls the agent's actions in different orders. The option `file` gives it a separate file for the
         test.
-      ko: ocf-tester는 에이전트의 동작을 여러 순서로 호출합니다. file 옵션으로 테스트용 파일을 따로 지정했습니다.
+      ko: "`ocf-tester`는 에이전트의 동작을 여러 순서로 호출합니다. `file` 옵션으로 테스트용 파일을 따로 지정했습니다."
   - on: node1
     run: pcs resource create greeter ocf:course:greeter op monitor interval=10s
     unless: cibadmin --query --xpath '//primitive[@id="greeter"]'
@@ -119,15 +118,15 @@ solution:
     run: pcs resource create web systemd:{value.web_server}
     unless: cibadmin --query --xpath '//primitive[@id="web"]'
     why:
-      en: The name consists of the class systemd and the unit.
-      ko: systemd 클래스와 유닛 이름입니다.
+      en: The name consists of the class `systemd` and the unit.
+      ko: "`systemd` 클래스와 유닛 이름입니다."
   - on: node1
     run: pcs resource create mail service:{value.mail_server}
     settle: true
     unless: cibadmin --query --xpath '//primitive[@id="mail"]'
     why:
-      en: The class service uses an init script if there is one, otherwise the systemd unit.
-      ko: service 클래스는 init 스크립트가 있으면 그것을, 없으면 systemd 유닛을 씁니다.
+      en: The class `service` uses an init script if there is one, otherwise the systemd unit.
+      ko: "`service` 클래스는 init 스크립트가 있으면 그것을, 없으면 systemd 유닛을 씁니다."
 checks:
   - id: disabled
     type: unit
@@ -323,8 +322,8 @@ debrief:
     en: systemd must not start a service that the cluster runs. Disable the unit on every node.
     ko: 클러스터가 실행하는 서비스는 systemd가 시작하면 안 됩니다. 모든 노드에서 유닛을 disable하세요.
   question:
-    en: Why must the monitor action of an agent return 7 for a stopped service, and not 1?
-    ko: 중지된 서비스에 대해 에이전트의 monitor는 왜 1이 아니라 7을 반환해야 할까요?
+    en: Why must the `monitor` action of an agent return 7 for a stopped service, and not 1?
+    ko: 중지된 서비스에 대해 에이전트의 `monitor`는 왜 1이 아니라 7을 반환해야 할까요?
   answer:
     en: >-
       7 means "not running", so the cluster may start the service there. 1 means "failed". The cluster checks

@@ -10,37 +10,37 @@ aim:
   en: >-
     For every resource, Pacemaker adds up a score for each node and chooses the node with the highest one. With a
     colocation, the preferences of the dependent resource also count for the resource that it depends on, so it is
-    easy to guess wrong. If you can predict the result and know crm_simulate, you do not have to experiment on a
+    easy to guess wrong. If you can predict the result and know `crm_simulate`, you do not have to experiment on a
     production cluster.
   ko: >-
     Pacemaker는 리소스마다 노드별 점수를 더해 점수가 가장 높은 노드를 고릅니다. 공동 배치(colocation)가 있으면
     의존하는 리소스의 선호 점수가 기준이 되는 리소스의 점수에도 더해지므로 결과를 잘못 짐작하기 쉽습니다. 결과를
-    예측할 수 있고 crm_simulate를 쓸 줄 알면 운영 중인 클러스터에서 테스트할 필요가 없습니다.
+    예측할 수 있고 `crm_simulate`를 쓸 줄 알면 운영 중인 클러스터에서 테스트할 필요가 없습니다.
 worked_example: scores
 tasks:
   - en: >-
-      The cluster has two resources: A with priority 5, and B with priority 50. For each of the four cases below,
-      predict where both will run. Write your predictions into /root/scores on node1, one line for each case, in
-      this form: "1 A=node3 B=node4".
+      The cluster has two resources: `A` with priority 5, and `B` with priority 50. For each of the four cases below,
+      predict where both will run. Write your predictions into `/root/scores` on node1, one line for each case, in
+      this form: `1 A=node3 B=node4`.
     ko: >-
-      클러스터에 리소스 A(priority 5)와 B(priority 50)가 있습니다. 아래 네 경우에 두 리소스가 각각 어느 노드에서 실행될지
-      먼저 예측하세요. 예측을 node1의 /root/scores에 경우마다 한 줄씩 "1 A=node3 B=node4" 형식으로 쓰세요.
+      클러스터에 리소스 `A`(priority 5)와 `B`(priority 50)가 있습니다. 아래 네 경우에 두 리소스가 각각 어느 노드에서
+      실행될지 먼저 예측하세요. 예측을 node1의 `/root/scores`에 경우마다 한 줄씩 `1 A=node3 B=node4` 형식으로 쓰세요.
+  - en: "Predict case 1: `A` has a score of 100 on node1 and 10 on node2. `B` has a score of 1000 on node2."
+    ko: 경우 1을 예측하세요. `A`의 점수는 node1에서 100, node2에서 10이고, `B`의 점수는 node2에서 1000입니다.
   - en: >-
-      Predict case 1: A has a score of 100 on node1 and 10 on node2. B has a score of 1000 on node2.
-    ko: 경우 1을 예측하세요. A의 점수는 node1에서 100, node2에서 10이고, B의 점수는 node2에서 1000입니다.
-  - en: >-
-      Predict case 2: like case 1, and B must run on the same node as A (colocation of B with A, score INFINITY).
+      Predict case 2: like case 1, and `B` must run on the same node as `A` (colocation of `B` with `A`, score
+      `INFINITY`).
     ko: >-
-      경우 2를 예측하세요. 경우 1에 더해, B는 반드시 A와 같은 노드에서 실행되어야 합니다(B를 A와 공동 배치, 점수
-      INFINITY).
+      경우 2를 예측하세요. 경우 1에 더해, `B`는 반드시 `A`와 같은 노드에서 실행되어야 합니다(`B`를 `A`와 공동 배치,
+      점수 `INFINITY`).
   - en: >-
       Predict case 3: like case 2, but the colocation has a score of only 5000.
     ko: 경우 3을 예측하세요. 경우 2와 같지만 공동 배치의 점수가 5000뿐입니다.
   - en: >-
-      Predict case 4: like case 2, and both resources have a resource-stickiness of 500. node2 was put into standby
+      Predict case 4: like case 2, and both resources have a `resource-stickiness` of 500. node2 was put into standby
       for a while and is available again.
     ko: >-
-      경우 4를 예측하세요. 경우 2에 더해 두 리소스의 resource-stickiness가 500입니다. node2를 잠시 standby로
+      경우 4를 예측하세요. 경우 2에 더해 두 리소스의 `resource-stickiness`가 500입니다. node2를 잠시 standby로
       바꿨다가 해제한 상태입니다.
   - en: >-
       Now configure case 4 on the cluster, and put node2 into standby and back. Correct your
@@ -50,31 +50,30 @@ tasks:
       고치세요.
 hints:
   - en: >-
-      `crm_simulate --live-check --show-scores` shows the score of each resource on each node. Look at the scores
-      of A after you have added the colocation.
+      `crm_simulate --live-check --show-scores` shows the score of each resource on each node. Look at the scores of
+      `A` after you have added the colocation.
     ko: >-
-      `crm_simulate --live-check --show-scores` 명령으로 리소스의 노드별 점수를 볼 수 있습니다. 공동 배치를 추가한
-      뒤 A의 점수를 보세요.
+      `crm_simulate --live-check --show-scores` 명령으로 리소스의 노드별 점수를 볼 수 있습니다. 공동 배치를 추가한 뒤
+      `A`의 점수를 보세요.
     tasks: [1, 2, 3]
   - en: >-
-      The cluster places A first, because B depends on it. With INFINITY, the scores of B are added to those of A
-      in full. With 5000, only 5000/1000000 of them are added.
+      The cluster places `A` first, because `B` depends on it. With `INFINITY`, the scores of `B` are added to those
+      of `A` in full. With 5000, only 5000/1000000 of them are added.
     ko: >-
-      B가 A에 의존하므로 클러스터는 A의 위치를 먼저 정합니다. INFINITY이면 B의 점수가 A에 모두 더해지고, 5000이면
-      그중 5000/1000000만 더해집니다.
+      `B`가 `A`에 의존하므로 클러스터는 `A`의 위치를 먼저 정합니다. `INFINITY`이면 `B`의 점수가 `A`에 모두 더해지고,
+      5000이면 그중 5000/1000000만 더해집니다.
     tasks: [1, 3, 4]
-  - en: The stickiness is added on the node where a resource is running. The stickiness of B is also added to A.
-    ko: stickiness는 리소스가 실행 중인 노드의 점수에 더해집니다. B의 stickiness도 A에 더해집니다.
+  - en: The stickiness is added on the node where a resource is running. The stickiness of `B` is also added to `A`.
+    ko: stickiness는 리소스가 실행 중인 노드의 점수에 더해집니다. `B`의 stickiness도 `A`에 더해집니다.
     tasks: [1, 5]
   - en: >-
-      `pcs constraint location A prefers {node1.hostname}=100 {node2.hostname}=10`, the same for B, then `pcs
-      constraint colocation add B with A`, `pcs resource defaults update resource-stickiness=500`, `pcs node
-      standby {node2.hostname}` and `pcs node unstandby {node2.hostname}`.
+      `pcs constraint location A prefers {node1.hostname}=100 {node2.hostname}=10`, the same for `B`, then `pcs
+      constraint colocation add B with A`, `pcs resource defaults update resource-stickiness=500`, `pcs node standby
+      {node2.hostname}` and `pcs node unstandby {node2.hostname}`.
     ko: >-
-      `pcs constraint location A prefers {node1.hostname}=100 {node2.hostname}=10`
-      명령과 B의 위치 제약 조건, `pcs constraint colocation add B with A`, `pcs resource
-      defaults update resource-stickiness=500`, `pcs node standby {node2.hostname}`,
-      `pcs node unstandby {node2.hostname}` 명령을 차례로 씁니다.
+      `pcs constraint location A prefers {node1.hostname}=100 {node2.hostname}=10` 명령과 `B`의 위치 제약 조건, `pcs
+      constraint colocation add B with A`, `pcs resource defaults update resource-stickiness=500`, `pcs node standby
+      {node2.hostname}`, `pcs node unstandby {node2.hostname}` 명령을 차례로 씁니다.
     tasks: [6]
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -103,14 +102,14 @@ solution:
       EOF
     why:
       en: >-
-        Case 1: each resource runs where its score is highest. Case 2: A has 100 on node1, but 10 + 1000 on node2,
-        because B must run with it. Case 3: only 5 of B's 1000 are added to A, so A stays on node1; B has 5000
-        next to A, and 1000 on node2. Case 4: A has 100 + 500 + 500 on node1 and 1010 on node2.
+        Case 1: each resource runs where its score is highest. Case 2: `A` has 100 on node1, but 10 + 1000 on node2,
+        because `B` must run with it. Case 3: only 5 of `B`'s 1000 are added to `A`, so `A` stays on node1; `B` has
+        5000 next to `A`, and 1000 on node2. Case 4: `A` has 100 + 500 + 500 on node1 and 1010 on node2.
       ko: >-
-        경우 1: 각 리소스는 점수가 가장 높은 노드에서 실행됩니다. 경우 2: B가 함께 있어야 하므로 A의 점수는 node1에서 100,
-        node2에서 10 + 1000입니다. 경우 3: B의 1000 가운데 5만큼만 A에 더해지므로 A는 node1에 있고, B의 점수는 A
-        옆에서 5000, node2에서 1000입니다. 경우 4: A의 점수는 node1에서 100 + 500 + 500, node2에서
-        1010입니다.
+        경우 1: 각 리소스는 점수가 가장 높은 노드에서 실행됩니다. 경우 2: `B`가 함께 있어야 하므로 `A`의 점수는
+        node1에서 100, node2에서 10 + 1000입니다. 경우 3: `B`의 1000 가운데 5만큼만 `A`에 더해지므로 `A`는 node1에
+        있고, `B`의 점수는 `A` 옆에서 5000, node2에서 1000입니다. 경우 4: `A`의 점수는 node1에서 100 + 500 + 500,
+        node2에서 1010입니다.
   - on: node1
     run: |
       pcs constraint location A prefers {node1.hostname}=100 {node2.hostname}=10
@@ -122,8 +121,8 @@ solution:
     run: pcs constraint colocation add B with A
     unless: cibadmin --query --xpath '//rsc_colocation[@rsc="B" and @with-rsc="A" and @score="INFINITY"]'
     why:
-      en: Case 2. B depends on A, although B has the higher priority.
-      ko: 경우 2입니다. B의 priority가 더 높지만 의존하는 쪽은 B입니다.
+      en: Case 2. `B` depends on `A`, although `B` has the higher priority.
+      ko: 경우 2입니다. `B`의 priority가 더 높지만 의존하는 쪽은 `B`입니다.
   - on: node1
     run: crm_simulate --live-check --show-scores | grep '[AB] allocation score'
     graded: false
@@ -331,15 +330,13 @@ debrief:
       점수를 볼 수 있습니다.
   question:
     en: >-
-      web prefers node1 with a score of 50 and has a stickiness of 100. After a failure of node1 it runs on node2.
+      `web` prefers node1 with a score of 50 and has a stickiness of 100. After a failure of node1 it runs on node2.
       Does it return when node1 is back?
     ko: >-
-      web은 node1을 50점으로 선호하고 stickiness는 100입니다. node1에 장애가 나서 node2로 옮겨 갔습니다. node1이
-      복구되면 web이 돌아올까요?
+      `web`은 node1을 50점으로 선호하고 stickiness는 100입니다. node1에 장애가 나서 node2로 옮겨 갔습니다. node1이
+      복구되면 `web`이 돌아올까요?
   answer:
-    en: >-
-      No. Staying on node2 counts 100, returning to node1 counts 50. Only a preference above 100 would bring it
-      back.
+    en: No. Staying on node2 scores 100, and returning to node1 scores 50. Only a preference above 100 would bring it back.
     ko: >-
       돌아오지 않습니다. node2에 머무르는 점수는 100이고 node1로 돌아가는 점수는 50입니다. 선호 점수가 100보다
       높아야 돌아옵니다.

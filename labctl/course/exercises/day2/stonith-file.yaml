@@ -15,18 +15,18 @@ aim:
 tasks:
   - en: >-
       Fencing is disabled, and only node1, node2 and node3 have fence devices. Prepare the rest on node1 in the file
-      /root/stonith_cfg. The file must contain the whole configuration of the cluster.
+      `/root/stonith_cfg`. The file must contain the whole configuration of the cluster.
     ko: >-
-      펜싱이 꺼져 있고, node1, node2, node3에만 펜스 장치가 있습니다. 나머지를 node1의 /root/stonith_cfg
-      파일에 준비하세요. 이 파일에는 클러스터의 전체 설정이 있어야 합니다.
+      펜싱이 꺼져 있고, node1, node2, node3에만 펜스 장치가 있습니다. 나머지를 node1의 `/root/stonith_cfg` 파일에
+      준비하세요. 이 파일에는 클러스터의 전체 설정이 있어야 합니다.
   - en: >-
-      In this file, add a fence device fence-node4 for node4, keep it from running on node4, and enable fencing. The
-      agent is fence_ipmilan, the address of the BMC {bmc.address}, the port {node4.bmc_port}, the user {bmc.user},
-      the password {bmc.password}, with lanplus.
+      In this file, add a fence device `fence-node4` for node4, keep it from running on node4, and enable fencing. The
+      agent is `fence_ipmilan`, the address of the BMC `{bmc.address}`, the port `{node4.bmc_port}`, the user
+      `{bmc.user}`, the password `{bmc.password}`, with `lanplus`.
     ko: >-
-      이 파일에 node4용 펜스 장치 fence-node4를 추가하고 펜싱을 켜세요. 장치는 node4에서 실행되지 않아야 합니다.
-      에이전트는 fence_ipmilan, BMC 주소는 {bmc.address}, 포트는 {node4.bmc_port}, 사용자는 {bmc.user}, 암호는
-      {bmc.password}이고 lanplus를 씁니다.
+      이 파일에 node4용 펜스 장치 `fence-node4`를 추가하고 펜싱을 켜세요. 장치는 node4에서 실행되지 않아야 합니다.
+      에이전트는 `fence_ipmilan`, BMC 주소는 `{bmc.address}`, 포트는 `{node4.bmc_port}`, 사용자는 `{bmc.user}`, 암호는
+      `{bmc.password}`이고 `lanplus`를 씁니다.
   - en: Apply the file. At the end, the file and the cluster must have the same configuration.
     ko: 파일을 적용하세요. 마지막에는 파일과 클러스터의 설정이 같아야 합니다.
 hints:
@@ -37,10 +37,10 @@ hints:
       세 단계입니다. `pcs cluster cib 파일` 명령으로 설정을 복사하고, `pcs -f 파일 …` 명령으로 사본을 바꾸고, `pcs
       cluster cib-push 파일` 명령으로 적용합니다.
   - en: >-
-      After `pcs -f /root/stonith_cfg` you can use the usual commands, such as stonith create, constraint location
-      and property set.
+      After `pcs -f /root/stonith_cfg` you can use the usual commands, such as `stonith create`, `constraint location`
+      and `property set`.
     ko: >-
-      `pcs -f /root/stonith_cfg` 뒤에는 stonith create, constraint location, property set 같은 평소의 명령을
+      `pcs -f /root/stonith_cfg` 뒤에는 `stonith create`, `constraint location`, `property set` 같은 평소의 명령을
       그대로 쓸 수 있습니다.
     tasks: [2]
   - en: >-
@@ -66,7 +66,7 @@ solution:
     run: pcs cluster cib /root/stonith_cfg
     unless: test -s /root/stonith_cfg
     why:
-      en: Starts with a copy of the current configuration. An empty file would not be a valid configuration.
+      en: Starts from a copy of the current configuration. An empty file would not be a valid configuration.
       ko: 현재 설정을 복사해서 시작합니다. 빈 파일은 올바른 설정이 아닙니다.
   - on: node1
     run: |
@@ -76,25 +76,25 @@ solution:
       pcs -f /root/stonith_cfg property set stonith-enabled=true
     unless: grep -q 'id="fence-node4"' /root/stonith_cfg
     why:
-      en: With -f, pcs changes only the file. The cluster does not change yet.
-      ko: -f를 쓰면 pcs는 파일만 바꿉니다. 클러스터는 아직 바뀌지 않습니다.
+      en: With `-f`, pcs changes only the file. The cluster does not change yet.
+      ko: "`-f`를 쓰면 pcs는 파일만 바꿉니다. 클러스터는 아직 바뀌지 않습니다."
   - on: node1
     run: |
       crm_verify -x /root/stonith_cfg -V
       crm_simulate -S -x /root/stonith_cfg | grep fence-node4
     graded: false
     why:
-      en: The file has no errors, and with it the cluster would start fence-node4.
-      ko: 파일에 오류가 없고, 적용하면 클러스터가 fence-node4를 시작합니다.
+      en: The file has no errors, and with it the cluster would start `fence-node4`.
+      ko: 파일에 오류가 없고, 적용하면 클러스터가 `fence-node4`를 시작합니다.
   - on: node1
     run: pcs cluster cib-push /root/stonith_cfg --config --wait={pace.operation}
     why:
       en: >-
-        Applies all changes together. With --config, only the configuration is sent, not the state of the
-        resources at the time of the copy. Without --config, the cluster refuses the file if anything has changed
-        since the copy was made.
+        Applies all changes together. With `--config`, only the configuration is sent, not the state of the resources
+        at the time of the copy. Without `--config`, the cluster refuses the file if anything has changed since the
+        copy was made.
       ko: >-
-        모든 변경을 한 번에 적용합니다. --config를 쓰면 복사할 때의 리소스 상태는 빼고 설정만 보냅니다. --config가
+        모든 변경을 한 번에 적용합니다. `--config`를 쓰면 복사할 때의 리소스 상태는 빼고 설정만 보냅니다. `--config`가
         없으면 복사한 뒤에 클러스터가 바뀐 경우 거부됩니다.
     timeout: 150
 checks:
@@ -253,15 +253,15 @@ debrief:
       cib-push` 명령은 모든 변경을 한 번에 적용합니다.
   question:
     en: >-
-      While you edit your copy, a colleague changes the configuration of the cluster. What happens to that change
-      when you push your copy with --config?
-    ko: 사본을 고치는 동안 동료가 클러스터의 설정을 바꿨습니다. --config로 push하면 동료의 변경은 어떻게 될까요?
+      While you edit your copy, a colleague changes the configuration of the cluster. What happens to that change when
+      you push your copy with `--config`?
+    ko: 사본을 고치는 동안 동료가 클러스터의 설정을 바꿨습니다. `--config`로 push하면 동료의 변경은 어떻게 될까요?
   answer:
     en: >-
-      It is lost, because your copy replaces the whole configuration. With diff-against=ORIGINAL, only your own
+      It is lost, because your copy replaces the whole configuration. With `diff-against=ORIGINAL`, only your own
       changes are applied.
     ko: >-
-      사본이 설정 전체를 대체하므로 동료의 변경이 사라집니다. diff-against=원본파일을 지정하면 직접 바꾼 부분만
+      사본이 설정 전체를 대체하므로 동료의 변경이 사라집니다. `diff-against=원본파일`을 지정하면 직접 바꾼 부분만
       적용됩니다.
 slide: A prepared fencing configuration (펜싱 설정 준비, STONITH COMMAND, stonith_cfg)
 links:

@@ -7,31 +7,32 @@ minutes: 15
 aim:
   en: >-
     The pcs command, the web interface and your own programs all use the same daemon: pcsd, at TCP port 2224, over
-    HTTPS. A user of the group haclient signs in and gets a token. With this token, any member of the cluster
+    HTTPS. A user of the group `haclient` signs in and gets a token. With this token, any member of the cluster
     reports the state of the cluster.
   ko: >-
-    pcs 명령, 웹 화면, 직접 만든 프로그램은 모두 같은 데몬인 pcsd(TCP 2224 포트, HTTPS)와 통신합니다. haclient
+    pcs 명령, 웹 화면, 직접 만든 프로그램은 모두 같은 데몬인 pcsd(TCP 2224 포트, HTTPS)와 통신합니다. `haclient`
     그룹의 사용자로 로그인하면 토큰을 받고, 그 토큰으로 어느 구성원에서든 클러스터의 상태를 조회할 수 있습니다.
 tasks:
   - en: >-
-      From node4, sign in to pcsd on node1 as hacluster (password {password.hacluster}). Send username and
-      password in a POST request to /remote/auth; the answer is a token. Save it on node4 as /root/pcsd.token,
+      From node4, sign in to pcsd on node1 as `hacluster` (password `{password.hacluster}`). Send `username` and
+      `password` in a POST request to `/remote/auth`; the response is a token. Save it on node4 as `/root/pcsd.token`,
       readable only by root.
     ko: >-
-      node4에서 node1의 pcsd에 hacluster(암호 {password.hacluster})로 로그인하세요. /remote/auth에 username과 password를
-      POST로 보내면 토큰을 돌려줍니다. 토큰을 node4의 /root/pcsd.token에 저장하고 root만 읽을 수 있게 하세요.
+      node4에서 node1의 pcsd에 `hacluster`(암호 `{password.hacluster}`)로 로그인하세요. `/remote/auth`에 `username`과
+      `password`를 POST로 보내면 토큰을 돌려줍니다. 토큰을 node4의 `/root/pcsd.token`에 저장하고 root만 읽을 수 있게
+      하세요.
   - en: >-
-      Request /remote/status?version=2 from node1, with the token in a cookie named token. Save the answer (JSON) on
-      node4 as /root/cluster.json. It must contain the current nodes and resources of the cluster.
+      Request `/remote/status?version=2` from node1, with the token in a cookie named `token`. Save the response
+      (JSON) on node4 as `/root/cluster.json`. It must contain the current nodes and resources of the cluster.
     ko: >-
-      토큰을 token이라는 이름의 쿠키로 보내 node1에서 /remote/status?version=2를 요청하세요. 응답(JSON)을
-      node4의 /root/cluster.json에 저장하세요. 클러스터의 현재 노드와 리소스가 들어 있어야 합니다.
+      토큰을 `token`이라는 이름의 쿠키로 보내 node1에서 `/remote/status?version=2`를 요청하세요. 응답(JSON)을 node4의
+      `/root/cluster.json`에 저장하세요. 클러스터의 현재 노드와 리소스가 들어 있어야 합니다.
 hints:
-  - en: The address is https://{node1.hostname}:2224/. `curl --insecure` accepts the self-signed certificate.
-    ko: 주소는 https://{node1.hostname}:2224/ 입니다. `curl --insecure` 명령은 자체 서명 인증서를 허용합니다.
+  - en: The address is `https://{node1.hostname}:2224/`. `curl --insecure` accepts the self-signed certificate.
+    ko: 주소는 `https://{node1.hostname}:2224/` 입니다. `curl --insecure` 명령은 자체 서명 인증서를 허용합니다.
     tasks: [1]
   - en: >-
-      `curl --data-urlencode username=hacluster --data-urlencode password=…` sends a POST request. An empty answer
+      `curl --data-urlencode username=hacluster --data-urlencode password=…` sends a POST request. An empty response
       means that pcsd refused the password.
     ko: >-
       `curl --data-urlencode username=hacluster --data-urlencode password=…` 명령은
@@ -47,11 +48,11 @@ hints:
 notes:
   - text:
       en: >-
-        `labctl status` shows at which port of 127.0.0.1 the same pcsd answers on the machine that runs the lab.
-        You can open it there with https:// in a browser, accept the self-signed certificate and sign in.
+        `labctl status` shows at which port of `127.0.0.1` the same pcsd answers on the machine that runs the lab. You
+        can open it there with `https://` in a browser, accept the self-signed certificate and sign in.
       ko: >-
-        `labctl status` 명령을 실행하면 랩을 실행하는 컴퓨터에서 같은 pcsd가 127.0.0.1의 어느 포트로 응답하는지
-        나옵니다. 그 컴퓨터의 브라우저에서 https://로 열고 자체 서명 인증서를 허용하면 로그인할 수 있습니다.
+        `labctl status` 명령을 실행하면 랩을 실행하는 컴퓨터에서 같은 pcsd가 `127.0.0.1`의 어느 포트로 응답하는지
+        나옵니다. 그 컴퓨터의 브라우저에서 `https://`로 열고 자체 서명 인증서를 허용하면 로그인할 수 있습니다.
   - text:
       en: >-
         Does the pcs package of this lab contain the web interface? {value.pcs_web_ui}. Without it, pcsd answers
@@ -75,12 +76,12 @@ solution:
       python3 -m json.tool /root/cluster.json | grep -A 5 -E '"(cluster_name|username|pacemaker_online)"'
     why:
       en: >-
-        The answer contains the user who asked, the nodes that are online, and the resources. The web interface
-        uses answers like this one. With skip_auth_check, node1 does not contact the other members' pcsd first,
-        which saves time.
+        The response contains the user who asked, the nodes that are online, and the resources. The web interface uses
+        responses like this one. With `skip_auth_check`, node1 does not contact the other members' pcsd first, which
+        saves time.
       ko: >-
-        요청한 사용자, online인 노드, 리소스 목록이 들어 있습니다. 웹 화면도 이런 응답을 씁니다. skip_auth_check를 쓰면
-        node1이 다른 구성원의 pcsd를 먼저 확인하지 않으므로 더 빠릅니다.
+        요청한 사용자, online인 노드, 리소스 목록이 들어 있습니다. 웹 화면도 이런 응답을 씁니다. `skip_auth_check`를
+        쓰면 node1이 다른 구성원의 pcsd를 먼저 확인하지 않으므로 더 빠릅니다.
 checks:
   - id: token
     type: command
@@ -153,7 +154,7 @@ debrief:
     ko: 스크립트가 틀린 암호로 로그인했는데 `curl --fail` 명령이 오류를 내지 않습니다. 왜 그럴까요?
   answer:
     en: >-
-      pcsd answers with status 200 and an empty body, and curl checks only the status. Check that the answer
+      pcsd answers with status 200 and an empty body, and curl checks only the status. Check that the response
       contains a token.
     ko: pcsd가 상태 코드 200과 빈 본문으로 응답하는데 curl은 상태 코드만 봅니다. 응답에 토큰이 있는지 확인해야 합니다.
 slide: The web interface of pcsd (GUI 접근, PCSD)

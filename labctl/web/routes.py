@@ -43,6 +43,7 @@ QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
     "logs": lambda lab, _, query: lab.logs(query.node or None, unit=query.unit or None, lines=query.lines),
     "course/exercises": lambda _, course, __: course.exercises(),
     "course/current": lambda _, course, query: course.current(query.node or None),
+    "course/example": lambda _, course, __: course.example(),
     "course/offer": lambda _, course, query: course.offer(query.name or None),
     "course/lab-change": lambda _, course, query: lab_change(course, query.name or None),
     "course/hints": lambda _, course, __: course.hints(),

@@ -3,6 +3,7 @@ import { AuditView } from "./actions/audit.js";
 import { DrillView } from "./actions/drill.js";
 import { FaultsView } from "./actions/faults.js";
 import { SnapshotsView } from "./actions/snapshots.js";
+import { ExamplePane, exampleIsShown } from "./course/example.js";
 import { ExerciseView } from "./course/exercise.js";
 import { GuideView } from "./course/guide.js";
 import { CourseView } from "./course/listing.js";
@@ -48,7 +49,7 @@ function Workspace() {
   const view = currentView();
   const { course, live } = state;
   const listing = useQuery(course && ofLab("course/exercises"), { revision: [course?.revision, live.phase] });
-  const pictureHeight = preferences.pictureHeight ?? (isLarge() ? 58 : 50);
+  const pictureHeight = preferences.pictureHeight ?? (isLarge() || exampleIsShown() ? 58 : 50);
   return html`
     <div class="app" data-connection=${state.connection}>
       <${Rail} view=${preferences.panel && view} />
@@ -79,7 +80,11 @@ function Workspace() {
             class="work ${preferences.largeDetails ? "large-details" : ""}"
             style=${{ "--size": `${pictureHeight}%` }}
           >
-            <${PicturePane} />
+            <${ExamplePane} key=${`${course?.active} ${course?.started}`} />
+            ${!exampleIsShown() &&
+            html`
+              <${PicturePane} />
+            `}
             <${Splitter}
               label=${t("Height of the picture")}
               orientation="horizontal"

@@ -8,9 +8,10 @@ import { Button, Notice, Section } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Loaded } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
-import { Revealed, Steps } from "./help.js";
+import { Revealed } from "./help.js";
 import { PathPassed } from "./listing.js";
 import { nextOf, startExercise } from "./start.js";
+import { Steps } from "./steps.js";
 
 export function useNextExercise(exercise, listing) {
   const steps = useQuery(ofLab("course/next"), {

@@ -13,6 +13,7 @@ import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
 import { ExternalLink, Prose } from "../ui/prose.js";
 import { Debrief } from "./debrief.js";
+import { ExampleButton, ExampleOffer } from "./example.js";
 import { Hints, Revealed, Solution, showSolution } from "./help.js";
 import { Lesson } from "./lesson.js";
 import { NextUp } from "./listing.js";
@@ -74,6 +75,10 @@ function Exercise({ exercise, listing }) {
   const unavailable = !labRuns() || Boolean(checking || solving || runningOperation("course.predict"));
 
   const tools = html`
+    ${exercise.example &&
+    html`
+      <${ExampleButton} />
+    `}
     <${IconButton}
       icon="restart"
       label=${t("Restart the exercise")}
@@ -138,6 +143,11 @@ function Exercise({ exercise, listing }) {
       ${passed &&
       html`
         <${Debrief} exercise=${exercise} listing=${listing} />
+      `}
+      ${exercise.example &&
+      !passed &&
+      html`
+        <${ExampleOffer} />
       `}
       <${Tasks} exercise=${exercise} graded=${check?.result.marks} checking=${Boolean(checking)}>
         ${check &&

@@ -5,7 +5,7 @@ import { state, update } from "../state/store.js";
 import { html, useEffect, useRef } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
-import { ExternalLink } from "../ui/prose.js";
+import { ExternalLink, Literal } from "../ui/prose.js";
 import { Tabs } from "../ui/tabs.js";
 
 const DAYS = ["day1", "day2", "day3", "day4"];
@@ -102,6 +102,10 @@ function tree(node) {
         <img src=${node.attrs.src} alt=${plain(node)} />
         <span class="small muted" aria-hidden="true">${children}</span>
       </span>
+    `;
+  if (node.tag === "code")
+    return html`
+      <${Literal} text=${plain(node)} />
     `;
   if (node.tag === "pre")
     return html`

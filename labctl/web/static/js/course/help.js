@@ -2,10 +2,10 @@
 import { confirm } from "../actions/confirm.js";
 import { t } from "../state/language.js";
 import { runningOperation } from "../state/operations.js";
-import { Command } from "../ui/command.js";
 import { Button, Notice, Section } from "../ui/controls.js";
 import { html, useEffect, useRef } from "../ui/html.js";
 import { Prose } from "../ui/prose.js";
+import { Steps } from "./steps.js";
 
 const revealed = new Set();
 
@@ -88,43 +88,4 @@ export function Solution({
       <//>
     <//>
   `;
-}
-
-export function Steps({ steps }) {
-  return html`
-    <ol class="stack loose">
-      ${steps.map(
-        ({ why, nodes, command, outputs }) => html`
-          <li class="stack">
-            <p class="small">
-              <b>${`${nodes.join(", ")}: `}</b>
-              <${Prose} text=${why} />
-            </p>
-            <${Command}
-              text=${command}
-              target=${nodes[0] === "host" ? undefined : nodes.length === 1 ? nodes[0] : null}
-            />
-            ${outputs.map(
-              (output) => html`
-                <${Output} ...${output} />
-              `,
-            )}
-          </li>
-        `,
-      )}
-    </ol>
-  `;
-}
-
-function Output({ node, stdout, stderr }) {
-  const text = (stdout + stderr).trim();
-  return (
-    text &&
-    html`
-      <details>
-        <summary class="small muted">${t("Output on {node}", { node })}</summary>
-        <pre>${text}</pre>
-      </details>
-    `
-  );
 }

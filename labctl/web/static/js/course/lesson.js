@@ -101,7 +101,7 @@ function Question({ text, choices, choice, onChoose }) {
               checked=${choice === index + 1}
               onChange=${() => onChoose(index + 1)}
             />
-            <span><${Prose} text=${label} /></span>
+            <span><${Prose} text=${label} inControl /></span>
           </label>
         `,
       )}

@@ -103,7 +103,7 @@ function progressed(course) {
     course.active && before && (before.active !== course.active || before.started !== course.started);
   if (isNew) prefer({ panel: true });
   const view = isNew ? "exercise" : (state.view ?? (course.active ? "exercise" : "course"));
-  update({ course, view, uncovered: state.uncovered && !isNew });
+  update({ course, view, uncovered: state.uncovered && !isNew, exampleOpen: state.exampleOpen && !isNew });
 }
 
 function observed(live) {

@@ -13,6 +13,7 @@ export const labDefaults = () => ({
   visitors: 0, // in a class, 1 while the teacher is in the lab
   student: null, // in a class: {id, name}
   uncovered: false, // the user has asked for the picture that the exercise conceals
+  exampleOpen: false, // the worked example is in the picture's place
   drillTarget: null, // {resource, url}, from the service view
   selection: null, // {kind, name}: what the details panel shows
 });

@@ -3,6 +3,7 @@ import { t } from "../state/language.js";
 import { preferences } from "../state/preferences.js";
 import { isLarge, state, update } from "../state/store.js";
 import { Button, IconButton, Notice } from "../ui/controls.js";
+import { copyText } from "../ui/copy.js";
 import { html, useEffect, useLayoutEffect } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Problem } from "../ui/problem.js";
@@ -10,7 +11,6 @@ import { useSize } from "../ui/size.js";
 import { Tabs } from "../ui/tabs.js";
 import { Session } from "./session.js";
 import {
-  LABCTL,
   addTerminal,
   closeTerminal,
   freeId,
@@ -19,10 +19,10 @@ import {
   shownTerminal,
   targetOf,
   terminalIds,
+  titleOf,
   wishes,
 } from "./terminals.js";
 
-const titleOf = (id) => id.replace(LABCTL, "labctl").replace(/~(\d)/, " ($1)");
 const nodeOf = (id) => state.live.nodes.find((node) => node.name === targetOf(id));
 
 export function TerminalPane() {
@@ -94,6 +94,18 @@ function TabIcon({ node }) {
   `;
 }
 
+async function typeOrCopy(session, id, command) {
+  if (await session.type(command)) return;
+  const values = { name: titleOf(id) };
+  const text = (await copyText(command))
+    ? t(
+        "The terminal of {name} is not at a prompt, so the command was copied to the clipboard instead.",
+        values,
+      )
+    : t("The terminal of {name} is not at a prompt. Try again when it is, or copy the command.", values);
+  update({ toast: { code: "not-typed", text } });
+}
+
 function Screen({ id, shown }) {
   const [element, size] = useSize();
   useLayoutEffect(() => {
@@ -111,7 +123,7 @@ function Screen({ id, shown }) {
     session.terminal.options.screenReaderMode = preferences.screenReader;
     session.terminal.textarea.setAttribute("aria-label", t("Terminal of {name}", { name: titleOf(id) }));
     for (const { text } of shown ? wishes.splice(0) : []) {
-      if (text) session.type(text);
+      if (text) typeOrCopy(session, id, text);
       session.terminal.focus();
     }
   });

@@ -5,10 +5,17 @@ import { Terminal } from "../../vendor/xterm.js";
 import { ofLab, openSocket, retryDelay } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { handledByTerminal } from "./keys.js";
+import { LABCTL, targetOf } from "./terminals.js";
 
 const ACK_BYTES = 16 * 1024;
 const REFUSED = 4400;
 const ENDED = 4410;
+const BRACKETED_PASTE_MODE = 2004;
+const CLEAR_LINE = "\x05\x15"; // readline's Ctrl+E and Ctrl+U; Ctrl+Y brings the line back
+const CONTROL_CHARACTER = /\p{Cc}/u;
+const POLL_MILLISECONDS = 50;
+const STARTING_MILLISECONDS = 20000; // the wait for a shell's first prompt
+const BUSY_MILLISECONDS = 1500; // for a later one; short enough that the click still permits copying
 const THEME = {
   background: "#0e131b",
   foreground: "#dde3ee",
@@ -30,11 +37,14 @@ export class Session {
   #failures = 0;
   #replayLeft = 0; // bytes of scrollback that have yet to arrive
   #replaying = 0; // chunks of scrollback that xterm.js has yet to parse
-  #typeAhead = [];
+  #isShell;
+  #hasPrompted = false;
+  #waitingText = null;
   #fit = new FitAddon();
 
   constructor(id, element) {
     this.path = ofLab(`terminals/${id}`);
+    this.#isShell = targetOf(id) !== LABCTL;
     this.terminal = new Terminal({
       allowProposedApi: true, // for the Unicode widths
       fontFamily: getComputedStyle(element).getPropertyValue("--mono"),
@@ -48,10 +58,15 @@ export class Session {
     this.terminal.loadAddon(new Unicode11Addon());
     this.terminal.unicode.activeVersion = "11";
     this.terminal.attachCustomKeyEventHandler((event) => handledByTerminal(event, this.terminal));
+    this.terminal.parser.registerCsiHandler({ prefix: "?", final: "h" }, (modes) => {
+      this.#hasPrompted ||= modes.includes(BRACKETED_PASTE_MODE);
+      return false; // xterm.js sets the mode
+    });
     this.terminal.open(element);
     this.fit();
     this.terminal.onData((text) => this.#input(new TextEncoder().encode(text)));
     this.terminal.onBinary((text) => this.#input(Uint8Array.from(text, (byte) => byte.charCodeAt(0))));
+    this.terminal.onKey(() => (this.#waitingText = null));
     this.terminal.onResize(() => this.#sendSize());
     this.connect();
   }
@@ -60,10 +75,34 @@ export class Session {
     if (this.terminal.element.offsetParent) this.#fit.fit();
   }
 
-  /** Types the text as soon as there is a shell. */
-  type(text) {
-    if (this.status === "connected" && !this.#replayLeft && !this.#replaying) this.terminal.paste(text);
-    else this.#typeAhead = [text];
+  /**
+   * Replaces the line at the prompt with the text, without running it. Resolves to false if that is not
+   * possible. Another text, or a key that the user presses, ends the wait for a prompt.
+   */
+  async type(text) {
+    // Between the brackets of a paste, a shell takes line breaks and tabs as text.
+    if (CONTROL_CHARACTER.test(this.#isShell ? text.replace(/[\n\t]/g, "") : text)) return false;
+    const waiting = (this.#waitingText = { since: performance.now() });
+    while (!this.#isAtPrompt()) {
+      const limit = this.#isStarting() ? STARTING_MILLISECONDS : BUSY_MILLISECONDS;
+      if (performance.now() - waiting.since > limit) return false;
+      await new Promise((resolve) => setTimeout(resolve, POLL_MILLISECONDS));
+      if (this.#waitingText !== waiting) return true;
+    }
+    this.terminal.input(CLEAR_LINE);
+    this.terminal.paste(text);
+    return true;
+  }
+
+  /** bash enables bracketed paste only while it reads a command. So do editors, but on the alternate screen. */
+  #isAtPrompt() {
+    const { buffer, modes } = this.terminal;
+    const isCurrent = this.status === "connected" && !this.#replayLeft && !this.#replaying;
+    return isCurrent && buffer.active.type === "normal" && (modes.bracketedPasteMode || !this.#isShell);
+  }
+
+  #isStarting() {
+    return this.status === "connecting" || (this.status === "connected" && !this.#hasPrompted);
   }
 
   connect() {
@@ -84,6 +123,7 @@ export class Session {
   }
 
   dispose() {
+    this.#waitingText = null;
     clearTimeout(this.#timer);
     this.#socket.onclose = this.#socket.onmessage = null;
     this.#socket.close();
@@ -97,6 +137,7 @@ export class Session {
 
   #setStatus(status) {
     this.status = status;
+    this.#hasPrompted &&= status === "connected";
     update();
   }
 
@@ -112,7 +153,6 @@ export class Session {
     } else if (message.type === "error") {
       this.problem = message.error;
     }
-    this.#flushTypeAhead();
   }
 
   #output(bytes, socket, parsed) {
@@ -126,12 +166,7 @@ export class Session {
         this.#send(JSON.stringify({ type: "ack", bytes: parsed.bytes }));
         parsed.bytes = 0;
       }
-      this.#flushTypeAhead();
     });
-  }
-
-  #flushTypeAhead() {
-    for (const text of this.#typeAhead.splice(0)) this.type(text);
   }
 
   #input(bytes) {

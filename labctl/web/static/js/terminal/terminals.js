@@ -17,6 +17,7 @@ export const sessions = new Map();
 export const wishes = [];
 
 export const targetOf = (id) => id.split("~")[0];
+export const titleOf = (id) => id.replace(LABCTL, "labctl").replace(/~(\d)/, " ($1)");
 
 export function terminalIds() {
   const listed = state.terminals.map((terminal) => terminal.id);
@@ -38,9 +39,12 @@ export function showTerminal(id, focus = true) {
   update();
 }
 
-export function typeInto(target, text) {
-  wishes.push({ text });
-  showTerminal(target, false);
+/** Shows a terminal of the target, and puts a command at its prompt without running it. */
+export function typeInto(target, command) {
+  const text = command.trim();
+  // labctl's terminal is no shell, and takes one line.
+  wishes.push({ text: target === LABCTL ? text.replace(/\s*\\\n\s*/g, " ") : text });
+  showTerminal(targetOf(shownTerminal()) === target ? shownTerminal() : target, false);
 }
 
 /** The id for another terminal on the target; undefined if it has as many as it can have. */

@@ -1,7 +1,7 @@
 // A command line that can be copied, or typed into one of the terminals.
 import { t } from "../state/language.js";
 import { state } from "../state/store.js";
-import { LABCTL, typeInto } from "../terminal/terminals.js";
+import { LABCTL, titleOf, typeInto } from "../terminal/terminals.js";
 import { IconButton } from "./controls.js";
 import { CopyButton } from "./copy.js";
 import { html } from "./html.js";
@@ -18,21 +18,21 @@ const hanging = (line) => html`
 
 /** target: the terminal to offer; by default labctl's for its own commands, and none if it is null. */
 export function Command({ text, target = isLabctl(text) ? LABCTL : null }) {
-  // A line break or another control character would run the command before the user has read it.
-  const line = text.trim().replace(/\s*\\\n\s*/g, " ");
-  const typable = target && !/\p{Cc}/u.test(line);
-
+  const type = () => typeInto(target, text);
+  const typeUnlessSelecting = ({ currentTarget }) => {
+    const selection = getSelection();
+    if (selection.isCollapsed || !currentTarget.contains(selection.anchorNode)) type();
+  };
+  const label = target && t("Type it into the terminal of {name}", { name: titleOf(target) });
   return html`
-    <div class="command">
-      <pre><code>${text.trim().split("\n").map(hanging)}</code></pre>
-      ${typable &&
+    <div class="command" data-target=${target}>
+      <pre title=${label} onClick=${target && typeUnlessSelecting}><code>${text
+        .trim()
+        .split("\n")
+        .map(hanging)}</code></pre>
+      ${target &&
       html`
-        <${IconButton}
-          icon="terminal"
-          label=${t("Type it into the terminal")}
-          data-do="type"
-          onClick=${() => typeInto(target, line)}
-        />
+        <${IconButton} icon="terminal" label=${label} data-do="type" onClick=${type} />
       `}
       <${CopyButton} text=${text.trim()} />
     </div>

@@ -7,7 +7,13 @@ hooks: [ci/generate/manual.py] # makes the navigation from docs/README.md, and t
 theme:
   name: material
   font: false
-  features: [content.code.copy, content.tabs.link, navigation.footer, search.highlight]
+  features:
+    - content.code.copy
+    - content.tabs.link
+    - navigation.footer
+    - navigation.indexes
+    - navigation.prune # otherwise every page would list every page of both books
+    - search.highlight
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default

@@ -16,6 +16,7 @@ from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
+from labctl.api.course.reading import BookContents, contents
 from labctl.base.context import Context
 from labctl.base.language import Code
 from labctl.classroom import book
@@ -26,38 +27,47 @@ UPWARD_LINK = re.compile(r"\[([^\[\]]+)\]\((\.\./[^)#]+)(#[^)]*)?\)")
 TABLE_ROW = re.compile(r"^\|.*", re.MULTILINE)
 CODE_SPAN = re.compile(r"`[^`]+`")
 BOOKS: dict[Code, str] = {"en": "course/en", "ko": "course/ko"}  # their directories in the site
-BOOK_STYLE = "course/book.css"
+BOOK_STYLE, BOOK_SCRIPT = "course/book.css", "course/book.js"
 
 
 @functools.cache
-def _book(language: Code) -> dict[str, book.BookPage]:
-    """The pages by their paths in the site."""
-    return {f"{BOOKS[language]}/{page.name}": page for page in book.pages(Context(language=language))}
+def _contents() -> BookContents:
+    return contents(Context())
 
 
-def _book_page(page: Page) -> book.BookPage | None:
-    path = page.file.src_uri
-    return next((_book(language)[path] for language in BOOKS if path in _book(language)), None)
+@functools.cache
+def _book(language: Code) -> book.Book:
+    return book.Book(_contents(), Context(language=language))
+
+
+@functools.cache
+def _book_pages() -> dict[str, book.BookPage]:
+    """Those of both languages, by their paths in the site."""
+    return {f"{BOOKS[language]}/{page.name}": page for language in BOOKS for page in _book(language).pages}
 
 
 def on_config(config: MkDocsConfig) -> None:
     tutorials, *others = _sections(Path(config.docs_dir), INDEX)
     config.nav = [{"Home": INDEX}, tutorials, *map(_book_section, BOOKS), *others]
     config.extra_css.append(BOOK_STYLE)
+    config.extra_javascript.append(BOOK_SCRIPT)
 
 
 def _book_section(language: Code) -> dict[str, object]:
-    index = _book(language)[f"{BOOKS[language]}/{book.INDEX}"]
-    return {index.title: [{page.title: path} for path, page in _book(language).items()]}
+    def entry(page: book.BookPage) -> dict[str, object]:
+        return {page.title: f"{BOOKS[language]}/{page.name}"}
+
+    index = _book(language).index
+    chapters = [{pages[0].title: [*map(entry, pages)]} for pages in _book(language).chapters]
+    return {index.title: [entry(index), *chapters]}
 
 
 def on_files(files: Files, *, config: MkDocsConfig) -> None:
-    contents = {BOOK_STYLE: book.STYLE}
+    generated = {BOOK_STYLE: book.STYLE, BOOK_SCRIPT: book.SCRIPT}
+    generated |= {path: page.markdown for path, page in _book_pages().items()}
     for language, directory in BOOKS.items():
-        for path, page in _book(language).items():
-            contents[path] = page.markdown
-            contents |= {f"{directory}/{name}": svg for name, svg in page.diagrams.items()}
-    for path, content in contents.items():
+        generated |= {f"{directory}/{name}": svg for name, svg in _book(language).diagrams.items()}
+    for path, content in generated.items():
         files.append(File.generated(config, path, content=content))
 
 
@@ -95,11 +105,12 @@ def on_page_markdown(markdown: str, *, page: Page, config: MkDocsConfig, **_: ob
 
 
 def on_page_content(html: str, *, page: Page, **_: object) -> str:
-    book_page = _book_page(page)
+    book_page = _book_pages().get(page.file.src_uri)
     return book_page.filled(html) if book_page else html
 
 
-def on_post_page(output: str, *, page: Page, **_: object) -> str:
-    """The theme has one language for the site. Browsers choose fonts and line breaks by that of the page."""
-    is_korean = page.file.src_uri in _book("ko") or page.file.src_uri.endswith(".ko.md")
-    return output.replace('<html lang="en"', '<html lang="ko"', 1) if is_korean else output
+def on_page_context(_context: object, *, page: Page, config: MkDocsConfig, **_: object) -> None:
+    """The theme's language gives its own words, and the `lang` by which browsers choose fonts and breaks."""
+    path = page.file.src_uri
+    is_korean = path.startswith(f"{BOOKS['ko']}/") or path.endswith(".ko.md")
+    config.theme["language"] = "ko" if is_korean else "en"

@@ -1,44 +1,64 @@
 """The course as a book in one language, for the manual's site (ci/generate/manual.py).
 
-A chapter is a day's guide, followed by its exercises. Their text is the handout's HTML, which must not pass
-through a Markdown parser, so the Markdown has a placeholder for each.
+A chapter has an overview, and a page for each exercise. An exercise's text is the handout's HTML, which must
+not pass through a Markdown parser, so the Markdown has placeholders for it.
 """
 
 from __future__ import annotations
 
 import html
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
 from labctl.api.course.offline import guide
-from labctl.api.course.reading import Chapter, chapters
+from labctl.api.course.reading import BookContents, Chapter
 from labctl.api.course.teaching import Sheet
 from labctl.base.context import Context
 from labctl.base.text import Text
 from labctl.classroom.handout import SheetHtml
+from labctl.classroom.theory import DividedGuide, with_links
 
 INDEX: Final = "README.md"
 PLACEHOLDER: Final = re.compile(r"<p>SHEET(\d+)</p>")
+# Blocks and links come first, so that the code inside them does not count.
+LITERAL: Final = re.compile(r"<pre\b.*?</pre>|<a\b.*?</a>|<code>(?P<text>[^<]+)</code>", re.DOTALL)
 STYLE: Final = """\
 html[lang="ko"] body { word-break: keep-all; overflow-wrap: break-word }
 .md-typeset details[data-search-exclude] { font-size: 0.75rem }
 .md-typeset .facts + pre > code { white-space: pre-wrap; overflow-wrap: anywhere; padding-right: 3em }
 .md-typeset .facts { color: var(--md-default-fg-color--light); font-size: 0.7rem; margin: 0.3em 0 }
-.md-typeset .facts + pre { margin-top: 0 }
+.md-typeset .facts + pre { margin: 0 0 0.6em }
+.md-typeset .output {
+  margin: 0 0 0.6em; padding: 0.2em 1em; border-left: 3px solid var(--md-default-fg-color--lightest);
+  font-size: 0.8em; white-space: pre-wrap; overflow-wrap: anywhere
+}
+.md-typeset .look { margin: 0 0 1em }
+.md-typeset .look::before { content: "→ "; color: var(--md-typeset-a-color) }
+.md-typeset code[data-clipboard-text] { cursor: copy }
+.md-typeset code[data-clipboard-text]:is(:hover, :focus) {
+  background: var(--md-accent-fg-color--transparent); color: var(--md-accent-fg-color)
+}
+"""
+# The theme copies the data-clipboard-text of whatever is clicked, also over plain HTTP, and says so.
+SCRIPT: Final = """\
+document.addEventListener("keydown", (event) => {
+  if (!["Enter", " "].includes(event.key) || !event.target.matches("code[data-clipboard-text]")) return;
+  event.preventDefault();
+  event.target.click();
+});
 """
 
 
 @dataclass
 class BookPage:
-    """sheets: the HTML for the placeholders in `markdown`.  diagrams: SVG documents by relative path."""
+    """name: its path in the book.  sheets: the HTML for the placeholders in `markdown`."""
 
     name: str
     title: str
     markdown: str = ""
     sheets: list[str] = field(default_factory=list)
-    diagrams: dict[str, str] = field(default_factory=dict)
 
     def placeholder(self, sheet: str) -> str:
         """Keep this HTML, and return the Markdown paragraph that stands for it."""
@@ -46,14 +66,156 @@ class BookPage:
         return f"SHEET{len(self.sheets) - 1}"
 
     def filled(self, rendered: str) -> str:
-        """The HTML of `markdown`, with the sheets in their places."""
-        return PLACEHOLDER.sub(lambda found: self.sheets[int(found[1])], rendered)
+        """The HTML of `markdown`, with the sheets in their places, and with code that a click copies."""
+        whole = PLACEHOLDER.sub(lambda found: self.sheets[int(found[1])], rendered)
+        return LITERAL.sub(_copyable, whole)
 
 
-def pages(context: Context) -> list[BookPage]:
-    """The index, then the chapters."""
-    contents = chapters(context)
-    return [_index(contents, context), *(_chapter(chapter, context) for chapter in contents)]
+def _copyable(found: re.Match[str]) -> str:
+    if not found["text"]:
+        return found[0]
+    text = html.escape(" ".join(html.unescape(found["text"]).splitlines()))
+    return f'<code role="button" tabindex="0" data-clipboard-text="{text}">{text}</code>'
+
+
+class Book:
+    """chapters: each one's overview, then its exercises.  diagrams: SVG documents by their paths."""
+
+    def __init__(self, contents: BookContents, context: Context) -> None:
+        self._contents, self._translate = contents, context.translate
+        self._parts = SheetHtml(context, heading_tag="h3")
+        self._sheets = {
+            name: _first(sheets)
+            for chapter in contents.chapters
+            for name, sheets in chapter.exercises.items()
+        }
+        self._path = [name for exercises in contents.stages.values() for name in exercises]
+        guides = [guide(chapter.id, context.language) for chapter in contents.chapters if chapter.has_guide]
+        self._guides = {page.page: DividedGuide.of(page.markdown) for page in guides}
+        self.diagrams = {path: svg for page in guides for path, svg in page.diagrams.items()}
+        self.index = self._index()
+        self.chapters = [
+            [
+                self._overview(chapter),
+                *(self._exercise(chapter, sheets) for sheets in chapter.exercises.values()),
+            ]
+            for chapter in contents.chapters
+        ]
+
+    @property
+    def pages(self) -> list[BookPage]:
+        return [self.index, *(page for chapter in self.chapters for page in chapter)]
+
+    def _index(self) -> BookPage:
+        title = self._translate(Text("The course as a book"))
+        paragraphs = [
+            Text(
+                "Each exercise has a page with its background, a worked example if there is one, and its"
+                " tasks. Hints and solutions are folded, so that you can try first. A click copies a name, a"
+                " path or other text that is set as code."
+            ),
+            Text(
+                "Reading needs no lab. To do an exercise and have it graded, run `./lab up` once, and then"
+                " the command below its title. The addresses are those of that lab. Where the nodes'"
+                " distribution matters, choose the tab of the one that `./lab status` names."
+            ),
+        ]
+        days = [f"- [{self._translate(_title(day))}]({day.id}/{INDEX})" for day in self._contents.chapters]
+        blocks = [f"# {title}", *map(self._translate, paragraphs), "\n".join(days)]
+        blocks.append(self._heading(Text("Beginners' path")))
+        advice = Text("If you are new to clusters, read these pages in order, as `./lab exercise path` does.")
+        blocks.append(self._translate(advice))
+        for stage, exercises in self._contents.stages.items():
+            blocks += [self._heading(stage, "###"), self._table(exercises, root="")]
+        return BookPage(INDEX, title, "\n\n".join(blocks))
+
+    def _overview(self, chapter: Chapter) -> BookPage:
+        title = self._translate(_title(chapter))
+        divided = self._guides.get(chapter.id, DividedGuide(f"# {title}", []))
+        blocks = [
+            self._from_guide(divided.introduction),
+            self._heading(Text("Exercises")),
+            self._table(chapter.exercises, root="../"),
+            *map(self._from_guide, divided.without(chapter.exercises)),
+        ]
+        return BookPage(f"{chapter.id}/{INDEX}", title, "\n\n".join(blocks))
+
+    def _exercise(self, chapter: Chapter, sheets: Mapping[str, Sheet]) -> BookPage:
+        sheet, parts = _first(sheets), self._parts
+        page = BookPage(f"{sheet.id}.md", self._translate(sheet.title))
+        start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
+        blocks = [
+            self._heading(sheet.title, "#"),
+            page.placeholder(f'{parts.facts(sheet)}<p class="facts">{parts.text(start)}</p>'),
+            *_by_family(page, sheets, parts.aim),
+            *self._theory(chapter, sheet.id),
+        ]
+        if sheet.example:
+            blocks.append(self._heading(Text("Worked example: {title}", title=sheet.example.title)))
+            blocks += _by_family(page, sheets, parts.example)
+        blocks += [self._heading(parts.title_of_tasks(sheet)), *_by_family(page, sheets, parts.tasks)]
+        blocks.append(self._heading(Text("Answer") if sheet.choices else Text("Hints and solution")))
+        blocks += _by_family(page, sheets, self._answers)
+        if sheet.links:
+            links = "".join(f"<li>{_link(target)}</li>" for target in sheet.links)
+            blocks += [self._heading(Text("Manuals")), page.placeholder(f"<ul>{links}</ul>")]
+        page.markdown = "\n\n".join([*blocks, *self._next_on_path(sheet.id)])
+        return page
+
+    def _theory(self, chapter: Chapter, exercise: str) -> Iterator[str]:
+        yield self._heading(Text("Background"))
+        for divided in self._guides.values():
+            for part in divided.about(exercise):
+                yield self._from_guide(f"#{part}" if part.startswith("## ") else part, exercise)
+        if chapter.has_guide:
+            overview = f"[{self._translate(_title(chapter))}]({INDEX})"
+            yield self._translate(Text("The day's overview has more background: {link}", link=overview))
+
+    def _next_on_path(self, exercise: str) -> Iterator[str]:
+        """The theme's links at the foot of the page follow the days, whose order is another."""
+        if exercise in self._path[:-1]:
+            link = self._link_to(self._path[self._path.index(exercise) + 1], root="../")
+            yield "---"
+            yield self._translate(Text("Next on the beginners' path: {link}", link=link))
+
+    def _answers(self, sheet: Sheet) -> str:
+        if sheet.answers is None:
+            return ""
+        parts = self._parts
+        folded = [
+            _folded("tip", parts.text(Text("Hint {number}", number=number)), f"<p>{parts.text(hint)}</p>")
+            for number, hint in enumerate(sheet.answers.hints, start=1)
+        ]
+        title = Text("Answer") if sheet.choices else Text("Reference solution")
+        folded.append(_folded("success", parts.text(title), "".join(parts.solution(sheet, sheet.answers))))
+        return "\n".join(folded)
+
+    def _from_guide(self, markdown: str, exercise: str = "") -> str:
+        """For a page in a chapter's directory. exercise: that page's own, which gets no link."""
+        linked = with_links(markdown, self._sheets.keys() - {exercise}, lambda name: f"../{name}.md")
+        return linked.replace("](diagrams/", "](../diagrams/")
+
+    def _table(self, exercises: Iterable[str], *, root: str) -> str:
+        """root: the path from the page to the book's directory."""
+        titles = map(self._translate, (Text("Exercise"), "ID", Text("Minutes")))
+        rows = [" | ".join(titles), "--- | --- | ---:"]
+        for name in exercises:
+            minutes = self._sheets[name].minutes or ""
+            rows.append(f"{self._link_to(name, root=root)} | `{name}` | {minutes}")
+        return "\n".join(f"| {row} |" for row in rows)
+
+    def _link_to(self, exercise: str, *, root: str) -> str:
+        return f"[{self._escaped(self._sheets[exercise].title)}]({root}{exercise}.md)"
+
+    def _heading(self, title: str, level: str = "##") -> str:
+        return f"{level} {self._escaped(title)}"
+
+    def _escaped(self, words: str) -> str:
+        return html.escape(self._translate(words), quote=False)
+
+
+def _first(sheets: Mapping[str, Sheet]) -> Sheet:
+    return next(iter(sheets.values()))
 
 
 def _title(chapter: Chapter) -> str:
@@ -62,63 +224,16 @@ def _title(chapter: Chapter) -> str:
     return Text("First lessons: {title}", title=chapter.title)
 
 
-def _index(contents: list[Chapter], context: Context) -> BookPage:
-    title = context.translate(Text("The course as a book"))
-    paragraphs = [
-        Text(
-            "Each day has its background reading, followed by its exercises. Hints and solutions are folded,"
-            " so that you can try first."
-        ),
-        Text(
-            "Reading needs no lab. To do an exercise and have it graded, run `./lab up` once, and then the"
-            " command below its title. The addresses are those of that lab. Where the nodes' distribution"
-            " matters, choose the tab of the one that `./lab status` names."
-        ),
-    ]
-    links = [f"- [{context.translate(_title(chapter))}]({chapter.id}.md)" for chapter in contents]
-    markdown = "\n\n".join([f"# {title}", *map(context.translate, paragraphs), "\n".join(links)])
-    return BookPage(INDEX, title, markdown)
-
-
-def _chapter(chapter: Chapter, context: Context) -> BookPage:
-    page = BookPage(f"{chapter.id}.md", context.translate(_title(chapter)))
-    blocks, level = [f"# {page.title}"], "##"
-    if chapter.has_guide:
-        background = guide(chapter.id, context.language)
-        page.diagrams = background.diagrams
-        heading = context.translate(Text("Exercises"))
-        blocks, level = [background.markdown, f"## {heading}"], "###"
-    parts = SheetHtml(context, heading_tag="h4")
-    for sheets in chapter.exercises:
-        first = next(iter(sheets.values()))
-        blocks.append(f"{level} {html.escape(context.translate(first.title), quote=False)}")
-        blocks.append(page.placeholder(parts.facts(first) + _start_command(first, parts)))
-        for position, (family, sheet) in enumerate(sheets.items()):
-            body = "\n".join(_exercise(sheet, parts))
-            if position:  # the search would find every exercise twice
-                body = f"<section data-search-exclude>{body}</section>"
-            # The syntax of pymdownx.tabbed.
-            tab = f'=== "{family}"\n\n    ' if len(sheets) > 1 else ""
-            blocks.append(tab + page.placeholder(body))
-    page.markdown = "\n\n".join(blocks)
-    return page
-
-
-def _start_command(sheet: Sheet, parts: SheetHtml) -> str:
-    start = Text("To start it: `{command}`", command=f"./lab exercise {sheet.id}")
-    return f'<p class="facts">{parts.text(start)}</p>'
-
-
-def _exercise(sheet: Sheet, parts: SheetHtml) -> Iterator[str]:
-    yield from parts.assignment(sheet)
-    yield parts.titled_list(Text("Manuals"), "ul", map(_link, sheet.links))
-    if sheet.answers is None:
+def _by_family(page: BookPage, sheets: Mapping[str, Sheet], render: Callable[[Sheet], str]) -> Iterator[str]:
+    """A part of an exercise, with a tab for each family unless it reads the same for all."""
+    bodies = {family: render(sheet) for family, sheet in sheets.items()}
+    if len(set(bodies.values())) == 1:
+        yield page.placeholder(next(iter(bodies.values())))
         return
-    for number, hint in enumerate(sheet.answers.hints, start=1):
-        title = Text("Hint {number}", number=number)
-        yield _folded("tip", parts.text(title), f"<p>{parts.text(hint)}</p>")
-    title = Text("Answer") if sheet.choices else Text("Reference solution")
-    yield _folded("success", parts.text(title), "".join(parts.solution(sheet, sheet.answers)))
+    for position, (family, body) in enumerate(bodies.items()):
+        # The search would find every exercise twice.
+        content = f"<section data-search-exclude>{body}</section>" if position else body
+        yield f'=== "{family}"\n\n    {page.placeholder(content)}'  # the syntax of pymdownx.tabbed
 
 
 def _link(target: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import html
 from collections.abc import Iterable, Iterator
 
-from labctl.api.course.results import SolutionStep
+from labctl.api.course.results import DemonstratedStep, SolutionStep
 from labctl.api.course.teaching import Answers, Handout, Sheet
 from labctl.base import html_page
 from labctl.base.context import Context
@@ -21,7 +21,8 @@ def render(handout: Handout, context: Context) -> str:
 
 def _article(parts: SheetHtml, sheet: Sheet, family: str) -> Iterator[str]:
     yield f"<article>{parts.facts(sheet, family)}<h1>{parts.text(sheet.title)}</h1>"
-    yield from parts.assignment(sheet)
+    yield parts.aim(sheet)
+    yield parts.section(parts.title_of_tasks(sheet)) + parts.tasks(sheet)
     if sheet.answers:
         yield parts.titled_list(Text("Hints"), "ol", map(parts.text, sheet.answers.hints))
         if sheet.answers.solution:
@@ -47,14 +48,31 @@ class SheetHtml:
         facts = filter(None, (sheet.id, minutes, ", ".join(sheet.nodes), family, needs))
         return f'<p class="facts">{" · ".join(map(self.text, facts))}</p>'
 
-    def assignment(self, sheet: Sheet) -> Iterator[str]:
-        yield f"<p>{self.text(sheet.aim)}</p>"
-        if sheet.choices:
-            yield self.section(Text("Your prediction"), *sheet.tasks)
-            yield _list("ol", map(self.text, sheet.choices))
-        else:
-            yield self.titled_list(Text("Tasks"), "ol", map(self.text, sheet.tasks))
-        yield self.titled_list(Text("Notes"), "ul", map(self.text, sheet.notes))
+    def aim(self, sheet: Sheet) -> str:
+        return self._paragraphs(sheet.aim)
+
+    def title_of_tasks(self, sheet: Sheet) -> str:
+        return Text("Your prediction") if sheet.choices else Text("Tasks")
+
+    def tasks(self, sheet: Sheet) -> str:
+        """The tasks, or a lesson's question with its choices, followed by the notes."""
+        question = self._paragraphs(*sheet.tasks) if sheet.choices else ""
+        notes = self.titled_list(Text("Notes"), "ul", map(self.text, sheet.notes))
+        return question + _list("ol", map(self.text, sheet.choices or sheet.tasks)) + notes
+
+    def example(self, sheet: Sheet) -> str:
+        if not (example := sheet.example):
+            return ""
+        remarks = [
+            Text("The names and values differ from those of your tasks."),
+            example.recorded_on or Text("The output of this example has not been recorded."),
+        ]
+        return (
+            self._paragraphs(example.intro)
+            + f'<p class="facts">{" ".join(map(self.text, remarks))}</p>'
+            + _list("ol", map(self._demonstrated, example.steps))
+            + self.titled_list(Text("A typical failure"), "ol", map(self._demonstrated, example.failure))
+        )
 
     def solution(self, sheet: Sheet, answers: Answers) -> Iterator[str]:
         if answers.choice:
@@ -68,12 +86,20 @@ class SheetHtml:
 
     def section(self, heading: str, *paragraphs: str) -> str:
         title = f"<{self._heading_tag}>{self.text(heading)}</{self._heading_tag}>"
-        return title + "".join(f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs)
+        return title + self._paragraphs(*paragraphs)
 
     def titled_list(self, heading: str, tag: str, items: Iterable[str]) -> str:
         """Empty if there are no items. items: HTML."""
         listed = _list(tag, items)
         return self.section(heading) + listed if listed else ""
+
+    def _paragraphs(self, *paragraphs: str) -> str:
+        return "".join(f"<p>{self.text(paragraph)}</p>" for paragraph in paragraphs)
+
+    def _demonstrated(self, step: DemonstratedStep) -> str:
+        output = f'<pre class="output"><samp>{html.escape(step.output)}</samp></pre>' if step.output else ""
+        look = f'<p class="look">{self.text(step.look)}</p>' if step.look else ""
+        return self._step(step) + output + look
 
     def _step(self, step: SolutionStep) -> str:
         where = self.text(step.place)

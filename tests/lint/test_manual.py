@@ -9,9 +9,11 @@ from pathlib import Path
 import pytest
 from markdown_it import MarkdownIt
 
+from labctl import Lab
+from labctl.api.course.reading import read
 from labctl.api.course.teaching import handout
 from labctl.base.run import run
-from labctl.course import guide
+from labctl.course import catalog, guide
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
@@ -55,17 +57,27 @@ def test_an_escaped_pipe_in_a_table_can_be_copied(site):
 
 
 @pytest.mark.parametrize("language", ["en", "ko"])
-def test_the_book_has_every_exercise_with_its_answers_folded(site, language):
-    pages = {
-        day: article(site, DOCS / "course" / language / f"{day}.md") for day in ["concepts", *guide.days()]
-    }
-    for sheet in handout(family="debian", answers=True).document(language)["sheets"]:
-        page = pages[sheet["id"].partition("/")[0]]
+def test_the_book_has_a_page_for_every_exercise_with_its_answers_folded(site, language):
+    course = read(Lab("none"), family="debian", answers=True, examples=True)
+    for sheet in course.document(language)["sheets"]:
+        page = book_page(site, language, sheet["id"])
         whole, unfolded = plain(page), plain(re.sub(r"(?s)<details.*?</details>", "", page))
         assert [task for task in sheet["tasks"] if task.replace("`", "") not in unfolded] == []
+        above_tasks = unfolded[: unfolded.rindex(sheet["tasks"][0].replace("`", ""))]
+        example = sheet.get("example", {"steps": [], "failure": []})
+        for step in [*example["steps"], *example["failure"]]:
+            assert step["command"] in above_tasks
+            assert step["output"] in above_tasks
+        copied = set(map(html.unescape, re.findall(r'<code [^>]*data-clipboard-text="(.*?)"', page)))
+        assert set(re.findall(r"`([^`]+)`", " ".join(sheet["tasks"]))) <= copied
         for hint in sheet["answers"]["hints"]:
             assert (hint.replace("`", "") in whole, hint.replace("`", "") in unfolded) == (True, False)
         assert [step for step in sheet["answers"]["solution"] if step["command"] not in whole] == []
+
+
+def book_page(site, language, name):
+    """name: a day, or an exercise."""
+    return article(site, DOCS / "course" / language / f"{name}.md")
 
 
 def plain(markup):
@@ -73,14 +85,43 @@ def plain(markup):
 
 
 @pytest.mark.parametrize("language", ["en", "ko"])
-def test_the_book_shows_the_guide_as_the_web_page_does(site, language):
+def test_the_book_has_each_section_of_the_guide_as_the_web_page_does(site, language):
     commonmark = MarkdownIt("commonmark").enable("table")
+    course = catalog.load()
     for day in guide.days():
-        expected = BLOCK.findall(commonmark.render(guide.page(day, language)))
-        shown = BLOCK.findall(article(site, DOCS / "course" / language / f"{day}.md"))
-        assert shown[: len(expected)] == expected, day
+        exercises = [exercise.id for exercise in course.of_day(day)]
+        pages = {name: book_page(site, language, name) for name in [day, *exercises]}
+        assert [name for name in exercises if f'href="{name.partition("/")[2]}/"' not in pages[day]] == []
+        for section in guide.page(day, language).split("\n## ")[1:]:
+            heading, _, body = section.partition("\n")
+            title = re.escape(html.escape(heading, quote=False))
+            pattern = re.compile(rf'<h[23] id="[^"]*">{title}<a .*?</h[23]>(.*)', re.DOTALL)
+            shown = {name: found[1] for name, page in pages.items() if (found := pattern.search(page))}
+            assert shown, heading
+            assert day not in shown or len(shown) == 1, heading
+            expected = BLOCK.findall(commonmark.render(body))
+            for rest in shown.values():
+                assert BLOCK.findall(rest)[: len(expected)] == expected, heading
     diagram = (site / "course" / language / "diagrams" / "stack.svg").read_text(encoding="utf-8")
     assert bool(re.search("[가-힣]", diagram)) == (language == "ko")
+
+
+def test_an_exercises_page_begins_with_its_theory_and_leads_to_the_next(site):
+    page = book_page(site, "en", "day2/constraints")
+    assert (
+        page.index("diagrams/constraints.svg") < page.index('id="worked-example') < page.index('id="tasks"')
+    )
+    document = (site / "course/ko/day3/apache/index.html").read_text(encoding="utf-8")
+    assert '<html lang="ko"' in document
+    day = [exercise.id for exercise in catalog.load().of_day("day3")]
+    following = day[day.index("day3/apache") + 1].partition("/")[2]
+    assert f'<link rel="next" href="../{following}/">' in document
+
+
+def test_the_books_index_has_the_beginners_path_in_order(site):
+    index = article(site, DOCS / "course" / "en" / "README.md")
+    path = [exercise.id for exercise in catalog.load().of_day(catalog.PATH)]
+    assert re.findall(r'<td><a href="([^"]+)/"', index) == path
 
 
 def test_the_search_finds_tasks_but_no_hints(site):

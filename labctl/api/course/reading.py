@@ -22,13 +22,21 @@ from labctl.labfile.family import auto_families, load_family
 class Chapter:
     """The lessons, or one day.
 
-    exercises: each with its sheets by the title of a family. Families with the same text share one sheet.
+    exercises: by id, each with its sheets by the title of a family.
     """
 
     id: str
     title: str
     has_guide: bool
-    exercises: list[dict[str, Sheet]]
+    exercises: dict[str, dict[str, Sheet]]
+
+
+@dataclass(frozen=True)
+class BookContents:
+    """stages: the ids on the beginners' path, by the title of its parts."""
+
+    chapters: list[Chapter]
+    stages: dict[str, list[str]]
 
 
 def read(
@@ -68,19 +76,25 @@ def _default_family() -> str:
     return auto_families()[-1]
 
 
-def chapters(context: Context) -> list[Chapter]:
+def contents(context: Context) -> BookContents:
     """The built-in course with its answers, for each family that `up` may choose."""
     course = load_catalog(context, [])
     sheets = _sheets_by_family(course.exercises)
-    return [
+    chapters = [
         Chapter(
             id=day,
             title=title.text,
             has_guide=day in guide.days(),
-            exercises=[_merged(sheets[exercise.id], context) for exercise in course.of_day(day)],
+            exercises={exercise.id: sheets[exercise.id] for exercise in course.of_day(day)},
         )
         for day, title in catalog.TITLES.items()
     ]
+    path = course.of_day(catalog.PATH)
+    stages: dict[str, list[str]] = {
+        title.text: [exercise.id for exercise in path if exercise.stage == stage]
+        for stage, title in catalog.STAGES.items()
+    }
+    return BookContents(chapters, stages)
 
 
 def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Sheet]]:
@@ -90,12 +104,4 @@ def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Shee
         possible = [exercise for exercise in exercises if not absent_from(family, exercise)]
         for sheet in handout_of(possible, family, answers=True, examples_in=()).sheets:
             sheets[sheet.id][load_family(family).title] = sheet
-    return sheets
-
-
-def _merged(sheets: dict[str, Sheet], context: Context) -> dict[str, Sheet]:
-    """One sheet for all families, if it reads the same for them."""
-    first, *others = sheets.values()
-    if all(other.document(context.language) == first.document(context.language) for other in others):
-        return {", ".join(sheets): first}
     return sheets

@@ -62,7 +62,7 @@ EXAMPLE = {
 def lab(image, tmp_path_factory):
     made = Driver("t-example")
     made.log = tmp_path_factory.mktemp("t-example")
-    made.up("--nodes", "3", "--until", "cluster")
+    made.up("--until", "cluster")
     yield made
     made.down()
 

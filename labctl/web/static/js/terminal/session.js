@@ -97,12 +97,17 @@ export class Session {
   /** bash enables bracketed paste only while it reads a command. So do editors, but on the alternate screen. */
   #isAtPrompt() {
     const { buffer, modes } = this.terminal;
-    const isCurrent = this.status === "connected" && !this.#replayLeft && !this.#replaying;
+    const isCurrent = this.status === "connected" && !this.#isCatchingUp();
     return isCurrent && buffer.active.type === "normal" && (modes.bracketedPasteMode || !this.#isShell);
   }
 
   #isStarting() {
-    return this.status === "connecting" || (this.status === "connected" && !this.#hasPrompted);
+    if (this.status !== "connected") return this.status === "connecting";
+    return !this.#hasPrompted || this.#isCatchingUp();
+  }
+
+  #isCatchingUp() {
+    return this.#replayLeft > 0 || this.#replaying > 0;
   }
 
   connect() {

@@ -1,4 +1,4 @@
-"""Nothing is asked before it is shown: a solution's cluster and storage commands come after their guide or example."""
+"""A solution's cluster and storage commands are shown in an earlier guide or example."""
 
 from __future__ import annotations
 
@@ -16,9 +16,10 @@ TOOLS = re.compile(
 )
 WORD = r" +[a-z][a-z-]*(?![\w=.])"
 # After these, pcs has a third level of commands.
-GROUPS = "acl role|acl user|alert recipient|booth ticket|cluster config|cluster link|cluster node|config checkpoint"
-GROUPS += (
-    "|constraint colocation|constraint ticket|quorum device|resource defaults|resource group|stonith level"
+GROUPS = (
+    "acl role|acl user|alert recipient|booth ticket|cluster config|cluster link|cluster node"
+    "|config checkpoint|constraint colocation|constraint ticket|quorum device|resource defaults"
+    "|resource group|stonith level"
 )
 PCS = re.compile(rf"\bpcs(?: -f \S+)?((?: (?:{GROUPS})|{WORD})(?:{WORD})?)")
 PCS_LINE = re.compile(r"\bpcs (?:\\\n|[^\n|;&])*")

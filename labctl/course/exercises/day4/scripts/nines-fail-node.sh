@@ -6,7 +6,7 @@ case $(crm_resource --resource vip --locate --quiet) in
 esac
 fence_ipmilan --lanplus --ip={bmc.address} --ipport=$port --username={bmc.user} --password={bmc.password} \
   --power-wait=1 --action=off
-until tail -n 1 /var/log/probe.log | grep 'bytes from'; do sleep 1; done
+grep -m 1 'bytes from' <(tail -n 0 -f /var/log/probe.log)
 uniq --skip-fields=1 --check-chars=3 /var/log/probe.log | tail
 seconds=$(awk -F '[][]' '/bytes from/ { if ($2 - last > 1) gap = $2 - last; last = $2 } END { printf "%.1f", gap }' \
   /var/log/probe.log)

@@ -6,7 +6,7 @@ intro:
     Pacemaker keeps earlier versions of its configuration, called checkpoints. A backup also has Corosync's
     configuration and the keys. The cluster here has the resource `cache`.
   ko: >-
-    Pacemaker는 이전 설정을 체크포인트로 보관합니다. 백업에는 Corosync 설정과 키도 들어 있습니다. 이 클러스터에는
+    Pacemaker는 이전 설정을 checkpoint로 보관합니다. 백업에는 Corosync 설정과 키도 들어 있습니다. 이 클러스터에는
     `cache` 리소스가 있습니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
@@ -40,7 +40,7 @@ steps:
     shows: checkpoint 0
     why:
       en: List this node's checkpoints. A change takes one or more of them, so a real cluster has many.
-      ko: 이 노드의 체크포인트를 나열합니다. 변경할 때마다 하나 이상 생기므로 실제 클러스터에는 아주 많습니다.
+      ko: 이 노드의 checkpoint를 나열합니다. 변경할 때마다 하나 이상 생기므로 실제 클러스터에는 아주 많습니다.
   - on: node2
     run: |
       pcs config checkpoint view 0 | grep -E 'Resource: cache|target-role'
@@ -50,14 +50,14 @@ steps:
         Look into them, from the newest back, and take the first that has what you miss; an older one would also undo
         other changes.
       ko: >-
-        최근 것부터 거슬러 올라가며 내용을 보고, 잃어버린 것이 들어 있는 첫 체크포인트를 고르세요. 더 오래된 것을 고르면
+        최근 것부터 거슬러 올라가며 내용을 보고, 잃어버린 것이 들어 있는 첫 checkpoint를 고르세요. 더 오래된 것을 고르면
         다른 변경까지 되돌아갑니다.
     look:
       en: >-
         Checkpoint 0 has the resource. pcs stops a resource before it deletes it, so the next one has it with
         `target-role=Stopped`.
       ko: >-
-        체크포인트 0에 리소스가 있습니다. pcs는 리소스를 중지한 뒤에 지우므로, 그다음 체크포인트에는
+        checkpoint 0에 리소스가 있습니다. pcs는 리소스를 중지한 뒤에 지우므로, 그다음 checkpoint에는
         `target-role=Stopped` 상태로 들어 있습니다.
   - on: node2
     run: |
@@ -67,7 +67,7 @@ steps:
     settle: true
     why:
       en: Restore it. The cluster keeps running.
-      ko: 체크포인트를 복원합니다. 클러스터는 계속 실행됩니다.
+      ko: checkpoint를 복원합니다. 클러스터는 계속 실행됩니다.
 failure:
   - on: node2
     run: pcs config restore --local /root/monday.tar.bz2

@@ -59,7 +59,7 @@ steps:
         Save the configuration, and keep a copy. With `-f`, pcs changes only the file. The negative colocation keeps the
         groups apart. `intranet` is placed first, so `wiki` stops if only one node is left.
       ko: >-
-        설정을 파일로 저장하고 사본을 남깁니다. `-f`를 쓰면 pcs는 파일만 바꿉니다. 음수 코로케이션은 두 그룹을 떼어
+        설정을 파일로 저장하고 사본을 남깁니다. `-f`를 쓰면 pcs는 파일만 바꿉니다. 음수 colocation은 두 그룹을 떼어
         놓습니다. `intranet`이 먼저 배치되므로 노드가 하나만 남으면 `wiki`가 중지됩니다.
   - on: node2
     run: crm_simulate --xml-file wiki.xml --run | grep -A 5 'Transition Summary'

@@ -1,6 +1,6 @@
 title:
   en: Location, colocation and order
-  ko: 위치, 코로케이션, 순서
+  ko: 위치, colocation, 순서
 intro:
   en: >-
     The cluster has the resources `store` and `app`. `store` should run on node3 if possible, and `app` needs it on the
@@ -24,8 +24,8 @@ steps:
         A location constraint gives nodes a score, and the available node with the highest one wins. So node1 is the
         second choice. `avoids` instead of `prefers` keeps a resource off a node.
       ko: >-
-        위치 제약은 노드에 점수를 주며, 사용 가능한 노드 중 점수가 가장 높은 노드가 선택됩니다. 따라서 node1은 두 번째
-        후보입니다. `prefers` 대신 `avoids`를 쓰면 그 노드에서는 실행되지 않습니다.
+        위치 제약 조건은 노드에 점수를 주며, 사용 가능한 노드 중 점수가 가장 높은 노드가 선택됩니다. 따라서 node1은 두
+        번째 후보입니다. `prefers` 대신 `avoids`를 쓰면 그 노드에서는 실행되지 않습니다.
   - on: node3
     run: |
       pcs constraint colocation add app with store
@@ -37,8 +37,8 @@ steps:
         The colocation says where: `app` follows `store`. The order says when: `store` starts first and stops last.
         Neither implies the other.
       ko: >-
-        코로케이션은 장소를 정합니다. `app`이 `store`를 따라갑니다. 순서 제약은 시점을 정합니다. `store`가 먼저 시작되고
-        나중에 중지됩니다. 둘은 서로 별개입니다.
+        colocation은 장소를 정합니다. `app`이 `store`를 따라갑니다. 순서 제약 조건은 시점을 정합니다. `store`가 먼저
+        시작되고 나중에 중지됩니다. 둘은 서로 별개입니다.
   - on: node3
     run: pcs resource status
     shows: app.*Started node3
@@ -59,7 +59,7 @@ steps:
         `store`를 재시작하고 그 노드의 로그를 읽습니다.
     look:
       en: Because of the order, `app` stops before `store` and starts after it.
-      ko: 순서 제약 때문에 `app`은 `store`보다 먼저 중지되고 나중에 시작됩니다.
+      ko: 순서 제약 조건 때문에 `app`은 `store`보다 먼저 중지되고 나중에 시작됩니다.
 failure:
   - on: node3
     run: pcs resource ban store {node3.hostname}
@@ -79,7 +79,7 @@ failure:
     shows: cli-ban-store
     why:
       en: List the constraints with their ids. `grep` keeps the lines about `store`.
-      ko: 제약을 id와 함께 나열합니다. `grep`은 `store`에 관한 줄만 남깁니다.
+      ko: 제약 조건을 id와 함께 나열합니다. `grep`은 `store`에 관한 줄만 남깁니다.
     look:
       en: >-
         A score of `-INFINITY` forbids a node, whatever else is configured. An id that begins with `cli-ban` was left by
@@ -91,4 +91,4 @@ failure:
     run: pcs constraint delete cli-ban-store-on-{node3.hostname}
     why:
       en: Delete that constraint by its id. Both resources then return to node3.
-      ko: 그 제약을 id로 삭제합니다. 그러면 두 리소스 모두 node3으로 돌아옵니다.
+      ko: 그 제약 조건을 id로 삭제합니다. 그러면 두 리소스 모두 node3으로 돌아옵니다.

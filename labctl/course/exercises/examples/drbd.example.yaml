@@ -1,13 +1,13 @@
 title:
   en: A replicated disk with one primary
-  ko: 프라이머리가 하나인 복제 디스크
+  ko: primary가 하나인 복제 디스크
 intro:
   en: >-
     The DRBD resource `mirror` copies the disk `sdd` of node1 and the disk `sdb` of node2 to each other. The cluster
     decides which copy is primary, and mounts it there.
   ko: >-
-    `mirror`라는 DRBD 리소스가 node1의 `sdd` 디스크와 node2의 `sdb` 디스크를 서로 복제합니다. 어느 쪽을 프라이머리로
-    할지는 클러스터가 정하고, 그 노드에 마운트합니다.
+    `mirror`라는 DRBD 리소스가 node1의 `sdd` 디스크와 node2의 `sdb` 디스크를 서로 복제합니다. 어느 쪽을 primary로 할지는
+    클러스터가 정하고, 그 노드에 마운트합니다.
 nodes: [node1, node2]
 start: fresh
 prepare:
@@ -54,7 +54,7 @@ steps:
         Both disks are empty, so declare them equal instead of copying one. Only a primary can be written to: promote it
         for `mkfs`, and demote it again.
       ko: >-
-        두 디스크 모두 비어 있으므로 복사하는 대신 같다고 선언합니다. 프라이머리에만 쓸 수 있으므로 `mkfs`를 위해
+        두 디스크 모두 비어 있으므로 복사하는 대신 같다고 선언합니다. primary에만 쓸 수 있으므로 `mkfs`를 위해
         승격했다가 다시 강등합니다.
     look:
       en: Both copies are up to date.
@@ -98,14 +98,14 @@ failure:
     until: drbdadm role mirror | grep ^Secondary && ! crm_resource --resource mirror_fs --locate --quiet | grep node1
     why:
       en: Make sure that node1 has the secondary copy.
-      ko: node1이 세컨더리가 되게 합니다.
+      ko: node1이 secondary가 되게 합니다.
   - on: node1
     run: mount /dev/drbd1 /mnt
     fails: true
     shows: '^mount:'
     why:
       en: Later, node2 has the primary copy. You try to look at the data on node1.
-      ko: 나중에 node2가 프라이머리가 되었습니다. node1에서 데이터를 보려고 합니다.
+      ko: 나중에 node2가 primary가 되었습니다. node1에서 데이터를 보려고 합니다.
   - on: node1
     run: drbdadm role mirror
     shows: ^Secondary
@@ -115,4 +115,4 @@ failure:
     look:
       en: >-
         A secondary cannot even be read. Do not promote it by hand: use the node on which the cluster has mounted it.
-      ko: 세컨더리는 읽을 수조차 없습니다. 직접 승격하지 말고 클러스터가 마운트한 노드를 쓰세요.
+      ko: secondary는 읽을 수조차 없습니다. 직접 승격하지 말고 클러스터가 마운트한 노드를 쓰세요.

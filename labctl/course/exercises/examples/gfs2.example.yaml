@@ -21,7 +21,7 @@ steps:
       sed -i 's/^[#[:space:]]*use_lvmlockd *=.*/use_lvmlockd = 1/' /etc/lvm/lvm.conf
     why:
       en: On every node, add the disk to LVM's devices file, and make LVM use lvmlockd.
-      ko: 모든 노드에서 LVM의 devices 파일에 디스크를 추가하고, LVM이 lvmlockd를 쓰게 합니다.
+      ko: 모든 노드에서 LVM의 장치 파일에 디스크를 추가하고, LVM이 lvmlockd를 쓰게 합니다.
   - on: node1
     run: |
       pcs property set no-quorum-policy=freeze

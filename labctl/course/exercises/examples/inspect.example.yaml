@@ -6,7 +6,7 @@ intro:
     These commands change nothing, and work on any member. Here they run on node2. They go from the lowest layer,
     Corosync's network links, up to Pacemaker.
   ko: >-
-    이 명령들은 아무것도 바꾸지 않으며 어느 멤버에서나 쓸 수 있습니다. 여기서는 node2에서 실행합니다. 가장 아래층인
+    이 명령들은 아무것도 바꾸지 않으며 어느 구성원에서나 쓸 수 있습니다. 여기서는 node2에서 실행합니다. 가장 아래층인
     Corosync의 네트워크 링크에서 시작해 Pacemaker까지 올라갑니다.
 nodes: [node2, node3]
 start: cluster
@@ -33,8 +33,8 @@ steps:
         `runtime.config` has the values in effect, with times in milliseconds. `runtime.members.1` describes the member
         with the number 1; `r(0)` is link 0.
       ko: >-
-        `runtime.config`에는 실제 적용된 값이 있고 시간은 밀리초 단위입니다. `runtime.members.1`은 1번 멤버의 정보이며,
-        `r(0)`은 링크 0입니다.
+        `runtime.config`에는 실제 적용된 값이 있고 시간은 밀리초 단위입니다. `runtime.members.1`은 1번 구성원의
+        정보이며, `r(0)`은 링크 0입니다.
   - on: node2
     run: corosync-quorumtool -s
     shows: Quorate
@@ -46,7 +46,7 @@ steps:
         `Total votes` are present now, `Expected votes` are those of all members, and `Quorum` is the number that the
         cluster needs.
       ko: >-
-        `Total votes`는 지금 있는 표, `Expected votes`는 모든 멤버의 표, `Quorum`은 클러스터에 필요한 표의 수입니다.
+        `Total votes`는 지금 있는 표, `Expected votes`는 모든 구성원의 표, `Quorum`은 클러스터에 필요한 표의 수입니다.
   - on: node2
     run: crmadmin --dc_lookup
     shows: Designated Controller
@@ -80,12 +80,12 @@ failure:
     why:
       en: The log knows which member left, and when, even after that member is back. `tail -n 1` keeps the newest line.
       ko: >-
-        로그에는 어느 멤버가 언제 떠났는지가 그 멤버가 돌아온 뒤에도 남아 있습니다. `tail -n 1`은 가장 최근 줄만
+        로그에는 어느 구성원이 언제 떠났는지가 그 구성원이 돌아온 뒤에도 남아 있습니다. `tail -n 1`은 가장 최근 줄만
         남깁니다.
     look:
       en: >-
         The number in brackets counts the members that left. Their numbers follow the colon: here it is node 3. `pcs
         cluster start` on that node brings it back.
       ko: >-
-        대괄호 안의 숫자는 떠난 멤버의 수이고, 콜론 뒤가 그 멤버의 번호입니다. 여기서는 3번 노드입니다. 그 노드에서 `pcs
-        cluster start` 명령을 실행하면 돌아옵니다.
+        대괄호 안의 숫자는 떠난 구성원의 수이고, 콜론 뒤가 그 구성원의 번호입니다. 여기서는 3번 노드입니다. 그 노드에서
+        `pcs cluster start` 명령을 실행하면 돌아옵니다.

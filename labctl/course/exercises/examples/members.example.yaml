@@ -28,7 +28,7 @@ steps:
     shows: 3 nodes configured
     why:
       en: Check the members.
-      ko: 멤버를 확인합니다.
+      ko: 구성원을 확인합니다.
     look:
       en: Three nodes are configured. A node that was only stopped would still be listed, as `OFFLINE`.
       ko: 노드가 세 개로 설정되어 있습니다. 중지만 한 노드라면 `OFFLINE`으로 목록에 남습니다.

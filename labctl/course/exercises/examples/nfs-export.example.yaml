@@ -1,6 +1,6 @@
 title:
   en: An NFS export as a group
-  ko: 그룹으로 만든 NFS 내보내기
+  ko: 그룹으로 만든 NFS export
 intro:
   en: >-
     The directory `music` on the disk `sdb` is exported at the address `{vip.web}`. To keep this short, there is no
@@ -49,8 +49,8 @@ steps:
         The server keeps its list of clients on the shared disk. Each export has a fixed `fsid`, so that clients
         recognize it on any node; `fsid=0` is the root directory of NFSv4.
       ko: >-
-        서버는 클라이언트 목록을 공유 디스크에 보관합니다. 내보내기마다 고정된 `fsid`가 있어 어느 노드에서든
-        클라이언트가 알아볼 수 있습니다. `fsid=0`은 NFSv4의 루트 디렉터리입니다.
+        서버는 클라이언트 목록을 공유 디스크에 보관합니다. export마다 고정된 `fsid`가 있어 어느 노드에서든 클라이언트가
+        알아볼 수 있습니다. `fsid=0`은 NFSv4의 루트 디렉터리입니다.
   - on: node1
     run: |
       pcs resource create media_ip ocf:heartbeat:IPaddr2 ip={vip.web} cidr_netmask={prefix.internal} --disabled
@@ -65,7 +65,7 @@ steps:
         The address comes after the exports, so that clients never reach a server that lacks them. A node should not
         mount its own export, so keep the group off the client.
       ko: >-
-        내보내기가 없는 서버에 클라이언트가 접속하지 않도록 주소는 내보내기 뒤에 둡니다. 노드가 자기가 내보낸 것을
+        export가 없는 서버에 클라이언트가 접속하지 않도록 주소는 export 뒤에 둡니다. 노드가 자기가 내보낸 것을
         마운트하면 안 되므로 클라이언트에서는 그룹이 실행되지 않게 합니다.
   - on: node2
     run: |
@@ -89,7 +89,7 @@ failure:
     shows: fsid=0
     why:
       en: List the exports on the server.
-      ko: 서버에서 내보내기 목록을 봅니다.
+      ko: 서버에서 export 목록을 봅니다.
     look:
       en: The directory with `fsid=0` is `/` for an NFSv4 client, so the path is `/music`.
       ko: >-

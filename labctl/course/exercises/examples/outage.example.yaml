@@ -64,14 +64,14 @@ steps:
         It is the sum of these two, in milliseconds. The token timeout in effect is the configured one, plus 650 for
         each node beyond two.
       ko: >-
-        이 두 값의 합이며 단위는 밀리초입니다. 실제 적용되는 토큰 타임아웃은 설정값에, 두 개를 넘는 노드마다 650을 더한
+        이 두 값의 합이며 단위는 밀리초입니다. 실제 적용되는 토큰 제한 시간은 설정값에, 두 개를 넘는 노드마다 650을 더한
         값입니다.
   - on: node3
     run: pcs cluster config update totem token=2000
     shows: reloaded
     why:
       en: Shorten it on all nodes; the consensus timeout follows. Then measure again.
-      ko: 모든 노드에서 이 값을 줄입니다. consensus 타임아웃도 따라서 줄어듭니다. 그런 다음 다시 재 보세요.
+      ko: 모든 노드에서 이 값을 줄입니다. consensus 제한 시간도 따라서 줄어듭니다. 그런 다음 다시 재 보세요.
 failure:
   - on: node2
     run: systemctl stop {unit.pcsd}

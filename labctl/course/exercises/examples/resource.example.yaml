@@ -41,7 +41,7 @@ steps:
       ko: 노드의 전체 이름을 적어 리소스를 옮깁니다.
     look:
       en: pcs creates a constraint for the move and removes it again, so the resource may still run anywhere.
-      ko: pcs는 옮기기 위한 제약을 만들었다가 다시 지우므로, 리소스는 여전히 어느 노드에서나 실행될 수 있습니다.
+      ko: pcs는 옮기기 위한 제약 조건을 만들었다가 다시 지우므로, 리소스는 여전히 어느 노드에서나 실행될 수 있습니다.
   - on: node2
     run: systemd-run --quiet --on-active=1 systemctl reboot --force --force
     why:

@@ -41,7 +41,7 @@ steps:
     settle: true
     why:
       en: Now `back` must run with `front`. Without `score=`, a colocation has the score `INFINITY`.
-      ko: 이제 `back`이 `front`와 함께 실행되어야 합니다. `score=`를 적지 않은 코로케이션의 점수는 `INFINITY`입니다.
+      ko: 이제 `back`이 `front`와 함께 실행되어야 합니다. `score=`를 적지 않은 colocation의 점수는 `INFINITY`입니다.
   - on: node3
     run: crm_simulate --live-check --show-scores | grep -E '(front|back) allocation score on node[34]'
     shows: 'front allocation score on node4.example.com: 350'

@@ -6,7 +6,7 @@ intro:
     A snapshot saves all nodes at once. Commands with the prompt `host#` are typed on your own machine, outside the
     nodes. For the others, open a shell on the named node first, e.g. with `labctl ssh node2`; `exit` leaves it.
   ko: >-
-    스냅숏은 모든 노드를 한꺼번에 저장합니다. 프롬프트가 `host#`인 명령은 노드 밖, 즉 자신의 컴퓨터에서 입력합니다.
+    스냅샷은 모든 노드를 한꺼번에 저장합니다. 프롬프트가 `host#`인 명령은 노드 밖, 즉 자신의 컴퓨터에서 입력합니다.
     나머지 명령은 `labctl ssh node2` 같은 명령으로 해당 노드의 셸을 연 뒤 입력하고, `exit`로 나옵니다.
 nodes: [node2]
 start: nodes
@@ -35,7 +35,7 @@ steps:
     shows: hosts-ok
     why:
       en: Return to the snapshot. All nodes restart, and every later change is discarded.
-      ko: 스냅숏으로 돌아갑니다. 모든 노드가 다시 시작되고, 그 뒤의 변경은 모두 버려집니다.
+      ko: 스냅샷으로 돌아갑니다. 모든 노드가 다시 시작되고, 그 뒤의 변경은 모두 버려집니다.
   - on: node2
     run: grep node2 /etc/hosts
     shows: node2
@@ -65,9 +65,9 @@ failure:
       ko: 이름 목록을 확인합니다.
     look:
       en: labctl takes the other snapshots itself, as starting points of the exercises.
-      ko: 나머지 스냅숏은 labctl이 실습의 시작점으로 직접 만든 것입니다.
+      ko: 나머지 스냅샷은 labctl이 실습의 시작점으로 직접 만든 것입니다.
   - on: host
     run: labctl snapshot delete hosts-ok
     why:
       en: Delete a snapshot when you no longer need it.
-      ko: 필요 없어진 스냅숏은 삭제하세요.
+      ko: 필요 없어진 스냅샷은 삭제하세요.

@@ -26,7 +26,7 @@ steps:
         system ID, and use the devices file, as Enterprise Linux 9 does by default.
       ko: >-
         모든 노드의 `/etc/lvm/lvm.conf`에서 `sed`나 편집기로 두 가지를 설정합니다. 노드 이름을 시스템 ID로 쓰고,
-        Enterprise Linux 9의 기본값처럼 devices 파일을 쓰게 합니다.
+        Enterprise Linux 9의 기본값처럼 장치 파일을 쓰게 합니다.
     look:
       en: Each node must print its name in the cluster.
       ko: 각 노드가 클러스터에서 쓰는 자기 이름을 출력해야 합니다.
@@ -37,8 +37,8 @@ steps:
         LVM sees only the disks in a node's devices file. `vgcreate` adds a disk on its own node only, so add it
         everywhere.
       ko: >-
-        LVM은 그 노드의 devices 파일에 있는 디스크만 봅니다. `vgcreate`는 자기 노드에만 디스크를 추가하므로 모든
-        노드에서 추가하세요.
+        LVM은 그 노드의 장치 파일에 있는 디스크만 봅니다. `vgcreate`는 자기 노드에만 디스크를 추가하므로 모든 노드에서
+        추가하세요.
   - on: node1
     run: |
       vgcreate --setautoactivation n vg_photos {disk.sdd}
@@ -87,7 +87,7 @@ failure:
     printed: false
     why:
       en: Take the disk out of this node's devices file.
-      ko: 이 노드의 devices 파일에서 디스크를 뺍니다.
+      ko: 이 노드의 장치 파일에서 디스크를 뺍니다.
   - on: node1
     run: vgs --foreign vg_photos
     fails: true
@@ -107,7 +107,7 @@ failure:
     shows: vg_photos
     why:
       en: List the devices file, add the disk, and look again.
-      ko: devices 파일을 확인하고, 디스크를 추가한 뒤, 다시 봅니다.
+      ko: 장치 파일을 확인하고, 디스크를 추가한 뒤, 다시 봅니다.
     look:
       en: The list was empty. Now node1 sees the group.
       ko: 목록이 비어 있었습니다. 이제 node1에서도 그룹이 보입니다.

@@ -273,7 +273,9 @@ def checks(results: Sequence[Any], *, every: bool = False) -> None:
 
 def report(result: CheckReport) -> None:
     checks(result.checks)
-    if result.not_judged:
+    if result.not_judged and result.not_judged.code.startswith("exercise."):  # labctl itself has not failed
+        heading(Text("Could not be judged. This is no verdict on your work."))
+    elif result.not_judged:
         no_verdict()
 
 

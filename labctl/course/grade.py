@@ -19,6 +19,7 @@ from labctl.course.observe import observe
 from labctl.course.proofs import Prover
 from labctl.course.query_checks import ask
 from labctl.course.quiescence import too_slow, unsettled, wait_while
+from labctl.course.reminders import reminding
 from labctl.diagnose.checks.result import CheckStatus
 
 STABLE_SECONDS = 150.0
@@ -43,8 +44,8 @@ def grade(
     wait: while checks fail and the lab is still changing, evaluate them again.
     Raises ActionFailed if labctl itself fails, because the results would blame the student.
     """
-    with internal_failures.raising(lab_paths(env.lab.name)):
-        return _grade(env, exercise, say, proofs=proofs, wait=wait)
+    with internal_failures.raising(lab_paths(env.lab.name)), reminding(say) as report:
+        return _grade(env, exercise, report, proofs=proofs, wait=wait)
 
 
 def _grade(
@@ -69,6 +70,8 @@ def _grade(
                 results += [result for result in found if result.id == check.id]
             elif missing := _missing(results, (*check.requires, *check.checks)):
                 results.append(_blocked(check, missing))
+            elif undecided := [result.id for result in results if result.not_judged]:
+                results.append(_blocked(check, undecided))  # the lab has not recovered from that proof
             elif not proofs:
                 results.append(skipped(check, Text("Skipped in a quick check because it changes the lab.")))
             else:

@@ -8,8 +8,9 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
+from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline, monotonic, poll_interval, scaled
-from labctl.base.errors import LabError
+from labctl.base.errors import ActionFailed, LabError
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import for_lab
 from labctl.base.text import Joined, ProgressCallback, Text
@@ -26,14 +27,22 @@ from labctl.course.observe import gather_facts
 from labctl.course.problem import reason
 from labctl.course.proof_progress import reports_progress, run_script
 from labctl.course.query_checks import ask
-from labctl.course.quiescence import recovered
+from labctl.course.quiescence import recovered, waiting
 from labctl.course.service_proof import ServiceProof, TooFewWrites
+from labctl.course.slow_boot import slow_boot
+from labctl.course.slow_fencing import slow_fencing
 from labctl.diagnose.checks.cluster import views
 from labctl.nodes.facts import NodeFacts
 
 BOOT_SECONDS = 180.0
 FLUSH_SECONDS = 60.0
 MAX_SHOWN_COMMAND = 80
+
+
+class LabTooSlow(ActionFailed):
+    """A proof has failed while the lab's own fencing or a boot was too slow, so there is no verdict."""
+
+    code = "exercise.lab_too_slow"
 
 
 class Prover:
@@ -57,21 +66,29 @@ class Prover:
         self._report = say
         self._proofs = [check.id for check in exercise.checks if isinstance(check, Proof)]
         self._number = 0  # of the current proof
+        self._disturbed_at = 0.0  # monotonic() when the lab was last known to be stable
         self._cleanup = contextlib.ExitStack()
         self._service: ServiceProof | None = None
 
     def prove(self, check: Proof) -> PointResult:
+        is_stable = True
         if not self._number:
             _flush_system_disks(self._env)
             self._cleanup.enter_context(journal.excluded(self._env, self._exercise))
             self._cleanup.callback(self._end_service)
         elif not self._continues_service(check):
             self._end_service()
-            recovered(self._env, self._exercise, self._before, check, self._say)
+            is_stable = recovered(self._env, self._exercise, self._before, check, self._say)
+        if is_stable:
+            self._disturbed_at = monotonic()
         self._number = self._proofs.index(check.id) + 1
         if check.service:
-            return self._prove_service(check, check.service)
-        return _prove(self._env, self._exercise, check, self._again, self._say)
+            outcome = self._prove_service(check, check.service)
+        else:
+            outcome = _prove(self._env, self._exercise, check, self._again, self._say)
+        if outcome.failed and not outcome.not_judged and (slowness := self._slowness()):
+            return self._not_judged(check, slowness)
+        return outcome
 
     def close(self) -> None:
         self._cleanup.close()
@@ -79,6 +96,27 @@ class Prover:
     def _say(self, message: str) -> None:
         count = len(self._proofs)
         self._report(Joined(" ", [f"[{self._number}/{count}]", message]) if count > 1 else message)
+
+    def _slowness(self) -> LabTooSlow | None:
+        """The lab's share in the failure of the current proof, if there is evidence of one."""
+        cancellation().check()  # a proof takes an interruption for a failure
+        if self._service and self._service.has_lost_writes:
+            return None  # no delay explains that
+        self._say(Text("the test has failed; checking whether the lab was too slow"))
+        for find in (slow_boot, slow_fencing):  # the boot first, because it needs the state at the failure
+            if evidence := find(self._env, self._before, self._disturbed_at, self._say):
+                message = Text(
+                    "The lab was too slow for this test: {evidence}. Try again when the host is less busy.",
+                    evidence=evidence,
+                )
+                return LabTooSlow(message, fix="labctl check")
+        return None
+
+    def _not_judged(self, check: Proof, error: LabError) -> PointResult:
+        error.fix = for_lab(self._before.lab.name, error.fix)
+        cause = NotJudged.of(error)
+        outcome = result(self._before, check, None, [cause.message])
+        return replace(outcome, message=cause.message, hint=cause.fix, not_judged=cause)
 
     def _continues_service(self, check: Proof) -> bool:
         proof = self._service
@@ -100,9 +138,7 @@ class Prover:
         try:
             problems = self._service.problems(check, partial(self._recheck, check))
         except TooFewWrites as error:
-            error.fix = for_lab(before.lab.name, error.fix)
-            cause = NotJudged.of(error)
-            return replace(result(before, check, None, [cause.message]), hint=cause.fix, not_judged=cause)
+            return self._not_judged(check, error)
         except LabError as error:
             problems = [Text("the test could not be completed: {reason}", reason=error.message)]
         return result(before, check, None, list(dict.fromkeys(problems)))
@@ -160,10 +196,12 @@ def _prove(
             if failure := _disturb_all(env, check, nodes, say):
                 symptom = result(observed, check, None, [failure], is_symptom=True)
                 return CauseFinder.now(env).explain(check, symptom)
+            say(Text("test: repeating the checks"))
             after = _after(env, check)
             problems = [Joined(": ", [after, problem]) for problem in _distinct_failures(again(wanted))]
     finally:
         if check.undo:
+            say(Text("restoring the lab after the tests"))
             for node in nodes:
                 with contextlib.suppress(LabError):
                     env.node(node).run(["bash", "-c", env.fill(check.undo)], timeout=check.timeout)
@@ -193,7 +231,7 @@ def _disturb(env: ExerciseEnv, check: Proof, node: str, say: ProgressCallback) -
     if check.reboot:
         say(Text("test: rebooting {node}", node=node))
         try:
-            reboot(env, node)
+            reboot(env, node, say)
         except LabError as error:
             return Text("{node} did not come back from its reboot: {found}", node=node, found=error.message)
         return ""
@@ -243,21 +281,22 @@ def _after(env: ExerciseEnv, check: Proof) -> str:
     return Text("after `{run}`", run=short) if short else Text("after the test")
 
 
-def reboot(env: ExerciseEnv, node: str) -> None:
+def reboot(env: ExerciseEnv, node: str, say: ProgressCallback) -> None:
     """Reboot a node cleanly and wait until it has booted. Raises TimedOut."""
     began = monotonic()
     with contextlib.suppress(LabError):  # the connection ends with the node
         env.node(node).run(["systemctl", "reboot"], timeout=20, check=False)
-    await_return(env, node, since=began)
+    await_return(env, node, say, since=began)
 
 
-def await_return(env: ExerciseEnv, node: str, *, since: float = -math.inf) -> None:
+def await_return(env: ExerciseEnv, node: str, say: ProgressCallback, *, since: float = -math.inf) -> None:
     """Wait until a node has booted. since: monotonic() before it went down. Raises TimedOut."""
 
     def back() -> bool:
         facts = gather_facts(env, [node])[node]
         return isinstance(facts, NodeFacts) and facts.uptime < monotonic() - since
 
+    say(waiting(Text("{node} has not finished rebooting", node=node)))
     wait_until(
         Text("{node} to come back", node=node),
         back,
@@ -265,6 +304,7 @@ def await_return(env: ExerciseEnv, node: str, *, since: float = -math.inf) -> No
         every=poll_interval(0.5, env.engine),
         fix="labctl up",
     )
+    say(waiting(Text("{node} is still booting", node=node)))
     await_boot(env, node)
 
 

@@ -29,10 +29,14 @@ SETTLE_SECONDS = 60.0
 MAX_WAIT_SECONDS = 600.0  # at any timeout factor
 
 
+def waiting(reason: str) -> Text:
+    return Text("waiting: {reason}", reason=reason)
+
+
 def wait_while(
     env: ExerciseEnv, what: str, busy: Callable[[], str], say: ProgressCallback, *, limit: float, every: float
-) -> None:
-    """Wait while busy() returns a reason, and report each new one. A timeout is not an error.
+) -> bool:
+    """Wait while busy() returns a reason, and report each new one. Returns False after a timeout.
 
     limit, every: nominal seconds for the whole wait, and between two calls.
     """
@@ -42,13 +46,14 @@ def wait_while(
         nonlocal reported
         reason = busy()
         if reason and reason != reported:
-            say(Text("waiting: {reason}", reason=reason))
+            say(waiting(reason))
             reported = reason
         return not reason
 
     deadline = Deadline.fixed(min(scaled(limit, env.engine), MAX_WAIT_SECONDS))
     with contextlib.suppress(TimedOut):
-        wait_until(what, stable, timeout=deadline, every=poll_interval(every, env.engine))
+        return wait_until(what, stable, timeout=deadline, every=poll_interval(every, env.engine))
+    return False
 
 
 def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
@@ -66,8 +71,8 @@ def await_stable(env: ExerciseEnv, exercise: Exercise) -> ExerciseFacts:
 
 def recovered(
     env: ExerciseEnv, exercise: Exercise, before: ExerciseFacts, proof: Proof, say: ProgressCallback
-) -> None:
-    """Wait until the lab has recovered from the previous proof. If it does not, the next one reports that.
+) -> bool:
+    """Wait until the lab has recovered from the previous proof. Returns whether it has.
 
     before: the lab before the first proof.  proof: the next one.
     """
@@ -76,7 +81,7 @@ def recovered(
         return not_ready(before, observe(env, exercise), proof)
 
     what = Text("the lab to recover from the previous test")
-    wait_while(env, what, busy, say, limit=RECOVERY_SECONDS, every=1)
+    return wait_while(env, what, busy, say, limit=RECOVERY_SECONDS, every=1)
 
 
 def not_ready(before: ExerciseFacts, observed: ExerciseFacts, proof: Proof) -> str:

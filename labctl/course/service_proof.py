@@ -18,7 +18,7 @@ from labctl.course.check_types import ExerciseService, Proof
 from labctl.course.environment import ExerciseEnv
 from labctl.course.move_check import MOVE_SECONDS, ResourceTour
 from labctl.course.problem import reason
-from labctl.course.quiescence import RECOVERY_SECONDS
+from labctl.course.quiescence import RECOVERY_SECONDS, waiting
 from labctl.course.resource_names import resource_of
 from labctl.course.service_client import ProofClient
 from labctl.course.service_parts import stranded, untied
@@ -53,6 +53,7 @@ class ServiceProof:
     ) -> None:
         self.service = service
         self.client_node = client
+        self.has_lost_writes = False
         self._env = env
         self._members = members
         self._say = say
@@ -207,9 +208,7 @@ class ServiceProof:
             )
 
         awaited = Text("{node} to come back", node=short(victim))
-        self._say(
-            Text("waiting: {reason}", reason=Text("{node} is booting after being fenced", node=short(victim)))
-        )
+        self._say(waiting(Text("{node} is booting after being fenced", node=short(victim))))
         deadline, pause = Deadline(RECOVERY_SECONDS, self._env.engine), poll_interval(0.3, self._env.engine)
         try:
             wait_until(awaited, is_online, timeout=deadline, every=pause)
@@ -217,6 +216,7 @@ class ServiceProof:
             self._fenced = ""
             return [Text("{node} did not rejoin the cluster after it was fenced", node=short(victim))]
         self._fenced = ""
+        self._say(waiting(Text("the cluster is still busy")))
         tour.settle()
         return []
 
@@ -258,6 +258,7 @@ class ServiceProof:
             found = _why(answers[-1])
             return recheck() or [Text("the service does not answer: {found}", found=found)]
         if missing := self._client.missing(answers[-1]):
+            self.has_lost_writes = True
             total = len(self._client.confirmed)
             return [Text("{count} of {total} confirmed writes are missing", count=len(missing), total=total)]
         return recheck() or self._write()

@@ -121,7 +121,7 @@ def _reboot_and_grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[
             with _powered_off(lab, env, paper):
                 turn.enter_context(_turn(lab))
                 context.stage(Text("booting the nodes"))
-            in_parallel(lambda node: _await_boot(env, node), paper.nodes)
+            in_parallel(lambda node: _await_boot(lab, env, node), paper.nodes)
         return _grade(lab, env, exam)
 
 
@@ -192,14 +192,14 @@ def _powered_off(lab: LabHandle, env: ExerciseEnv, paper: Exam) -> Iterator[None
             for server in paper.servers:
                 switch(lab.paths, "on", server)
             for server in paper.servers:
-                _await_boot(env, server)
+                _await_boot(lab, env, server)
             for node in paper.nodes:
                 switch(lab.paths, "on", node)
 
 
-def _await_boot(env: ExerciseEnv, node: str) -> None:
+def _await_boot(lab: LabHandle, env: ExerciseEnv, node: str) -> None:
     with tolerating_a_broken_lab():
-        proofs.await_return(env, node)
+        proofs.await_return(env, node, lab.context.say)
 
 
 @contextlib.contextmanager

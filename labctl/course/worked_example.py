@@ -107,9 +107,9 @@ def paths_by_name(folder: Path) -> dict[str, Path]:
     return {path.name.partition(".")[0]: path for path in files}
 
 
-def load(name: str, folders: Sequence[Path] = ()) -> ExampleFile:
-    """A teacher's example, or else the built-in one of this name. Raises BadFile."""
-    for folder in (*folders, catalog.OWN):
+def load(name: str, course_dir: Path | None = None) -> ExampleFile:
+    """The example in a teacher's directory, or else the built-in one of this name. Raises BadFile."""
+    for folder in filter(None, (course_dir, catalog.OWN)):
         if path := paths_by_name(folder).get(name):
             example, _, mistakes = read_file(path, folder, None)
             if example is None or mistakes:

@@ -114,7 +114,7 @@ class Contract:
         if not problems:
             return
         message = Text("The printed solution of {id} differs from the one that ran.", id=self._exercise.id)
-        if not self._course.directories:
+        if self._exercise.directory is None:
             raise ContractBroken(message, details=Joined("\n", problems))
         self._course.context.warn(Joined(" ", [message, *problems]))
 

@@ -11,7 +11,7 @@ from typing import Any
 from labctl.api.course import results
 from labctl.base.paths import lab_paths
 from labctl.base.text import InlineTranslation, Joined, MappedText, Text
-from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, progress, shop
+from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, shop
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
@@ -110,14 +110,14 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
 
 
 def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
-    """It runs without root, and so cannot find the lab's family and directories by itself."""
+    """It runs without root, and so cannot find the lab's family by itself."""
     if not exercise.worked_example:
         return None
     words = ["labctl", "exercise", "show", exercise.id, "--example"]
     if env.lab.family != auto_families()[-1]:
         words += ["--family", env.lab.family]
-    for folder in progress.of_lab(lab_paths(env.lab.name)).folders:
-        words += ["--course", folder]
+    if exercise.directory:
+        words += ["--course", str(exercise.directory)]
     return shlex.join(words)
 
 

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
-from pathlib import Path
+from collections.abc import Mapping
 from typing import Final
 
 from labctl.api.course import convert, results
@@ -29,13 +28,11 @@ MAX_LINES: Final = 60  # of one command's recorded output
 COLOUR: Final = re.compile(r"\x1b\[[0-9;]*m")
 
 
-def of_exercise(
-    exercise: Exercise, folders: Sequence[Path], variables: Mapping[str, str]
-) -> results.Example | None:
+def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Example | None:
     """The commands have the reader's values; the output is the recorded one. Raises BadFile."""
     if not exercise.worked_example:
         return None
-    file = worked_example.load(exercise.worked_example, folders)
+    file = worked_example.load(exercise.worked_example, exercise.directory)
     example, recording = file.content, file.recording()
     outputs = [step.output for step in recording.steps] if recording else [{} for _ in example.all_steps]
 
@@ -71,9 +68,9 @@ def _joined(output: Mapping[str, str]) -> str:
     return "\n".join(f"{node}: {line}" for node, text in output.items() for line in text.splitlines())
 
 
-def run(lab: LabHandle, exercise: Exercise, name: str, folders: Sequence[Path], *, record: bool) -> None:
+def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
     """Reset the lab and run an example. record: then save its output. Raises LabError."""
-    file = worked_example.load(name, folders)
+    file = worked_example.load(name, exercise.directory)
     example, context = file.content, file.content.for_runner(exercise)
     with connected(lab) as env:
         env.host.go_to(example.start)

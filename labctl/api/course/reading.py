@@ -52,17 +52,14 @@ def read(
 
     family: by default that of the lab, if it exists and the user may read it. Raises UsageError, BadFile.
     """
-    folders = [*map(Path, courses)]
-    course = load_catalog(lab.context, folders, only=[name or ""])
+    course = load_catalog(lab.context, [*map(Path, courses)], only=[name or ""])
     if not name:
         exercises = course.exercises
     elif course.is_day(name):
         exercises = course.of_day(name)
     else:
         exercises = (course.find(name),)
-    return handout_of(
-        exercises, family or _family_of(lab), answers=answers, examples_in=folders if examples else None
-    )
+    return handout_of(exercises, family or _family_of(lab), answers=answers, with_examples=examples)
 
 
 def _family_of(lab: LabHandle) -> str:
@@ -102,6 +99,6 @@ def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Shee
     sheets: dict[str, dict[str, Sheet]] = {exercise.id: {} for exercise in exercises}
     for family in dict.fromkeys([_default_family(), *auto_families()]):
         possible = [exercise for exercise in exercises if not absent_from(family, exercise)]
-        for sheet in handout_of(possible, family, answers=True, examples_in=()).sheets:
+        for sheet in handout_of(possible, family, answers=True, with_examples=True).sheets:
             sheets[sheet.id][load_family(family).title] = sheet
     return sheets

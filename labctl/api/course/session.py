@@ -253,8 +253,7 @@ class Course:
     def example(self) -> results.Example | None:
         """The worked example of the active exercise, if it has one. Reading it is not recorded as help."""
         lab, exercise = self._active()
-        folders = selection.directories_for(self.directories, selection.load_record(lab))
-        return examples.of_exercise(exercise, folders, environment_of(lab).variables)
+        return examples.of_exercise(exercise, environment_of(lab).variables)
 
     @operation
     def debrief(self, name: str | None = None) -> results.Debrief:

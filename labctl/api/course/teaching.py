@@ -125,12 +125,9 @@ def handout(
 
 
 def handout_of(
-    exercises: Sequence[Exercise], family: str, *, answers: bool, examples_in: Sequence[Path] | None = None
+    exercises: Sequence[Exercise], family: str, *, answers: bool, with_examples: bool = False
 ) -> Handout:
-    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family.
-
-    examples_in: add the worked examples, from these directories of a teacher or the built-in ones.
-    """
+    """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family."""
     family = load_family(family.lower()).name
     scenarios = {_scenario(exercise) for exercise in exercises}
     variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
@@ -138,7 +135,7 @@ def handout_of(
     return Handout(
         family=family,
         sheets=[
-            _sheet(exercise, variables[_scenario(exercise)], answers=answers, examples_in=examples_in)
+            _sheet(exercise, variables[_scenario(exercise)], answers=answers, with_examples=with_examples)
             for exercise in unique
         ],
     )
@@ -194,9 +191,7 @@ def _with_cases(exercise: Exercise, variables: Mapping[str, str]) -> dict[str, s
     return {**variables, "case.name": "CASE", "case.names": ", ".join(sorted(exercise.cases))}
 
 
-def _sheet(
-    exercise: Exercise, variables: Mapping[str, str], *, answers: bool, examples_in: Sequence[Path] | None
-) -> Sheet:
+def _sheet(exercise: Exercise, variables: Mapping[str, str], *, answers: bool, with_examples: bool) -> Sheet:
     variables = {**_with_cases(exercise, variables), "cluster.size": str(len(exercise.nodes))}
 
     def text(words: str) -> Text:
@@ -226,6 +221,6 @@ def _sheet(
         needs=_needs(exercise),
         links=list(exercise.links),
         has_example=bool(exercise.worked_example),
-        example=None if examples_in is None else examples.of_exercise(exercise, examples_in, variables),
+        example=examples.of_exercise(exercise, variables) if with_examples else None,
         answers=key if answers else None,
     )

@@ -148,7 +148,7 @@ class ExerciseTester:
         if name is None or (name in self._examples and not record):
             return []
         self._examples.add(name)
-        run = partial(examples.run, self._lab, exercise, name, self._directories, record=record)
+        run = partial(examples.run, self._lab, exercise, name, record=record)
         return [Clause("example", Text("running the worked example {name}", name=name), run)]
 
     def _verify(self, exercise: Exercise, clause: Clause, steps: list[TestedStep]) -> LabError | None:

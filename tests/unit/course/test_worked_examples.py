@@ -19,7 +19,7 @@ def example_of(directory, name="extra/motd", family="debian"):
 
 
 def record(directory, outputs, encoding="utf-8"):
-    file = worked_example.load("banner", [directory])
+    file = worked_example.load("banner", directory)
     steps = [
         {"run": step.run, "output": output}
         for step, output in zip(file.content.all_steps, outputs, strict=True)

@@ -216,6 +216,7 @@ def example(result: results.Example) -> None:
     console.heading(Text("Worked example: {title}", title=result.title))
     console.prose(result.intro)
     console.prose(result.recorded_on or Text("The output of this example has not been recorded."))
+    console.prose(Text("A prompt names the nodes on which to type the lines; `all#` means each node."))
     for step in result.steps:
         _demonstrated(step)
     if result.failure:
@@ -230,7 +231,7 @@ def _demonstrated(step: results.DemonstratedStep) -> None:
     console.prose(step.why)
     _command(step)
     for line in step.output.splitlines():
-        console.line(f"    {line}".rstrip())
+        console.line(f"  │ {line}".rstrip())
     if step.look:
         console.labelled("→ ", step.look, style="cyan")
 

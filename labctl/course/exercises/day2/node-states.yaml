@@ -39,10 +39,12 @@ tasks:
       maintenance를 끝내서 클러스터가 `log`를 복구하게 하세요.
   - en: >-
       Set the capacity of node1 to `cpu=2` and that of node4 to `cpu=4`, and make the cluster respect these values.
-      `report` needs `cpu=4`, so it can no longer run on node1, although it prefers node1. `batch` needs `cpu=2`.
+      The resources already have theirs: `batch` needs `cpu=2`, and `report` needs `cpu=4`, so it can no longer run on
+      node1, although it prefers node1.
     ko: >-
       node1의 용량을 `cpu=2`, node4의 용량을 `cpu=4`로 설정하고, 클러스터가 이 값을 지키게 하세요. `report`는
       `cpu=4`가 필요하므로 node1을 선호하더라도 거기에서 실행될 수 없습니다. `batch`는 `cpu=2`가 필요합니다.
+      리소스의 이 값들은 이미 설정되어 있습니다.
 hints:
   - en: >-
       Use `pcs node standby`, `pcs node unstandby`, `pcs node maintenance` and `pcs node unmaintenance`, each with

@@ -73,11 +73,11 @@ hints:
 notes:
   - text:
       en: >-
-        `web` and `db` use the agent `Dummy`. As a test, `labctl check` drops the pings from node2 to the router for a
-        while.
+        `web` and `db` use the agent `Dummy`; `web` counts as running while `/run/Dummy-web.state` exists. As a test,
+        `labctl check` drops the pings from node2 to the router for a while.
       ko: >-
-        `web`과 `db`는 `Dummy` 에이전트를 씁니다. `labctl check` 명령은 테스트로 node2에서 라우터로 가는 ping을 잠시
-        차단합니다.
+        `web`과 `db`는 `Dummy` 에이전트를 쓰며, `web`은 `/run/Dummy-web.state` 파일이 있는 동안 실행 중인 것으로
+        봅니다. `labctl check` 명령은 테스트로 node2에서 라우터로 가는 ping을 잠시 차단합니다.
 nodes: [node1, node2, node3, node4]
 start: cluster
 prepare:

@@ -23,11 +23,13 @@ steps:
       install --owner=hacluster --group=haclient --mode=0640 /dev/null /var/log/events.log
     why:
       en: >-
-        `install` copies a file and sets its owner and mode. The first command installs Pacemaker's sample agent. The
-        second creates an empty file that its owner may write (6), its group may read (4), and nobody else may open (0).
+        `install` copies a file and sets its owner and mode. The first command installs Pacemaker's sample agent under a
+        new name, executable for everybody (`0755`). The second copies the empty `/dev/null` to a file that its owner
+        may write (6), its group may read (4), and nobody else may open (0).
       ko: >-
-        `install`은 파일을 복사하면서 소유자와 권한을 정합니다. 첫 명령은 Pacemaker의 예제 에이전트를 설치합니다. 둘째
-        명령은 소유자는 쓸 수 있고(6), 그룹은 읽을 수 있고(4), 그 밖의 사용자는 열 수 없는(0) 빈 파일을 만듭니다.
+        `install`은 파일을 복사하면서 소유자와 권한을 정합니다. 첫 명령은 Pacemaker의 예제 에이전트를 누구나 실행할 수
+        있게(`0755`) 새 이름으로 설치합니다. 둘째 명령은 비어 있는 `/dev/null`을 복사해, 소유자는 쓸 수 있고(6), 그룹은
+        읽을 수 있고(4), 그 밖의 사용자는 열 수 없는(0) 빈 파일을 만듭니다.
   - on: node2
     run: |
       pcs alert create id=events description="Events for the night shift" path=/usr/local/bin/log-event

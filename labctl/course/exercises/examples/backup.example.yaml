@@ -47,18 +47,19 @@ steps:
     shows: 'Resource: cache'
     why:
       en: >-
-        Look into them, from the newest back, and take the first that has what you miss; an older one would also undo
-        other changes.
+        Look into them, from the newest back, and take the first in which the resource is complete and not stopped; an
+        older one would also undo other changes. Without `grep`, you see its options, the constraints and the resource
+        defaults, too.
       ko: >-
-        최근 것부터 거슬러 올라가며 내용을 보고, 잃어버린 것이 들어 있는 첫 checkpoint를 고르세요. 더 오래된 것을 고르면
-        다른 변경까지 되돌아갑니다.
+        최근 것부터 거슬러 올라가며 내용을 보고, 리소스가 온전하고 중지되지 않은 첫 checkpoint를 고르세요. 더 오래된
+        것을 고르면 다른 변경까지 되돌아갑니다. `grep`을 빼면 옵션, 제약 조건, 리소스 기본값도 보입니다.
     look:
       en: >-
         Checkpoint 0 has the resource. pcs stops a resource before it deletes it, so the next one has it with
-        `target-role=Stopped`.
+        `target-role=Stopped`. Skip such a checkpoint.
       ko: >-
         checkpoint 0에 리소스가 있습니다. pcs는 리소스를 중지한 뒤에 지우므로, 그다음 checkpoint에는
-        `target-role=Stopped` 상태로 들어 있습니다.
+        `target-role=Stopped` 상태로 들어 있습니다. 그런 checkpoint는 건너뛰세요.
   - on: node2
     run: |
       pcs config checkpoint restore 0
@@ -66,16 +67,22 @@ steps:
     shows: cache
     settle: true
     why:
-      en: Restore it. The cluster keeps running.
-      ko: checkpoint를 복원합니다. 클러스터는 계속 실행됩니다.
+      en: >-
+        Restore it. The cluster keeps running. Check what else matters to you: `pcs resource defaults` lists the
+        defaults, and `pcs resource defaults update NAME=VALUE` sets one again.
+      ko: >-
+        checkpoint를 복원합니다. 클러스터는 계속 실행됩니다. 다른 중요한 설정도 확인하세요. 기본값은 `pcs resource
+        defaults` 명령으로 보고, `pcs resource defaults update 이름=값` 명령으로 다시 설정합니다.
 failure:
   - on: node2
     run: pcs config restore --local /root/monday.tar.bz2
     fails: true
     shows: running
     why:
-      en: Now restore the backup. `--local` writes the files of this node only.
-      ko: 이번에는 백업을 복원합니다. `--local`은 이 노드의 파일만 복원합니다.
+      en: Now restore the backup. `--local` writes the files of this node only. Without it, pcs sends them to all nodes.
+      ko: >-
+        이번에는 백업을 복원합니다. `--local`은 이 노드의 파일만 복원합니다. 이 옵션이 없으면 pcs가 모든 노드에 파일을
+        보냅니다.
     look:
       en: pcs refuses, and says why. `pcs cluster status` confirms that the cluster is running.
       ko: >-

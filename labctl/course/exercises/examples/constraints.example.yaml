@@ -22,10 +22,12 @@ steps:
     why:
       en: >-
         A location constraint gives nodes a score, and the available node with the highest one wins. So node1 is the
-        second choice. `avoids` instead of `prefers` keeps a resource off a node.
+        second choice. `avoids` instead of `prefers` keeps a resource off a node. To win, a score must exceed those that
+        `pcs constraint config` already lists, and the resource's stickiness; repeat the command to change it.
       ko: >-
         위치 제약 조건은 노드에 점수를 주며, 사용 가능한 노드 중 점수가 가장 높은 노드가 선택됩니다. 따라서 node1은 두
-        번째 후보입니다. `prefers` 대신 `avoids`를 쓰면 그 노드에서는 실행되지 않습니다.
+        번째 후보입니다. `prefers` 대신 `avoids`를 쓰면 그 노드에서는 실행되지 않습니다. 선택되려면 `pcs constraint
+        config`에 이미 있는 점수와 리소스의 stickiness보다 높아야 합니다. 점수를 바꾸려면 명령을 다시 실행하세요.
   - on: node3
     run: |
       pcs constraint colocation add app with store

@@ -17,11 +17,19 @@ steps:
       firewall-cmd --get-default-zone
     shows: ^public$
     why:
-      en: Start the firewall, now and at every boot.
-      ko: 방화벽을 지금 시작하고, 부팅할 때마다 시작되게 합니다.
+      en: >-
+        Start the firewall, now and at every boot. It blocks nearly everything at first, so in production, allow a
+        running cluster's service before the start, with `firewall-offline-cmd --add-service=NAME`.
+      ko: >-
+        방화벽을 지금 시작하고, 부팅할 때마다 시작되게 합니다. 처음에는 거의 모든 것을 차단하므로, 운영 중인
+        클러스터에서는 시작하기 전에 `firewall-offline-cmd --add-service=이름` 명령으로 서비스를 먼저 허용하세요.
     look:
-      en: A zone is a set of rules. Commands without `--zone` change the default zone.
-      ko: 영역(zone)은 규칙의 묶음입니다. `--zone`이 없는 명령은 기본 영역을 바꿉니다.
+      en: >-
+        A zone is a set of rules. Commands without `--zone` change the default zone. Every interface is in that zone
+        unless you move it.
+      ko: >-
+        영역(zone)은 규칙의 묶음입니다. `--zone`이 없는 명령은 기본 영역을 바꿉니다. 따로 옮기지 않는 한 모든
+        인터페이스는 이 영역에 속합니다.
   - on: node2
     run: firewall-cmd --info-service=http
     shows: 80/tcp
@@ -42,8 +50,11 @@ steps:
       ko: 서비스를 영구 설정에 추가하고, 설정을 다시 불러온 뒤, 지금 허용된 서비스를 확인합니다.
     look:
       en: >-
-        `http` is in the list, and `ssh` still is. Other ports stay closed.
-      ko: 목록에 `http`가 있고 `ssh`도 그대로입니다. 다른 포트는 닫혀 있습니다.
+        `http` is in the list, and `ssh` still is. Other ports stay closed. `firewall-cmd --list-all` also shows the
+        zone's interfaces and any single ports, which `--remove-port=8080/tcp` would close.
+      ko: >-
+        목록에 `http`가 있고 `ssh`도 그대로입니다. 다른 포트는 닫혀 있습니다. `firewall-cmd --list-all` 명령은 영역의
+        인터페이스와 개별 포트도 보여 줍니다. 개별 포트는 `--remove-port=8080/tcp`로 닫습니다.
 failure:
   - on: node2
     run: |

@@ -26,8 +26,10 @@ steps:
     why:
       en: >-
         Corosync keeps its settings and its state in hundreds of keys. `grep -E` selects the lines that match any of
-        several patterns.
-      ko: Corosync는 설정과 상태를 수백 개의 키에 보관합니다. `grep -E`는 여러 패턴 중 하나에 맞는 줄을 고릅니다.
+        several patterns. The space at the end leaves out longer names, such as `token_warning`.
+      ko: >-
+        Corosync는 설정과 상태를 수백 개의 키에 보관합니다. `grep -E`는 여러 패턴 중 하나에 맞는 줄을 고릅니다. 끝의
+        공백은 `token_warning` 같은 더 긴 이름을 제외합니다.
     look:
       en: >-
         `runtime.config` has the values in effect, with times in milliseconds. `runtime.members.1` describes the member

@@ -49,8 +49,10 @@ steps:
       en: See which disks the session has brought.
       ko: 이 세션으로 어떤 디스크가 생겼는지 봅니다.
     look:
-      en: Such a name can change at a reboot; the links in `/dev/disk/by-id` do not.
-      ko: 이런 이름은 재부팅하면 바뀔 수 있지만 `/dev/disk/by-id`의 링크는 바뀌지 않습니다.
+      en: Such a name can change at a reboot; the links in `/dev/disk/by-id` do not. `lsblk` shows the disks' sizes.
+      ko: >-
+        이런 이름은 재부팅하면 바뀔 수 있지만 `/dev/disk/by-id`의 링크는 바뀌지 않습니다. 디스크 크기는 `lsblk` 명령으로
+        볼 수 있습니다.
   - on: node2
     run: |
       iscsiadm -m node -T iqn.2024-01.org.example:archive -p {node4.internal} -o update -n node.startup -v automatic

@@ -21,10 +21,12 @@ steps:
     why:
       en: >-
         Only the cluster may start the server. Make it listen on the service's address. The files are read in
-        alphabetical order, so `99-` overrides the others.
+        alphabetical order, so `99-` overrides the others. The port stays the default, 3306; `ss -ltn` lists what a
+        running server listens on.
       ko: >-
         서버는 클러스터만 시작해야 합니다. 서버가 서비스 주소에서 연결을 받게 합니다. 파일은 이름순으로 읽히므로 `99-`로
-        시작하는 파일이 다른 파일보다 우선합니다.
+        시작하는 파일이 다른 파일보다 우선합니다. 포트는 기본값인 3306 그대로입니다. 실행 중인 서버가 연결을 받는 주소는
+        `ss -ltn` 명령으로 볼 수 있습니다.
   - on: node2
     run: |
       mkfs.xfs -q {disk.sdc}
@@ -35,8 +37,12 @@ steps:
       umount /mnt
     shows: ibdata1
     why:
-      en: Once, on one node, create the file system, give it to the server's user, and create the system tables.
-      ko: 한 노드에서 한 번만 파일 시스템을 만들고, 소유자를 서버의 사용자로 바꾼 뒤, 시스템 테이블을 만듭니다.
+      en: >-
+        Once, on one node, create the file system, give it to the server's user, and create the system tables. Do this
+        before you create the resources, and keep the disk out of `/etc/fstab`.
+      ko: >-
+        한 노드에서 한 번만 파일 시스템을 만들고, 소유자를 서버의 사용자로 바꾼 뒤, 시스템 테이블을 만듭니다. 이 작업은
+        리소스를 만들기 전에 하고, 디스크를 `/etc/fstab`에는 적지 마세요.
     look:
       en: The disk now has a data directory.
       ko: 이제 디스크에 데이터 디렉터리가 있습니다.
@@ -85,6 +91,15 @@ steps:
     why:
       en: Connect as a client. There is no space after `-p`.
       ko: 클라이언트로 접속합니다. `-p` 뒤에는 공백을 넣지 않습니다.
+    look:
+      en: >-
+        The table is there. A row is committed when its `INSERT INTO books (title) VALUES ('Emma')` returns, and by
+        default it is then on the disk. To test that, run `pcs stonith fence NODE` for the server's node, and then
+        `SELECT * FROM books`.
+      ko: >-
+        테이블이 보입니다. `INSERT INTO books (title) VALUES ('Emma')`가 끝나면 그 행은 커밋된 것이고, 기본 설정에서는
+        이때 디스크에 기록되어 있습니다. 확인하려면 서버가 있는 노드를 `pcs stonith fence 노드` 명령으로 펜싱한 뒤
+        `SELECT * FROM books`를 실행하세요.
 failure:
   - on: node4
     run: mariadb -h {vip.web} -uclerk -pstamp -e 'SELECT 1'

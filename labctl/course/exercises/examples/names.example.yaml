@@ -82,5 +82,7 @@ failure:
     look:
       en: >-
         The installer has added a line, and it comes first. Delete it with an editor, but keep the lines for
-        `localhost`.
-      ko: 설치 프로그램이 추가한 줄이 앞에 있습니다. 편집기로 그 줄을 지우되, `localhost` 줄은 남겨 두세요.
+        `localhost`. Then copy the file again.
+      ko: >-
+        설치 프로그램이 추가한 줄이 앞에 있습니다. 편집기로 그 줄을 지우되, `localhost` 줄은 남겨 두세요. 그런 다음
+        파일을 다시 복사하세요.

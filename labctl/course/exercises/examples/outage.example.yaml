@@ -35,17 +35,19 @@ steps:
     until: grep 'no answer' /root/ping.log && tail -n 1 /root/ping.log | grep 'bytes from' && test "$(pcs status pcsd | grep -c Online)" = 4 && crm_mon -1 --include=none,nodes | grep 'Online.*node2'
     why:
       en: >-
-        Find the resource's node, and switch it off through its BMC; each node has its own port. The cluster fences the
-        node, which switches it on again. Wait until `pcs status` shows it online.
+        Find the resource's node, and switch it off through its BMC; the ports are `{node1.bmc_port}` for node1 to
+        `{node4.bmc_port}` for node4. The cluster fences the node, which switches it on again. Wait until `pcs status`
+        shows it online.
       ko: >-
-        리소스가 있는 노드를 확인하고 BMC로 전원을 끕니다. 포트는 노드마다 다릅니다. 클러스터가 그 노드를 펜싱하면서
-        전원을 다시 켭니다. `pcs status`에 온라인으로 나올 때까지 기다리세요.
+        리소스가 있는 노드를 확인하고 BMC로 전원을 끕니다. 포트는 node1의 `{node1.bmc_port}`부터 node4의
+        `{node4.bmc_port}`까지입니다. 클러스터가 그 노드를 펜싱하면서 전원을 다시 켭니다. `pcs status`에 온라인으로 나올
+        때까지 기다리세요.
   - on: node3
     run: grep -C 1 'no answer' /root/ping.log | grep 'bytes from'
     shows: bytes from
     why:
-      en: Print the last answer before the gap and the first one after it.
-      ko: 끊기기 직전의 응답과 그 뒤의 첫 응답을 출력합니다.
+      en: Print the last answer before the gap and the first one after it. Each outage in the log gives such a pair.
+      ko: 끊기기 직전의 응답과 그 뒤의 첫 응답을 출력합니다. 로그에 있는 중단마다 이런 두 줄이 나옵니다.
     look:
       en: >-
         Subtract the two times: that is the outage. Multiply it by the failures per year; 99.99 % allows 3153 s a year,

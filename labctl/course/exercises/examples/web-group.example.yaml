@@ -18,8 +18,12 @@ steps:
       echo 'Next train: 9:15' >/mnt/index.html
       umount /mnt
     why:
-      en: On one node only, create the file system and write the page. Do not forget to unmount it.
-      ko: 한 노드에서만 파일 시스템을 만들고 페이지를 씁니다. 끝나면 반드시 마운트를 해제하세요.
+      en: >-
+        Before you create any resource, make the file system and the page, on one node only. Do not forget to unmount it,
+        and keep it out of `/etc/fstab`, which would mount it at boot.
+      ko: >-
+        리소스를 만들기 전에 한 노드에서만 파일 시스템과 페이지를 만듭니다. 끝나면 반드시 마운트를 해제하세요.
+        `/etc/fstab`에 적으면 부팅할 때 마운트되므로 적지 마세요.
   - on: all
     run: |
       cat >{path.web_dropins}/status-page.conf <<'END'
@@ -34,10 +38,10 @@ steps:
     why:
       en: >-
         The agent monitors the server through a status page. The configuration is not on the shared disk, so every node
-        that may run the server needs this file.
+        that may run the server needs this file. Debian has the page by default, and a second definition does no harm.
       ko: >-
         에이전트는 상태 페이지로 서버를 감시합니다. 설정은 공유 디스크에 없으므로 서버가 실행될 수 있는 모든 노드에 이
-        파일이 필요합니다.
+        파일이 필요합니다. Debian에는 이 페이지가 기본으로 있지만 한 번 더 정의해도 문제없습니다.
     look:
       en: "`disabled` is right: the cluster starts the server. If it is enabled, run `systemctl disable --now {unit.web}`."
       ko: >-
@@ -51,8 +55,12 @@ steps:
       pcs resource create trains_www ocf:heartbeat:apache configfile={path.web_conf} \
         statusurl={value.web_status_url} --disabled
     why:
-      en: Create the three resources. `--disabled` keeps each from starting on some node before it is in the group.
-      ko: 리소스 세 개를 만듭니다. `--disabled`는 그룹에 들어가기 전에 아무 노드에서나 시작되는 것을 막습니다.
+      en: >-
+        Create the three resources. `--disabled` keeps each from starting on some node before it is in the group. Without
+        `op monitor`, pcs adds the monitor operation that the agent recommends.
+      ko: >-
+        리소스 세 개를 만듭니다. `--disabled`는 그룹에 들어가기 전에 아무 노드에서나 시작되는 것을 막습니다. `op monitor`를
+        적지 않으면 pcs가 에이전트의 권장 monitor 동작을 추가합니다.
   - on: node2
     run: |
       pcs resource group add trains trains_fs trains_ip trains_www

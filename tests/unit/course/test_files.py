@@ -192,7 +192,7 @@ def test_an_exercise_may_be_saved_under_either_ending(tmp_path: Path, name: str)
     changed(tmp_path, ("id: day1/names", "id: day5/names")).rename(tmp_path / name)
     [good], wrong = linted([tmp_path], variables=VARIABLES)
     assert (good.id, wrong) == ("day5/names", [])
-    assert catalog.load((tmp_path,), variables=VARIABLES).find("day5/names") == good
+    assert catalog.load((tmp_path,), variables=VARIABLES).find("day5/names") == good.from_directory(tmp_path)
 
 
 def test_a_file_with_another_ending_behind_that_is_a_mistake(tmp_path: Path) -> None:

@@ -18,8 +18,7 @@ steps:
     run: |
       cat >/etc/drbd.d/mirror.res <<'END'
       resource mirror {
-        device /dev/drbd1;
-        meta-disk internal;
+        device /dev/drbd1; meta-disk internal;
         net { protocol C; }
         disk { fencing resource-and-stonith; }
         handlers {
@@ -30,16 +29,21 @@ steps:
         on {node2.hostname} { address {node2.storage}:7801; disk {disk.sdb}; }
       }
       END
+    why:
+      en: >-
+        Both nodes get the same file. If they lose their connection, `fencing` and the handlers make the cluster forbid
+        the outdated copy.
+      ko: >-
+        두 노드에 같은 파일을 둡니다. 연결이 끊기면 `fencing`과 핸들러가 클러스터에 요청해 뒤처진 복사본을 쓰지 못하게
+        합니다.
+  - on: all
+    run: |
       drbdadm create-md --force mirror
       drbdadm up mirror
     shows: successfully created
     why:
-      en: >-
-        Both nodes get the same file. If they lose their connection, `fencing` and the handlers make the cluster forbid
-        the outdated copy. Then write DRBD's metadata, and connect.
-      ko: >-
-        두 노드에 같은 파일을 둡니다. 연결이 끊기면 `fencing`과 핸들러가 클러스터에 요청해 뒤처진 복사본을 쓰지 못하게
-        합니다. 그다음 DRBD 메타데이터를 쓰고 연결합니다.
+      en: Write DRBD's metadata at the end of each disk, and connect.
+      ko: 각 디스크의 끝에 DRBD 메타데이터를 쓰고 연결합니다.
   - on: node1
     run: |
       drbdadm wait-connect mirror

@@ -91,7 +91,7 @@ failure:
     run: |
       lvextend --size 1G vg_team/lv_team
       findmnt -n -o SIZE /srv/team
-    shows: ^ *5\d\dM
+    shows: ^ *5\d\d(\.\d)?M
     why:
       en: Enlarge the volume while it is in use. The file system does not get bigger.
       ko: 사용 중인 볼륨을 늘립니다. 그런데 파일 시스템은 커지지 않습니다.
@@ -109,7 +109,7 @@ failure:
   - on: node1
     run: |
       gfs2_grow /srv/team
-      gfs2_jadd -j 1 -J 16 /srv/team
+      gfs2_jadd -j 1 -J 32 /srv/team
     shows: gfs2_grow complete
     why:
       en: Grow it on one node, while it is mounted. There is now room for a third node's journal, too.

@@ -92,23 +92,21 @@ def test_a_node_without_a_network_is_alone_there(lab: Driver) -> None:
     assert reaches(lab, "node1", "node3", "internal")
 
 
-def link_flags(lab: Driver, node: str, address: str) -> set[str]:
-    """The flags of the node's interface with this address; empty while the node boots."""
-    listed = lab.on(node, "ip", "-json", "address", "show", "to", address, check=False)
+def link_flags(lab: Driver, node: str, interface: str) -> set[str]:
+    """Empty while the node boots. Not by address: NetworkManager removes that of a link without a carrier."""
+    listed = lab.on(node, "ip", "-json", "link", "show", "dev", interface, check=False)
     links = json.loads(listed.stdout) if listed.ok else []
     return {flag for link in links for flag in link.get("flags", ())}
 
 
 def test_a_pulled_cable_has_no_carrier_even_after_a_power_cycle(lab: Driver) -> None:
     def await_flag(flag: str) -> None:
-        wait_until(
-            flag, lambda: {"UP", flag} <= link_flags(lab, "node2", "192.168.100.120"), timeout=lab.timeout
-        )
+        wait_until(flag, lambda: {"UP", flag} <= link_flags(lab, "node2", "eth2"), timeout=lab.timeout)
 
     name = inject(lab, "unplug", "node2", "--network", "storage")
     await_flag("NO-CARRIER")
-    assert "LOWER_UP" in link_flags(lab, "node2", "192.168.90.120")
-    assert "LOWER_UP" in link_flags(lab, "node1", "192.168.100.110")
+    assert "LOWER_UP" in link_flags(lab, "node2", "eth1")
+    assert "LOWER_UP" in link_flags(lab, "node1", "eth2")
     assert not reaches(lab, "node1", "node2", "storage")
     assert reaches(lab, "node1", "node2", "internal")
     failed = [check for check in lab.json("validate", check=False)["checks"] if check["status"] == "failed"]

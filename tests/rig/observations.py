@@ -205,7 +205,7 @@ class ObservedLab:
         name = inject(self._lab, kind, SUBJECT, *options)
         seen = {"peer": self._view_of_peer(busy)}
         if kind != "freeze":
-            seen["carrier"] = self._carrier(SUBJECT, ADDRESS)
+            seen["carrier"] = self._carrier(SUBJECT)
         fault(self._lab, "heal", name)
         self._await_ping()
         return seen | {"afterwards": self._ask(idle)}
@@ -264,12 +264,12 @@ class ObservedLab:
                 f"connect {self._observe(PEER, 'connect', ADDRESS)}",
                 f"ICMP {answer(f'ping -c 1 -W 3 {ADDRESS}')}",
                 f"ARP {answer(f'arping -f -w 3 -I eth1 {ADDRESS}')}",
-                f"carrier {self._carrier(PEER, PEER_ADDRESS)}",
+                f"carrier {self._carrier(PEER)}",
             ]
         )
 
-    def _carrier(self, node: str, address: str) -> str:
-        flags = link_flags(self._lab, node, address)
+    def _carrier(self, node: str) -> str:
+        flags = link_flags(self._lab, node, "eth1")
         if flags.isdisjoint({"LOWER_UP", "NO-CARRIER"}):
             return f"unknown: {self._shell(node, 'ip address')}"
         return "on" if "LOWER_UP" in flags else "off"

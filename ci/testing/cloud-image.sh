@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A cloud image as a distribution makes one, for the tests of `labctl up --vm-image`: Debian 12 with cloud-init
 # on a partitioned disk that starts by its own GRUB.   ci/testing/cloud-image.sh FILE.qcow2   (as root)
-# The lab's packages are inside already, so that its preparation has little to fetch and needs no network.
+# The lab's packages are inside already, so that its preparation takes less time and needs no network.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
 made=$(realpath -m -- "${1:?usage: ci/testing/cloud-image.sh FILE.qcow2}")
@@ -32,6 +32,8 @@ timeout 1500 unshare --mount -- mmdebstrap --quiet --variant=minbase --format=di
     --essential-hook='echo haclient:x:189: >> "$1/etc/group"' \
     --essential-hook='echo hacluster:x:189:189::/var/lib/pacemaker:/usr/sbin/nologin >> "$1/etc/passwd"' \
     --essential-hook='echo "hacluster:!:19000::::::" >> "$1/etc/shadow"' \
+    --customize-hook='mkdir -p "$1/srv/mirror" && cd "$1/srv/mirror" &&
+        APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get download -qq -o APT::Sandbox::User=root pacemaker-remote' \
     "$suite" "$root" ${mirror:+"$mirror"} <<< "$sources"
 
 # What runs in a cloud image, and none of the lab's services.
@@ -40,8 +42,14 @@ printf '%s\n' 'enable cloud-*' 'enable ssh.service' 'enable systemd-networkd.ser
     > "$root/etc/systemd/system-preset/00-cloud.preset"
 timeout 60 chroot "$root" systemctl --quiet preset-all
 rm "$root/etc/systemd/system-preset/00-cloud.preset"
-# No mirror inside: the preparation's apt-get then has nothing to ask.
+# Its only mirror is a directory, with the one package that the preparation downloads (images/debian/finish.sh).
 rm -f "$root"/etc/apt/sources.list "$root"/etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/srv/mirror ./' > "$root/etc/apt/sources.list.d/local.list"
+for package in "$root"/srv/mirror/*.deb; do
+    dpkg-deb --field "$package"
+    printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' \
+        "${package##*/}" "$(stat -c %s "$package")" "$(sha256sum < "$package" | cut -d ' ' -f 1)"
+done > "$root/srv/mirror/Packages"
 echo 'LABEL=cloudroot / ext4 rw,discard,errors=remount-ro 0 1' > "$root/etc/fstab"
 echo localhost > "$root/etc/hostname"
 kernel=$(find "$root/boot" -name 'vmlinuz-*' -printf '%f\n' | sort -V | tail -n 1)

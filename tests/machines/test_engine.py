@@ -1,4 +1,4 @@
-"""The contract of engines, held by libvirt: thirty boots, which take long where machines are emulated."""
+"""The contract of engines, held by libvirt."""
 
 from __future__ import annotations
 
@@ -7,22 +7,20 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.lab import resolved
-from tests.rig.driver import FAMILY, Driver
+from tests.rig.driver import Driver
 from tests.rig.engine_contract import *  # noqa: F403  the tests themselves
 from tests.rig.engine_contract import NAME, Bench
+from tests.rig.machines import UP_SECONDS, WITHOUT_ACCEPTANCE
 
-UP_SECONDS = 900.0
+pytestmark = pytest.mark.minutes(8)
 
 
 @pytest.fixture(scope="module")
 def lasting(image: str) -> Iterator[Bench]:
     driver = Driver(NAME)
-    words = ("--mode", "vm", "--family", FAMILY, "--nodes", "2", "--until", "nodes", "--no-snapshot")
-    driver("up", *words, timeout=UP_SECONDS)
+    driver.timeout = UP_SECONDS
+    driver.up("--mode", "vm", "--nodes", "2", "--until", "nodes", "--no-snapshot", env=WITHOUT_ACCEPTANCE)
     known = resolved.known(driver.paths)
     assert known.machines
-    engine = driver.engine
-    for name in [*engine.observe(), *engine.appliances()]:
-        engine.remove(name)
-    yield Bench(engine, known.lab, known.machines.image)
+    yield Bench(driver.engine, known.lab, known.machines.image)
     driver.down()

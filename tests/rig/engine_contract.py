@@ -1,14 +1,14 @@
 """What every engine promises (labctl.nodes.engine.base).
 
 tests/lab/up/test_engine.py takes these tests for the fake and for podman, tests/machines/test_engine.py for
-libvirt: each brings the fixture `lasting`, a Bench.
+libvirt: each brings the fixture `lasting`, a Bench. A boot can take a minute, so the tests that need a booted
+node stand together and share it.
 """
 
 from __future__ import annotations
 
 import hashlib
 import random
-from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
@@ -70,16 +70,24 @@ class Bench:
         self.engine = engine
         self.lab = lab
         self.image = image
+        self._has_shared_node = False
 
     def make(self, name: str = "node1", *files: File) -> None:
         self.engine.create(self.lab, self.lab.node(name), self.image, files)
 
-    def on(self, name: str = "node1") -> None:
-        """A node that is there, on, and far enough to run commands."""
-        if name not in self.engine.observe():
-            self.make(name)
-        self.engine.start(name)
-        self.answers(name)
+    def clear(self) -> None:
+        self._has_shared_node = False
+        for name in [*self.engine.observe(), *self.engine.appliances()]:
+            self.engine.remove(name)
+
+    def provide_shared_node(self) -> None:
+        """Let node1 run commands. It is the previous test's if that has left it on."""
+        if not (self._has_shared_node and self.state() is State.ON):
+            self.clear()
+            self.make()
+            self.engine.start("node1")
+            self._has_shared_node = True
+        self.answers("node1")
 
     def answers(self, name: str) -> None:
         """Wait until a machine that was started runs commands; a virtual one boots first."""
@@ -99,10 +107,17 @@ class Bench:
 
 
 @pytest.fixture
-def bench(lasting: Bench) -> Iterator[Bench]:
-    yield lasting
-    for name in [*lasting.engine.observe(), *lasting.engine.appliances()]:
-        lasting.engine.remove(name)
+def bench(lasting: Bench) -> Bench:
+    """Without any machine."""
+    lasting.clear()
+    return lasting
+
+
+@pytest.fixture
+def running(lasting: Bench) -> Bench:
+    """With node1, which runs commands."""
+    lasting.provide_shared_node()
+    return lasting
 
 
 def test_at_first_there_is_nothing(bench: Bench) -> None:
@@ -133,42 +148,16 @@ def test_start_is_idempotent(bench: Bench) -> None:
     assert bench.state() is State.ON
 
 
-def test_run_tells_exit_code_stdout_and_stderr_apart(bench: Bench) -> None:
-    bench.on()
-    result = bench.engine.node("node1").run(TROUBLE, timeout=10, check=False)
-    assert (result.rc, result.stdout, result.stderr) == (3, "out\n", "err\n")
-
-
-def test_run_raises_for_an_action(bench: Bench) -> None:
-    bench.on()
-    with pytest.raises(CommandFailed, match=r"sh failed") as caught:
-        bench.engine.node("node1").run(TROUBLE, timeout=10)
-    assert "exit code 3" in caught.value.details
-    assert "err" in caught.value.details
-
-
-def test_run_hands_over_stdin(bench: Bench) -> None:
-    bench.on()
-    told = "a 'line' with \"marks\" and $dollars\nand another"
-    assert bench.engine.node("node1").run(["cat"], timeout=10, stdin=told).stdout == told
-
-
-def test_input_and_output_of_any_size(bench: Bench) -> None:
-    bench.on()
-    check_large_io(bench.engine.node("node1"))
-
-
-@pytest.mark.parametrize("on", [True, False], ids=["on", "off"])
-def test_put_and_get(bench: Bench, on: bool) -> None:
-    if on:
-        bench.on()
-    else:
-        bench.make()
-    node = bench.engine.node("node1")
+def check_put_and_get(node: NodeAccess) -> None:
     node.put([File("/srv/new/deep/file", b"\x00\xff", mode=0o640), MARKER])
     assert node.get("/srv/new/deep/file") == b"\x00\xff"
     node.put([File(MARKER.path, b"another")])
     assert node.get(MARKER.path) == b"another"
+
+
+def test_put_and_get_while_off(bench: Bench) -> None:
+    bench.make()
+    check_put_and_get(bench.engine.node("node1"))
 
 
 def test_get_of_nothing_and_of_a_folder_fails(bench: Bench) -> None:
@@ -187,43 +176,12 @@ def test_a_link_is_followed(bench: Bench) -> None:
     assert node.get("/etc/t-link") == MARKER.content
 
 
-def test_a_frozen_node_has_its_lamp_on(bench: Bench) -> None:
-    bench.on()
-    bench.engine.freeze("node1")
-    assert bench.state() is State.FROZEN
-    assert bench.engine.is_on("node1")
-    bench.engine.thaw("node1")
-    assert bench.state() is State.ON
-    bench.engine.node("node1").run(["true"], timeout=10)
-
-
-@pytest.mark.parametrize("frozen", [False, True], ids=["running", "frozen"])
-def test_power_off_is_over_when_it_returns(bench: Bench, frozen: bool) -> None:
-    bench.on()
-    if frozen:
-        bench.engine.freeze("node1")
-    bench.engine.power_off("node1")
-    assert not bench.engine.is_on("node1")
-    assert bench.state() is State.OFF
-    bench.engine.power_off("node1")
-    bench.engine.power_on("node1")
-    assert bench.state() is State.ON
-
-
-def test_stop_is_orderly_and_idempotent(bench: Bench) -> None:
-    bench.on()
-    bench.engine.stop("node1", timeout=30)
-    assert bench.state() is State.OFF
-    bench.engine.stop("node1", timeout=30)
-    assert bench.state() is State.OFF
-
-
 @pytest.mark.parametrize("state", list(State))
 def test_remove_works_from_every_state(bench: Bench, state: State) -> None:
     if state is not State.MISSING:
         bench.make()
     if state in {State.ON, State.FROZEN}:
-        bench.on()
+        bench.engine.start("node1")
     if state is State.FROZEN:
         bench.engine.freeze("node1")
     bench.engine.remove("node1")
@@ -258,10 +216,67 @@ def test_a_machine_that_is_not_there(bench: Bench) -> None:
 
 def test_two_machines_are_two(bench: Bench) -> None:
     bench.make("node1")
-    bench.on("node2")
+    bench.make("node2")
+    bench.engine.start("node2")
     assert (bench.state("node1"), bench.state("node2")) == (State.OFF, State.ON)
     bench.engine.remove("node2")
     assert set(bench.engine.observe()) == {"node1"}
+
+
+# -- a node that runs, which these tests share -------------------------------------------------
+
+
+def test_run_tells_exit_code_stdout_and_stderr_apart(running: Bench) -> None:
+    result = running.engine.node("node1").run(TROUBLE, timeout=10, check=False)
+    assert (result.rc, result.stdout, result.stderr) == (3, "out\n", "err\n")
+
+
+def test_run_raises_for_an_action(running: Bench) -> None:
+    with pytest.raises(CommandFailed, match=r"sh failed") as caught:
+        running.engine.node("node1").run(TROUBLE, timeout=10)
+    assert "exit code 3" in caught.value.details
+    assert "err" in caught.value.details
+
+
+def test_run_hands_over_stdin(running: Bench) -> None:
+    told = "a 'line' with \"marks\" and $dollars\nand another"
+    assert running.engine.node("node1").run(["cat"], timeout=10, stdin=told).stdout == told
+
+
+def test_input_and_output_of_any_size(running: Bench) -> None:
+    check_large_io(running.engine.node("node1"))
+
+
+def test_put_and_get_while_on(running: Bench) -> None:
+    check_put_and_get(running.engine.node("node1"))
+
+
+def test_a_frozen_node_has_its_lamp_on(running: Bench) -> None:
+    running.engine.freeze("node1")
+    assert running.state() is State.FROZEN
+    assert running.engine.is_on("node1")
+    running.engine.thaw("node1")
+    assert running.state() is State.ON
+    running.engine.node("node1").run(["true"], timeout=10)
+
+
+@pytest.mark.parametrize("frozen", [False, True], ids=["running", "frozen"])
+def test_power_off_is_over_when_it_returns(running: Bench, frozen: bool) -> None:
+    if frozen:
+        running.engine.freeze("node1")
+    running.engine.power_off("node1")
+    assert not running.engine.is_on("node1")
+    assert running.state() is State.OFF
+    running.engine.power_off("node1")
+    running.engine.power_on("node1")
+    assert running.state() is State.ON
+
+
+def test_stop_is_orderly_and_idempotent(running: Bench) -> None:
+    running.engine.stop("node1", timeout=30)
+    assert running.state() is State.OFF
+    running.engine.stop("node1", timeout=30)
+    assert running.state() is State.OFF
 
 
 # -- appliances ------------------------------------------------------------------------------

@@ -7,9 +7,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 from labctl import Lab
 from labctl.base.run import RunResult
-from tests.rig.driver import Driver
+from tests.rig.driver import FQDN, Driver
 
 UP_SECONDS = 900.0  # emulated, on a machine with other work
+# `up` first tests a new kind of lab in a temporary one, with a fencing and a restore.
+FIRST_UP_SECONDS = 3 * UP_SECONDS
+WITHOUT_ACCEPTANCE = {"LABCTL_ACCEPTANCE": "skip"}
+BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
 MACHINES = ("--mode", "vm", "--storage", "lio")  # whatever the environment says
 BLOCK = "if=/dev/urandom bs=64k count=16 conv=fsync oflag=direct status=none"
 SHARE = "/gfs2-share"
@@ -39,6 +43,22 @@ SHARED = """
 
 def node_names(vm: Driver) -> list[str]:
     return [node.name for node in Lab(vm.name).description().nodes]
+
+
+def assert_whole(vm: Driver) -> None:
+    """Every node is on, is a member, and has its session with the target."""
+    status, nodes = vm.json("status"), node_names(vm)
+    assert {node["name"]: node["state"] for node in status["nodes"]} == dict.fromkeys(nodes, "on")
+    assert sorted(status["cluster"]["online"]) == [node + FQDN for node in nodes]
+    assert [session["logged_in"] for session in status["storage"]["sessions"]] == [True] * len(nodes)
+
+
+def assert_valid(vm: Driver) -> None:
+    """No check of `validate` fails, and it has examined the network, the cluster, the BMCs and the disks."""
+    checks = vm.json("validate", check=False)["checks"]
+    assert [check for check in checks if check["status"] == "failed"] == []
+    passed = {check["id"] for check in checks if check["status"] == "passed"}
+    assert passed >= {"network.reachable", "corosync.members", "nodes.online", "bmc.answers", "storage.data"}
 
 
 def everywhere(vm: Driver, *argv: str, nodes: Sequence[str] = ()) -> dict[str, RunResult]:

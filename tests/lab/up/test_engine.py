@@ -47,10 +47,7 @@ def _podman(lab: LabSpec) -> Iterator[Bench]:
     driver = Driver(NAME)
     driver.up("--nodes", "2", "--until", "nodes")
     engine = driver.engine
-    image = engine.observe()["node1"].image
-    for name in list(engine.observe()):
-        engine.remove(name)
-    yield Bench(engine, lab, image)
+    yield Bench(engine, lab, engine.observe()["node1"].image)
     driver.down()
 
 
@@ -65,35 +62,31 @@ def lasting(request: pytest.FixtureRequest, image: str) -> Iterator[Bench]:
 
 
 @ONLY_PODMAN
-def test_a_hanging_command_leaves_nothing_behind(bench: Bench) -> None:
-    bench.on()
-    node = bench.engine.node("node1")
+def test_a_hanging_command_leaves_nothing_behind(running: Bench) -> None:
+    node = running.engine.node("node1")
     with pytest.raises(TimedOut, match="sleep on node1 did not finish within 1 s"):
         node.run(["sleep", "4242"], timeout=1)
     assert node.run(["pgrep", "-f", "^sleep 4242"], timeout=10, check=False).rc == 1
 
 
 @ONLY_PODMAN
-def test_a_command_that_ignores_its_input_and_sigterm_is_killed(bench: Bench) -> None:
-    bench.on()
-    node = bench.engine.node("node1")
+def test_a_command_that_ignores_its_input_and_sigterm_is_killed(running: Bench) -> None:
+    node = running.engine.node("node1")
     with pytest.raises(TimedOut, match="sh on node1 did not finish within 1 s"):
         node.run(["sh", "-c", "trap '' TERM; sleep 4243"], timeout=1, stdin=large_text(2_000_000))
     assert node.run(["pgrep", "-f", "^sleep 4243"], timeout=10, check=False).rc == 1
 
 
 @ONLY_PODMAN
-def test_a_command_that_is_killed_early_has_not_timed_out(bench: Bench) -> None:
-    bench.on()
+def test_a_command_that_is_killed_early_has_not_timed_out(running: Bench) -> None:
     with pytest.raises(CommandFailed) as failed:
-        bench.engine.node("node1").run(["sh", "-c", "kill -9 $$"], timeout=TIMEOUT)
+        running.engine.node("node1").run(["sh", "-c", "kill -9 $$"], timeout=TIMEOUT)
     assert "exit code 137" in failed.value.details
 
 
 @ONLY_PODMAN
-def test_an_unchecked_result_says_whether_it_timed_out(bench: Bench) -> None:
-    bench.on()
-    node = bench.engine.node("node1")
+def test_an_unchecked_result_says_whether_it_timed_out(running: Bench) -> None:
+    node = running.engine.node("node1")
     assert node.run(["sleep", "600"], timeout=1, check=False).timed_out
     assert not node.run(["timeout", "0.1", "sleep", "600"], timeout=TIMEOUT, check=False).timed_out
 
@@ -108,10 +101,9 @@ def test_the_console_shows_what_a_broken_init_said(bench: Bench) -> None:
 
 
 @ONLY_PODMAN
-def test_the_host_reads_what_a_container_has_written(bench):
-    bench.on()
-    bench.engine.node("node1").run(["sh", "-c", "echo written >/root/note"], timeout=10)
-    assert (bench.engine.writable_layer("node1") / "root/note").read_text() == "written\n"
+def test_the_host_reads_what_a_container_has_written(running):
+    running.engine.node("node1").run(["sh", "-c", "echo written >/root/note"], timeout=10)
+    assert (running.engine.writable_layer("node1") / "root/note").read_text() == "written\n"
 
 
 @pytest.fixture

@@ -1,28 +1,27 @@
-"""`exercise test --thorough` for every exercise that needs its own kernel, on four virtual machines.
+"""`exercise test --thorough` for every exercise that needs its own kernel, as on a host with KVM.
 
-Also for those that work differently in a machine: a restore with memory, and network profiles.
-
-Emulated, this takes hours. LABCTL_TEST_MACHINES=all adds the container exercises; -k selects some.
+The clocks are slowed (ADR 81), and each lab has the fewest nodes that its exercises allow.
 """
-
-import os
 
 import pytest
 
-from tests.rig.course import COURSE, IN_DEFAULT_LAB, IN_MACHINES, assert_contract, open_tester
+from labctl import Lab
+from tests.rig.course import IN_MACHINES, open_tester
 
-DIFFERENT = [COURSE.find(name) for name in ("day1/snapshot", "day1/network")]
-EVERY = os.environ.get("LABCTL_TEST_MACHINES") == "all"
-EXERCISES = [*(IN_DEFAULT_LAB if EVERY else DIFFERENT), *IN_MACHINES]
+pytestmark = [pytest.mark.needs("faketime"), pytest.mark.minutes(240)]
 
 
 @pytest.fixture(scope="module")
-def tester(image, tmp_path_factory):
-    with open_tester(tmp_path_factory.mktemp("journals"), mode="vm") as opened:
+def tester(fast_host, tmp_path_factory):
+    with open_tester(tmp_path_factory.mktemp("journals")) as opened:
         yield opened
 
 
-@pytest.mark.timeout(7200)
-@pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.word)
+@pytest.mark.parametrize("exercise", IN_MACHINES, ids=lambda exercise: exercise.word)
 def test_exercise(tester, exercise):
-    assert_contract(tester, exercise, "thorough")
+    result = tester.test(exercise, "thorough")
+    print({step.id: step.seconds for step in result.steps})  # noqa: T201 - shown with -s
+    if result.status == "skipped":
+        pytest.skip(result.message)
+    assert result.status == "passed", f"{result.message}\n{result.explanation()}"
+    assert Lab(result.lab).resolved().timeout_factor == 1

@@ -10,7 +10,7 @@ from tests.rig.driver import ALL, FAMILY, FQDN, Driver
 from tests.rig.fast_host import SLOWDOWN
 from tests.rig.machines import disk, outputs, writing
 
-pytestmark = pytest.mark.needs("faketime")
+pytestmark = [pytest.mark.needs("faketime"), pytest.mark.minutes(20)]
 LAPTOP_CPUS = set(range(16))
 
 

@@ -6,9 +6,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.rig.driver import FAMILY, Driver
+from tests.rig.driver import Driver
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, inject
+from tests.rig.machines import MACHINES, WITHOUT_ACCEPTANCE
+
+pytestmark = pytest.mark.minutes(45)
 
 TIMEOUT = 1800.0  # s; emulated, on a machine with other work
 
@@ -17,7 +20,7 @@ TIMEOUT = 1800.0  # s; emulated, on a machine with other work
 def _main(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver("t-faults")
     made.log, made.timeout = tmp_path_factory.mktemp("t-faults"), TIMEOUT
-    made("up", "--mode", "vm", "--storage", "lio", "--family", FAMILY, "--nodes", "3", "--no-snapshot")
+    made.up(*MACHINES, "--nodes", "3", "--no-snapshot", env=WITHOUT_ACCEPTANCE)
     yield made
     made.down()
 

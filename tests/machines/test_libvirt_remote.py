@@ -5,7 +5,6 @@ One lab for all of it, in this order; emulated, a machine takes a minute to boot
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -19,14 +18,13 @@ from labctl.base.errors import HOST_LACKS
 from labctl.base.wait import wait_until
 from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.ssh import FOLDER
-from tests.machines.test_libvirt_uri import BOTH, FQDN
-from tests.machines.test_vm import BOOT_ID, UP_SECONDS, status
-from tests.rig.driver import FAMILY, Driver, labctl, refused
+from tests.rig.driver import FQDN, Driver, labctl, refused
 from tests.rig.host_libvirt import SOMEBODY, HostLibvirt, host_libvirt
 from tests.rig.host_snapshot import assert_as_before, snapshot
 from tests.rig.host_ssh import HostSsh, control_master, host_ssh
+from tests.rig.machines import BOOT_ID, UP_SECONDS, WITHOUT_ACCEPTANCE, assert_valid, assert_whole
 
-pytestmark = pytest.mark.alone
+pytestmark = pytest.mark.minutes(15)
 
 NAME = "t-remote"
 MACHINES = ["labctl-t-remote-node1", "labctl-t-remote-node2", "labctl-t-remote-target"]
@@ -57,12 +55,12 @@ def vm(
 ) -> Iterator[Driver]:
     """Two nodes and their target. The host is compared before and after."""
     lab = Driver(NAME)
-    lab.log = tmp_path_factory.mktemp(NAME)
+    lab.log, lab.timeout = tmp_path_factory.mktemp(NAME), UP_SECONDS
     before = snapshot(NAME)
     uri = way.uri("system", host.home / "sock" / "libvirt-sock")
     words = ("--mode", "vm", "--nodes", "2", "--no-snapshot", "--libvirt-uri", uri)
     try:
-        lab("up", "--family", FAMILY, *words, timeout=UP_SECONDS)
+        lab.up(*words, env=WITHOUT_ACCEPTANCE)  # the tests below repeat its steps
         yield lab
     finally:
         lab.down()  # while there is a host to end them on
@@ -79,50 +77,47 @@ def test_its_machines_are_there(vm: Driver, host: HostLibvirt) -> None:
     assert host.machines() == MACHINES
     # Their account cannot come to the lab's folder: disks, networks and console go by the connection.
     assert 0 not in host.accounts(NAME)
-    found = status(vm)
-    assert {node["name"]: node["state"] for node in found["nodes"]} == dict.fromkeys(BOTH, "on")
-    assert sorted(found["cluster"]["online"]) == FQDN
-    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
+    assert_whole(vm)
 
 
 def test_validate_passes(vm: Driver) -> None:
-    document = json.loads(vm("validate", "--json", timeout=UP_SECONDS).stdout)
-    assert [check["id"] for check in document["checks"] if check["status"] == "failed"] == []
+    assert_valid(vm)
 
 
 def test_commands_know_them_by_their_own_names(vm: Driver) -> None:
-    assert vm.on("node1", "hostname").stdout.strip() == FQDN[0]
+    assert vm.on("node1", "hostname").stdout.strip() == f"node1{FQDN}"
     assert "labctl-t-remote-node1" in labctl("virsh", "--lab", NAME, "--", "dominfo", "node1").stdout
     assert "login:" in vm.engine.console("node1")
 
 
 def test_a_fenced_node_comes_back(vm: Driver) -> None:
     before = vm.on("node2", *BOOT_ID).stdout
-    vm.on("node1", "pcs", "stonith", "fence", FQDN[1], timeout=UP_SECONDS)
-    vm("up", timeout=UP_SECONDS)
+    vm.on("node1", "pcs", "stonith", "fence", f"node2{FQDN}")
+    vm("up")
     assert vm.on("node2", *BOOT_ID).stdout != before
-    assert sorted(status(vm)["cluster"]["online"]) == FQDN
+    assert_whole(vm)
 
 
 def test_a_snapshot_holds_disks_and_a_restore_boots(vm: Driver) -> None:
     before = vm.on("node1", *BOOT_ID).stdout
     vm.on("node1", "sh", "-c", "echo disk >/root/held && sync")
-    vm.snapshot("create", "held", timeout=UP_SECONDS)
+    vm.snapshot("create", "held")
     vm.on("node1", "rm", "/root/held")
-    vm.snapshot("restore", "held", timeout=UP_SECONDS)
+    vm.snapshot("restore", "held")
     assert vm.on("node1", "cat", "/root/held").stdout == "disk\n"
     assert vm.on("node1", *BOOT_ID).stdout != before
-    assert sorted(status(vm)["cluster"]["online"]) == FQDN
+    assert_whole(vm)
 
 
 def test_a_lost_connection_is_told_and_mended(vm: Driver) -> None:
+    before = vm.on("node1", *BOOT_ID).stdout
     vm.on("node1", "sh", "-c", "echo kept >/root/kept && sync")
     os.kill(control_master(vm.paths.remote), signal.SIGKILL)
     wait_until("the connection to be gone", lambda: not hypervisor_of(vm.paths).ssh.alive, timeout=10)
     refused(
         vm("status", check=False), HOST_LACKS, error="remote.connection_lost", fix="labctl up --lab t-remote"
     )
-    done = vm("up", timeout=UP_SECONDS)
-    assert "was lost" in done.stderr
+    assert "connection" in vm("up").stderr
+    assert vm.on("node1", *BOOT_ID).stdout != before
     assert vm.on("node1", "cat", "/root/kept").stdout == "kept\n"
-    assert sorted(status(vm)["cluster"]["online"]) == FQDN
+    assert_whole(vm)

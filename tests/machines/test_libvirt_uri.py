@@ -5,7 +5,6 @@ One lab for all of it, in this order; emulated, a machine takes a minute to boot
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -18,17 +17,16 @@ import pytest
 from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.wait import wait_until
 from labctl.nodes.engine.base import State
-from tests.machines.test_vm import BOOT_ID, UP_SECONDS, status
-from tests.rig.driver import FAMILY, Driver, labctl, refused
+from tests.rig.driver import FAMILY, FQDN, Driver, labctl, refused
 from tests.rig.host_libvirt import ACCOUNT, HostLibvirt, host_libvirt
 from tests.rig.host_snapshot import assert_as_before, snapshot
+from tests.rig.machines import BOOT_ID, FIRST_UP_SECONDS, UP_SECONDS, assert_valid, assert_whole
 
-pytestmark = pytest.mark.alone
+pytestmark = pytest.mark.minutes(20)
 
 NAME = "t-uri"
 BOTH = ("node1", "node2")
 MACHINES = ("labctl-t-uri-node1", "labctl-t-uri-node2", "labctl-t-uri-target")
-FQDN = ["node1.example.com", "node2.example.com"]
 STRANGER = """
 <domain type="qemu"><name>stranger</name><memory unit="MiB">64</memory>
 <os><type arch="x86_64" machine="pc">hvm</type></os></domain>"""
@@ -54,28 +52,26 @@ def host() -> Iterator[HostLibvirt]:
 def vm(image: str, host: HostLibvirt, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     """Two nodes and their target. The host is compared before and after."""
     lab = Driver(NAME)
-    lab.log = tmp_path_factory.mktemp(NAME)
+    lab.log, lab.timeout = tmp_path_factory.mktemp(NAME), UP_SECONDS
     before = snapshot(NAME)
     words = ("--mode", "vm", "--nodes", "2", "--no-snapshot", "--libvirt-uri", host.uri)
-    lab("up", "--family", FAMILY, *words, timeout=UP_SECONDS)
-    yield lab
-    lab.down()
+    try:
+        lab("up", "--family", FAMILY, *words, timeout=FIRST_UP_SECONDS)
+        yield lab
+    finally:
+        lab.down()  # while there is a libvirtd to end them in
     assert_as_before(before, NAME)
 
 
 def test_its_machines_are_there_under_names_of_their_own(vm: Driver, host: HostLibvirt) -> None:
     assert host.machines() == sorted([*MACHINES, "stranger"])
     assert host.accounts(NAME) == {ACCOUNT}
-    found = status(vm)
-    assert {node["name"]: node["state"] for node in found["nodes"]} == dict.fromkeys(BOTH, "on")
-    assert sorted(found["cluster"]["online"]) == FQDN
-    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
+    assert_whole(vm)
     assert vm.inside("pidof", "libvirtd", "virtqemud", check=False).stdout == ""
 
 
 def test_validate_passes(vm: Driver) -> None:
-    document = json.loads(vm("validate", "--json", timeout=UP_SECONDS).stdout)
-    assert [check["id"] for check in document["checks"] if check["status"] == "failed"] == []
+    assert_valid(vm)
 
 
 def test_nothing_starts_pcsd_in_the_target(vm):
@@ -84,7 +80,7 @@ def test_nothing_starts_pcsd_in_the_target(vm):
 
 
 def test_commands_know_them_by_their_own_names(vm: Driver) -> None:
-    assert vm.on("node1", "hostname").stdout.strip() == FQDN[0]
+    assert vm.on("node1", "hostname").stdout.strip() == f"node1{FQDN}"
     assert "labctl-t-uri-node1" in labctl("virsh", "--lab", NAME, "--", "dominfo", "node1").stdout
     assert "login:" in vm.engine.console("node1")
     labctl("logs", "target", "--lab", NAME)
@@ -100,37 +96,34 @@ def test_what_only_a_new_lab_can_have_is_refused(vm, host, option, other):
 
 
 def test_the_same_libvirt_changes_nothing(vm, host):
-    done = vm("up", "--json", "--libvirt-uri", host.uri, timeout=UP_SECONDS)
-    assert json.loads(done.stdout)["changed"] is False
+    assert vm.json("up", "--libvirt-uri", host.uri)["changed"] is False
 
 
 def test_a_fenced_node_comes_back(vm: Driver) -> None:
     before = vm.on("node2", *BOOT_ID).stdout
-    vm.on("node1", "pcs", "stonith", "fence", FQDN[1], timeout=UP_SECONDS)
+    vm.on("node1", "pcs", "stonith", "fence", f"node2{FQDN}")
     # Its agent says so when it runs again; until then nobody answers.
-    vm("up", timeout=UP_SECONDS)
+    vm("up")
     assert vm.on("node2", *BOOT_ID).stdout != before
-    found = status(vm)
-    assert sorted(found["cluster"]["online"]) == FQDN
-    assert [session["logged_in"] for session in found["storage"]["sessions"]] == [True, True]
+    assert_whole(vm)
 
 
 def test_a_relay_that_was_killed_joins_the_machines_again(vm: Driver) -> None:
     old = vm.inside("pgrep", "-f", "labctl.bubble.wires").stdout.split()
     vm.inside("kill", "-KILL", *old)
     wait_until("ssh to get in again", lambda: vm("ssh", "node1", "true", check=False).ok, timeout=60)
-    assert sorted(status(vm)["cluster"]["online"]) == FQDN
+    assert sorted(vm.json("status")["cluster"]["online"]) == [node + FQDN for node in BOTH]
 
 
 def test_a_snapshot_holds_memory(vm: Driver) -> None:
     boots = {node: vm.on(node, *BOOT_ID).stdout for node in BOTH}
     vm.on("node1", "sh", "-c", "echo memory >/run/held; echo disk >/root/held")
-    vm.snapshot("create", "held", timeout=UP_SECONDS)
+    vm.snapshot("create", "held")
     vm.on("node1", "rm", "/run/held", "/root/held")
-    vm.snapshot("restore", "held", timeout=UP_SECONDS)
+    vm.snapshot("restore", "held")
     assert vm.on("node1", "cat", "/run/held", "/root/held").stdout == "memory\ndisk\n"
     assert {node: vm.on(node, *BOOT_ID).stdout for node in BOTH} == boots
-    assert sorted(status(vm)["cluster"]["online"]) == FQDN
+    assert_whole(vm)
 
 
 def test_machines_that_outlive_their_bubble_are_ended_by_down(vm: Driver, host: HostLibvirt) -> None:

@@ -7,8 +7,10 @@ from collections.abc import Iterator
 import pytest
 
 from labctl.base.wait import wait_until
-from tests.machines.test_vm import BLOCK, BOOT_ID, UP_SECONDS, disk, status
 from tests.rig.driver import FAMILY, Driver
+from tests.rig.machines import BLOCK, FIRST_UP_SECONDS, UP_SECONDS, assert_valid, assert_whole, disk
+
+pytestmark = pytest.mark.minutes(15)
 
 NODES = ("node1", "node2", "node3")
 FILE = """
@@ -21,21 +23,19 @@ services:
 @pytest.fixture(scope="module")
 def mixed(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     lab = Driver("t-mixed")
-    lab.log = tmp_path_factory.mktemp("t-mixed")
+    lab.log, lab.timeout = tmp_path_factory.mktemp(lab.name), UP_SECONDS
     file = lab.log / "mixed.yaml"
     file.write_text(FILE)
-    lab("up", "--family", FAMILY, "--override", str(file), "--nodes", "3", timeout=UP_SECONDS)
+    lab("up", "--family", FAMILY, "--override", str(file), "--nodes", "3", timeout=FIRST_UP_SECONDS)
     yield lab
     lab.down()
 
 
 def test_both_kinds_are_members_of_one_cluster(mixed: Driver) -> None:
-    found = status(mixed)
-    assert sorted(found["cluster"]["online"]) == [f"{name}.example.com" for name in NODES]
-    kernels = {name: mixed.on(name, *BOOT_ID).stdout for name in NODES}
-    assert kernels["node2"] == kernels["node3"] != kernels["node1"]
-    checks = mixed.json("validate")["checks"]
-    assert [check for check in checks if check["status"] == "failed"] == []
+    assert_whole(mixed)
+    is_container = [mixed.on(node, "systemd-detect-virt", "--container", check=False).ok for node in NODES]
+    assert is_container == [False, True, True]
+    assert_valid(mixed)
 
 
 def test_what_a_container_writes_the_machine_reads(mixed: Driver) -> None:
@@ -49,12 +49,12 @@ def test_what_a_container_writes_the_machine_reads(mixed: Driver) -> None:
 def test_each_kind_fences_the_other(mixed: Driver, by: str, victim: str) -> None:
     before = mixed.started(victim)
     fence = ("stonith_admin", "--reboot", f"{victim}.example.com", "--timeout", "240")
-    mixed.on(by, *fence, timeout=UP_SECONDS)
+    mixed.on(by, *fence)
     mixed.await_restart(victim, before)
     wait_until(
         "it to be a member again",
-        lambda: len(status(mixed)["cluster"]["online"]) == len(NODES),
+        lambda: len(mixed.json("status")["cluster"]["online"]) == len(NODES),
         timeout=UP_SECONDS,
         every=2.0,
     )
-    mixed("up", "--family", FAMILY, timeout=UP_SECONDS)
+    mixed.up()

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.rig.driver import Driver
-from tests.rig.machines import MACHINES, UP_SECONDS
+from tests.rig.machines import MACHINES, UP_SECONDS, WITHOUT_ACCEPTANCE
 from tests.rig.observations import RAW, SERVER, ObservedLab
 
 pytestmark = pytest.mark.minutes(15)
@@ -16,7 +16,8 @@ def observed(image, tmp_path_factory):
     try:
         override = lab.log / "override.yaml"
         override.write_text("x-lab: {cluster: {enabled: false}}")  # Pacemaker takes minutes to start here
-        lab.up(*MACHINES, "--nodes", "2", "--no-snapshot", "--override", str(override))
+        words = (*MACHINES, "--nodes", "2", "--no-snapshot", "--override", str(override))
+        lab.up(*words, env=WITHOUT_ACCEPTANCE)
         for node in ("node1", "node2"):
             # An emulated experiment takes longer than the 30 s after which the kernel writes by itself.
             setting = "echo vm.dirty_writeback_centisecs=0 >/etc/sysctl.d/observed.conf; sysctl --system"

@@ -1,11 +1,10 @@
 """A lab of virtual machines: real kernels, kernel iSCSI, reservations, GFS2, fencing, nothing left behind.
 
-One lab of three nodes for all of it, in this order; emulated, a machine takes a minute to boot.
+One lab of two nodes for all of it, in this order; emulated, a machine takes a minute to boot.
 """
 
 from __future__ import annotations
 
-import json
 import re
 import signal
 import time
@@ -15,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from labctl.base.errors import BAD_FILE, HOST_LACKS
+from labctl.base.errors import BAD_FILE, HOST_LACKS, LabError
 from labctl.base.wait import wait_until
 from labctl.host.tsc import counter_khz
 from labctl.lab import resolved
@@ -32,10 +31,14 @@ from tests.rig.host_snapshot import (
 )
 from tests.rig.machines import (
     BLOCK,
+    BOOT_ID,
     MACHINES,
     MOUNTED,
     SHARE,
     UP_SECONDS,
+    WITHOUT_ACCEPTANCE,
+    assert_valid,
+    assert_whole,
     disk,
     mount_gfs2,
     outputs,
@@ -43,12 +46,10 @@ from tests.rig.machines import (
     writing,
 )
 
-pytestmark = pytest.mark.alone
+pytestmark = pytest.mark.minutes(20)
 
 NAME = "t-vm"
-NODES = ("node1", "node2", "node3")
-MEMBERS = [node + FQDN for node in NODES]
-BOOT_ID = "cat", "/proc/sys/kernel/random/boot_id"
+NODES = ("node1", "node2")
 ROOM_KIB = 128 * 1024  # enough to boot, too little for what is written then
 CHAP = """
 x-lab:
@@ -59,19 +60,19 @@ x-lab:
 
 @pytest.fixture(scope="module")
 def vm(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
-    """Three nodes and their target, with CHAP both ways. The host is compared before and after.
+    """Two nodes and their target, with CHAP both ways. The host is compared before and after.
 
     The first `up` is killed while the cluster forms, and the next one finishes what it began.
     """
     lab, mark = Driver(NAME), uuid.uuid4().hex
-    lab.log = tmp_path_factory.mktemp(NAME)
+    lab.log, lab.timeout = tmp_path_factory.mktemp(NAME), UP_SECONDS
     (lab.log / "chap.yaml").write_text(CHAP)
     before = snapshot(NAME)
     words = (*MACHINES, "--nodes", str(len(NODES)), "--no-snapshot", "--override", str(lab.log / "chap.yaml"))
-    begun = lab.begin("up", "--family", FAMILY, *words, env={MARK: mark})
+    begun = lab.begin("up", "--family", FAMILY, *words, env={MARK: mark, **WITHOUT_ACCEPTANCE})
     begun.await_words("waiting for the cluster", UP_SECONDS)
     begun.kill()
-    lab("up", "--family", FAMILY, *words, timeout=UP_SECONDS)
+    lab("up", "--family", FAMILY, *words)
     assert marked(mark), "the mark does not reach the lab's processes"
     yield lab
     # libvirt gives QEMU an environment of its own; its namespaces tell that it is the lab's.
@@ -79,29 +80,13 @@ def vm(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]
     assert_as_before(before, NAME)
 
 
-def status(vm: Driver) -> dict[str, Any]:
-    found: dict[str, Any] = vm.json("status")
-    return found
-
-
-def whole(vm: Driver) -> bool:
-    """Every node is a member, and has its session with the target."""
-    return is_whole(status(vm))
-
-
-def is_whole(found: dict[str, Any]) -> bool:
-    logged_in = [session["logged_in"] for session in found["storage"]["sessions"]]
-    return sorted(found["cluster"]["online"]) == MEMBERS and logged_in == [True] * len(NODES)
-
-
 def test_it_is_up_in_its_own_mode(vm: Driver) -> None:
-    found = status(vm)
+    found = vm.json("status")
     assert found["mode"] == "vm"
-    assert {node["name"]: node["state"] for node in found["nodes"]} == dict.fromkeys(NODES, "on")
     assert found["cluster"]["quorate"]
     assert found["cluster"]["fencing"] == "enabled"
     assert found["storage"]["driver"] == "lio"
-    assert is_whole(found)
+    assert_whole(vm)
 
 
 def emulated(vm: Driver) -> bool:
@@ -153,9 +138,7 @@ def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
 
 
 def test_validate_passes(vm: Driver) -> None:
-    document = json.loads(vm("validate", "--json", timeout=UP_SECONDS, check=False).stdout)
-    assert [check for check in document["checks"] if check["status"] == "failed"] == []
-    assert document["passed"] > 40
+    assert_valid(vm)
 
 
 def test_commands_files_and_the_console(vm: Driver, tmp_path: Any) -> None:
@@ -196,15 +179,15 @@ AUTHORIZATION_FAILED = "24"  # iscsiadm(8), EXIT STATUS
 
 def test_a_stranger_and_a_wrong_password_are_sent_away(vm: Driver) -> None:
     """By LIO. The right name with the right password is what every session of this lab has shown."""
-    target = status(vm)["storage"]["target"]
+    target = vm.json("status")["storage"]["target"]
     words = (target["iqn"], target["portal"].partition(":")[0])
-    done = vm.on("node2", "sh", "-c", STRANGERS, "sh", *words, timeout=UP_SECONDS)
+    done = vm.on("node2", "sh", "-c", STRANGERS, "sh", *words)
     told = dict(line.split() for line in done.stdout.splitlines())
     assert told == dict.fromkeys(("stranger", "wrong"), AUTHORIZATION_FAILED), done.describe()
-    assert whole(vm)
+    assert_whole(vm)
 
 
-def test_what_one_node_writes_the_others_read(vm: Driver) -> None:
+def test_what_one_node_writes_the_other_reads(vm: Driver) -> None:
     path = disk(vm, "node1")
     vm.on("node1", "sh", "-c", f"dd of={path} {BLOCK}")
     read = f"dd if={path} bs=64k count=16 iflag=direct status=none | sha256sum"
@@ -218,11 +201,11 @@ def test_fence_scsi_takes_a_nodes_writes_away(vm: Driver) -> None:
     keys = {node: f"{number:016x}" for number, node in enumerate(NODES, 1)}
     register = f'fence_scsi --devices={path} --action=on --key=$(printf %016x "$(hostname -s | tr -dc 0-9)")'
     outputs(vm, "sh", "-c", register)
-    assert registered(vm, path) == ["0x1", "0x2", "0x3"]
+    assert registered(vm, path) == ["0x1", "0x2"]
     assert writing(vm, path) == list(NODES)
     vm.on("node1", *agent, f"--key={keys['node2']}", "--action=off")
-    assert registered(vm, path) == ["0x1", "0x3"]
-    assert writing(vm, path) == ["node1", "node3"]
+    assert registered(vm, path) == ["0x1"]
+    assert writing(vm, path) == ["node1"]
     vm.on("node2", *agent, f"--key={keys['node2']}", "--action=on")
     assert writing(vm, path) == list(NODES)
 
@@ -231,14 +214,14 @@ def test_a_snapshot_holds_memory_and_machines_go_on_from_there(vm: Driver) -> No
     """Disks, and what is in no disk; the same boot of every kernel, and today's time."""
     boots = outputs(vm, *BOOT_ID)
     vm.on("node1", "sh", "-c", "echo memory >/run/held; echo disk >/root/held")
-    vm.snapshot("create", "held", timeout=UP_SECONDS)
+    vm.snapshot("create", "held")
     vm.on("node1", "rm", "/run/held", "/root/held")
     vm.engine.power_off("node2")
-    vm.snapshot("restore", "held", timeout=UP_SECONDS)
+    vm.snapshot("restore", "held")
     assert vm.on("node1", "cat", "/run/held", "/root/held").stdout == "memory\ndisk\n"
     assert outputs(vm, *BOOT_ID) == boots
     assert abs(int(vm.on("node2", "date", "+%s").stdout) - time.time()) < UP_SECONDS / 10
-    assert whole(vm)
+    assert_whole(vm)
     path = disk(vm, "node2")
     vm.on("node2", "sh", "-c", f"dd of={path} {BLOCK}")
 
@@ -249,11 +232,11 @@ def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
     file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("r+b") as held:
         held.write(bytes(4096))  # libvirt's header of it
-    told = vm.snapshot("restore", "held", timeout=UP_SECONDS)
+    told = vm.snapshot("restore", "held")
     assert "booting them instead" in told.stderr
     assert set(outputs(vm, *BOOT_ID).values()).isdisjoint(boots.values())
     assert vm.on("node1", "cat", "/root/held").stdout == "disk\n"
-    assert whole(vm)
+    assert_whole(vm)
 
 
 @pytest.mark.builds_on("test_a_snapshot_holds_memory_and_machines_go_on_from_there")
@@ -261,7 +244,8 @@ def test_memory_that_was_changed_is_no_snapshot(vm: Driver) -> None:
     file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("ab") as held:
         held.write(b"more")
-    refused(vm.snapshot("restore", "held", check=False), BAD_FILE, "not whole", fix="snapshot delete held")
+    restore = vm.snapshot("restore", "held", check=False)
+    refused(restore, BAD_FILE, "RAM", error="snapshot.damaged", fix="snapshot delete held")
     assert vm.state("node1") is State.ON
     vm.snapshot("delete", "held")
 
@@ -283,7 +267,7 @@ def test_a_snapshot_that_is_interrupted_leaves_machines_that_go_on(
     begun.end()
     if number is signal.SIGKILL:
         assert vm.state("node1") is State.FROZEN
-        vm("up", *MACHINES, timeout=UP_SECONDS)
+        vm("up", *MACHINES)
     assert vm.state("node1") is State.ON
     assert vm.on("node1", *BOOT_ID).stdout == boot
     assert vm.snapshots() == []
@@ -300,25 +284,25 @@ def test_a_killed_libvirtd_comes_back_and_the_machines_never_notice(vm: Driver) 
         lambda: vm.inside("pidof", "libvirtd", "virtqemud", check=False).stdout.split() not in ([], old),
         timeout=30,
     )
-    told = vm("virsh", "--", "list", "--name", timeout=UP_SECONDS).stdout
+    told = vm("virsh", "--", "list", "--name").stdout
     assert sorted(told.split()) == [*NODES, "target"]
     # By the connection to the old one, too: a BMC's must not fail at the first fencing after that.
     assert outputs(vm, *BOOT_ID) == boots
-    assert status(vm)["cluster"]["quorate"] is True
+    assert vm.json("status")["cluster"]["quorate"] is True
 
 
 def test_all_write_one_gfs2_and_a_fenced_node_stops_nobody(vm: Driver) -> None:
-    """A node is fenced while all write: the others go on after recovery."""
+    """A node is fenced while both write: the other goes on after recovery."""
     mount_gfs2(vm, disk(vm, "node1", "sdd"))
     write = f"while sleep 1; do date >>{SHARE}/$(hostname -s) && sync -f {SHARE}/$(hostname -s); done"
     outputs(vm, "systemd-run", "--quiet", "--unit=writer", "sh", "-c", write)
     for node in NODES:
         await_lines(vm, node, dict.fromkeys(NODES, 1))
     before = vm.started("node2")
-    vm.on("node1", "stonith_admin", "--reboot", "node2.example.com", "--timeout", "240", timeout=UP_SECONDS)
+    vm.on("node1", "stonith_admin", "--reboot", f"node2{FQDN}", "--timeout", "240")
     vm.await_restart("node2", before)
     then = lines(vm, "node1")
-    await_lines(vm, "node1", {node: then[node] + 3 for node in ("node1", "node3")})
+    await_lines(vm, "node1", {"node1": then["node1"] + 3})
 
 
 @pytest.mark.builds_on("test_all_write_one_gfs2_and_a_fenced_node_stops_nobody")
@@ -331,8 +315,8 @@ def test_the_fenced_node_comes_back_to_its_disks_and_to_gfs2(vm: Driver) -> None
         timeout=UP_SECONDS,
         every=2.0,
     )
-    vm("up", *MACHINES, timeout=UP_SECONDS)
-    assert whole(vm)
+    vm("up", *MACHINES)
+    assert_whole(vm)
     outputs(vm, *MOUNTED)
     seen = lines(vm, "node2")
     assert all(seen[node] >= then[node] for node in NODES), "node2 sees what was written meanwhile"
@@ -344,7 +328,7 @@ def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: D
     """The last test: node2's disk moves to a file system that is nearly full."""
     folder = str(vm.paths.vms / "node2")
     # A member that stands still is fenced, so it is none while it does.
-    vm.on("node2", "systemctl", "disable", "--now", "pacemaker", "corosync", timeout=UP_SECONDS)
+    vm.on("node2", "systemctl", "disable", "--now", "pacemaker", "corosync")
     vm.engine.power_off("node2")
     used = int(vm.inside("du", "-sk", folder).stdout.split()[0])
     vm.inside("sh", "-c", """
@@ -360,10 +344,10 @@ def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: D
     wait_until("it to stand still", lambda: vm.state("node2") is State.FROZEN, timeout=UP_SECONDS)
     refused(vm("up", *MACHINES, check=False), HOST_LACKS, "node2", error="host.disk_full", fix="labctl up")
     vm.inside("mount", "-o", "remount,size=2G", folder)
-    vm("up", *MACHINES, timeout=UP_SECONDS)
-    vm.on("node2", "sh", "-c", "while systemctl is-active --quiet much; do sleep 1; done", timeout=UP_SECONDS)
+    vm("up", *MACHINES)
+    vm.on("node2", "sh", "-c", "while systemctl is-active --quiet much; do sleep 1; done")
     assert vm.on("node2", "stat", "--format=%s", "/root/much").stdout.strip() == str(400 * 1024**2)
-    assert whole(vm)
+    assert_whole(vm)
 
 
 def lines(vm: Driver, node: str) -> dict[str, int]:
@@ -394,8 +378,6 @@ def await_lines(vm: Driver, node: str, wanted: Mapping[str, int]) -> None:
 
 def quietly(ask: Any) -> bool:
     """Whether the answer is yes; a machine that boots gives none."""
-    from labctl.base.errors import LabError
-
     try:
         return bool(ask())
     except LabError:

@@ -9,11 +9,11 @@ import pytest
 
 from labctl.base.errors import FAILED
 from labctl.nodes.engine.domain import SWITCHED_ON
-from tests.machines.test_vm import BOOT_ID, UP_SECONDS
 from tests.rig.driver import FAMILY, Driver, refused
 from tests.rig.host_snapshot import MARK, assert_as_before, down_leaves_nothing, namespaces_in, snapshot
+from tests.rig.machines import BOOT_ID, UP_SECONDS, WITHOUT_ACCEPTANCE
 
-pytestmark = pytest.mark.alone
+pytestmark = pytest.mark.minutes(5)
 
 NAME = "t-vm-boot"
 NODES = ("node1", "node2")
@@ -26,7 +26,7 @@ def lab(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver
     made, mark = Driver(NAME), uuid.uuid4().hex
     made.log = tmp_path_factory.mktemp(NAME)
     before = snapshot(NAME)
-    begun = made.begin("up", "--family", FAMILY, *WORDS, env={MARK: mark})
+    begun = made.begin("up", "--family", FAMILY, *WORDS, env={MARK: mark, **WITHOUT_ACCEPTANCE})
     begun.await_words("waiting for the nodes to boot", UP_SECONDS)
     begun.kill()
     yield made

@@ -14,15 +14,18 @@ import pytest
 from labctl.base.errors import BAD_FILE, USAGE
 from labctl.base.paths import vm_images
 from labctl.base.run import run
-from tests.machines.test_vm import MACHINES, UP_SECONDS, disk, status
 from tests.rig.driver import FAMILY, Driver, refused
+from tests.rig.machines import FIRST_UP_SECONDS, MACHINES, UP_SECONDS, assert_valid, assert_whole, disk
 
 PREPARE_SECONDS = 3600.0
 SCRIPT = Path(__file__).parents[2] / "ci/testing/cloud-image.sh"
-pytestmark = pytest.mark.skipif(
-    FAMILY not in ("auto", "debian") or not shutil.which("apt-get"),
-    reason="the image is Debian's, made with this host's apt-get",
-)
+pytestmark = [
+    pytest.mark.skipif(
+        FAMILY not in ("auto", "debian") or not shutil.which("apt-get"),
+        reason="the image is Debian's, made with this host's apt-get",
+    ),
+    pytest.mark.minutes(35),
+]
 
 
 @pytest.fixture(scope="module")
@@ -35,14 +38,13 @@ def cloud_image(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="module")
 def lab(image: str, cloud_image: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Driver]:
     made = Driver("t-cloud")
-    made.log = tmp_path_factory.mktemp("t-cloud")
+    made.log, made.timeout = tmp_path_factory.mktemp(made.name), UP_SECONDS
     words = (*MACHINES, "--vm-image", str(cloud_image), "--nodes", "2", "--no-snapshot")
-    made("up", *words, timeout=PREPARE_SECONDS + UP_SECONDS)
+    made("up", *words, timeout=PREPARE_SECONDS + FIRST_UP_SECONDS)
     yield made
     made.down()
 
 
-@pytest.mark.timeout(9000)
 def test_the_nodes_are_made_of_the_image(lab: Driver) -> None:
     for node in ("node1", "node2"):
         assert lab.on(node, "test", "-f", "/etc/cloud/cloud-init.disabled", check=False).ok
@@ -54,9 +56,8 @@ def test_the_nodes_are_made_of_the_image(lab: Driver) -> None:
 
 
 def test_they_form_the_cluster_and_see_the_disks(lab: Driver) -> None:
-    assert sorted(status(lab)["cluster"]["online"]) == ["node1.example.com", "node2.example.com"]
-    checks = lab.json("validate")["checks"]
-    assert [check for check in checks if check["status"] == "failed"] == []
+    assert_whole(lab)
+    assert_valid(lab)
     assert disk(lab, "node1") == disk(lab, "node2")
 
 

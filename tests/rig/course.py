@@ -22,8 +22,6 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.needs import NEED_SCENARIO, needs_vms
 from tests.rig.driver import FAMILY, ROOT, Driver
-from tests.rig.mutations import rank
-from tests.rig.releases import SEED, files_changed_since_release
 
 COURSE = catalog.load(variables=variable_names())
 EXERCISES = [variant for exercise in COURSE.exercises for variant in exercise.variants()]
@@ -31,32 +29,6 @@ IN_MACHINES = [exercise for exercise in EXERCISES if needs_vms(exercise)]
 IN_SCENARIOS = [exercise for exercise in EXERCISES if not NEED_SCENARIO.keys().isdisjoint(exercise.needs)]
 IN_DEFAULT_LAB = [exercise for exercise in EXERCISES if exercise not in [*IN_MACHINES, *IN_SCENARIOS]]
 LONG = 600.0  # s; pcs needs a minute for a cluster, and a busy machine several
-THOROUGH_SAMPLE = int(os.environ.get("LABCTL_TEST_NEAR_MISSES", "4"))
-_NAMES = [exercise.word for exercise in [*IN_DEFAULT_LAB, *IN_SCENARIOS]]
-_CHANGED = files_changed_since_release()
-
-
-def _file_of(exercise: Exercise) -> str:
-    name = f"{exercise.id}.cases/{exercise.case}" if exercise.case else exercise.id
-    return f"labctl/course/exercises/{name}.yaml"
-
-
-# These exercises are tested with --thorough: a seeded sample, and those that changed since the last release.
-SAMPLE = {
-    *sorted(_NAMES, key=lambda name: rank(SEED, name))[:THOROUGH_SAMPLE],
-    *(exercise.word for exercise in EXERCISES if _file_of(exercise) in _CHANGED),
-}
-
-
-def in_containers(day: str) -> list[Any]:
-    """Test parameters: a day's container exercises, those that need another lab last."""
-    return [
-        pytest.param(
-            exercise, id=f"{exercise.word}+near-misses" if exercise.word in SAMPLE else exercise.word
-        )
-        for exercise in [*IN_DEFAULT_LAB, *IN_SCENARIOS]
-        if exercise.day == day
-    ]
 
 
 @contextmanager

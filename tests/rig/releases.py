@@ -57,7 +57,3 @@ def commits_since_release():
     """The commits of this branch after the previous release. Empty if the clone lacks that history."""
     hashes = _git("rev-list", f"{PREVIOUS.commit}..HEAD").stdout.split()
     return {full[:HASH_LENGTH] for full in hashes}
-
-
-def files_changed_since_release():
-    return _git("diff", "--name-only", PREVIOUS.commit, "HEAD").stdout.splitlines()

@@ -11,14 +11,16 @@ from typing import Any
 
 import pytest
 
+from labctl import Lab
 from labctl.base.errors import BUSY, FAILED, INTERRUPTED, OK, USAGE
 from labctl.base.wait import wait_until
 from labctl.guest.scripts.drill_log import RECORD, START
 from labctl.trials.drills.service import DIRECTORY, GROUP, LOG, UNIT
 from tests.rig.driver import ALL, LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.labs import MakeLab
+from tests.rig.outages import assert_the_same_outage
 
-pytestmark = pytest.mark.minutes(13)
+pytestmark = pytest.mark.minutes(10)
 
 LONG = 900.0  # s; a drill on a slow machine
 UNITS = "/etc/systemd/system"
@@ -98,6 +100,7 @@ def test_a_failover_drill_loses_no_write(make_lab: MakeLab) -> None:
     [fault] = report["faults"]
     assert [node for node in ALL if lab.started(node) != before[node]] == fault["fenced"] == [fault["where"]]
     lab.await_online(*ALL)
+    assert_the_same_outage(Lab(lab.name), LOG, fault["gap"])
 
 
 def test_a_lab_without_disks(make_lab: MakeLab) -> None:

@@ -1,16 +1,18 @@
-"""Every container exercise passes `exercise test`. Each day has a file, so that days can run in parallel."""
+"""Every container exercise passes `exercise test`. Each day has a file, so that days can run in parallel.
+
+A file's minutes are those of a release that has changed none of its exercises.
+"""
 
 import pytest
 
-from tests.rig.course import SAMPLE, assert_contract
+from tests.rig.exercise_pass import assert_pass, attempts_for
 
 
 @pytest.fixture
 def prove(tester, request):
-    """The sample is tested with --thorough; in `./lab test all`, every exercise is."""
+    """`./lab test all` tries every near miss and every alternative solution."""
 
     def run(exercise):
-        thorough = request.config.option.all or exercise.word in SAMPLE
-        assert_contract(tester, exercise, "thorough" if thorough else "solution")
+        assert_pass(tester, exercise, "all" if request.config.option.all else attempts_for(exercise))
 
     return run

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.rig.course import in_containers
+from tests.rig.exercise_pass import in_containers
 
-pytestmark = [pytest.mark.minutes(43), pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.minutes(55), pytest.mark.timeout(2400)]
 
 
 @pytest.mark.parametrize("exercise", in_containers("day4"))

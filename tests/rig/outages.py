@@ -1,12 +1,10 @@
-"""Lessons, drills, the timeline, `status` and `why` tell the same story about one fault."""
+"""Lessons, drills, the page's timeline, `status` and `why` tell the same story about one fault."""
 
 import pytest
 
 from labctl.api.why import overview
 from labctl.base.times import epoch
 from tests.rig.web import serving
-
-pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.minutes(4)]
 
 
 def last_incident(lab):
@@ -30,20 +28,14 @@ def assert_the_same_outage(lab, resource, seconds):
     assert str(seconds) in downtime.message
 
 
-def test_a_lessons_outage(lab):
-    lab.course().start("concepts/failover")
+def assert_the_lessons_outage(lab):
+    """After the experiment of concepts/failover, whose result a second prediction returns."""
     assert_the_same_outage(lab, "shop", lab.course().predict(2).measured.outage)
     assert lab.status().cluster.duplicates == []
 
 
-def test_a_drills_outage(lab):
-    [fault] = lab.drill("failover").faults
-    assert_the_same_outage(lab, "labctl-drill-log", fault.gap)
-
-
-def test_split_brain_is_no_failover(lab):
-    lab.course().start("concepts/two-owners")
-    lab.course().predict(2)
+def assert_split_brain_is_no_failover(lab):
+    """After the experiment of concepts/two-owners."""
     status = lab.status()
     assert {item.resource: len(item.nodes) for item in status.cluster.duplicates} == {"vip": 2, "shop": 2}
     assert lab.why("shop").reasons[0].message.startswith("Running twice")

@@ -34,14 +34,17 @@ echo ready; exec cat
 
 
 class RebootableHost:
-    def __init__(self, state):
+    """source: the directory with the labctl that it runs."""
+
+    def __init__(self, state, source=ROOT):
         self.context = Context(state_dir=state, student=STUDENT)
+        self._source = source
         self._variables = {
             "LABCTL_STATE": str(state),
             "LABCTL_STUDENT": STUDENT,
             "LABCTL_ACCEPTANCE": "skip",
             "TMPDIR": "/run/tmp",
-            "PYTHONPATH": str(ROOT),
+            "PYTHONPATH": str(source),
         }
         self._boot = contextlib.ExitStack()
         self._pid = 0
@@ -51,7 +54,8 @@ class RebootableHost:
         return Lab(name, self.context)
 
     def _argv(self, words):
-        return ["nsenter", f"--target={self._pid}", "--mount", f"--wd={ROOT}", *LABCTL, *map(str, words)]
+        enter = ["nsenter", f"--target={self._pid}", "--mount", f"--wd={self._source}"]
+        return [*enter, *LABCTL, *map(str, words)]
 
     def labctl(self, *words, check=True):
         result = run(self._argv(words), timeout=SECONDS, check=check, env=self._variables)
@@ -96,6 +100,17 @@ class RebootableHost:
         self.crash()
         self.boot()
 
+    @contextlib.contextmanager
+    def booted(self):
+        """Afterwards, it has neither labs nor processes."""
+        try:
+            self.boot()
+            yield self
+        finally:
+            self.reboot()
+            self.labctl("down", "--all", "--yes", "--wait", "60")
+            self.crash()
+
 
 def _environment(pid):
     try:
@@ -112,10 +127,7 @@ def rebootable_host():
     try:
         with host.context.active():
             link_store(images)
-        host.boot()
-        yield host
+        with host.booted():
+            yield host
     finally:
-        host.reboot()
-        host.labctl("down", "--all", "--yes", "--wait", "60")
-        host.crash()
         shutil.rmtree(state)

@@ -10,6 +10,7 @@ import contextlib
 import json
 import shutil
 from dataclasses import replace
+from pathlib import Path
 
 from ci.testing.checkouts import ROOT, check_out
 from labctl.base import files
@@ -31,19 +32,21 @@ def installed(release, directory, monkeypatch, *, with_machines=False):
     cached.prepare(FAMILY)
     if with_machines:
         cached.labctl("build", "--family", FAMILY, "--mode", "vm")
-    state = cached.state.with_suffix(".test")
+    # The long test of machines must not keep the others waiting.
+    state = cached.state.with_suffix(".vm" if with_machines else ".test")
+    labctl("--version")  # starts the rig's own process, which must not count as one of this state directory
     for name in ("LABCTL_STUDENT", "LABCTL_STORAGE", "LABCTL_LAB"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("LABCTL_STATE", str(state))
     monkeypatch.setenv("LABCTL_COURSE", str(directory / "own"))
     monkeypatch.setenv("LABCTL_ACCEPTANCE", "skip")
     (directory / "own").mkdir()
-    with files.locked(cached.state, Text("another upgrade test to end"), timeout=3600):
+    with files.locked(Path(f"{state}.lock"), Text("another upgrade test to end"), timeout=3600):
         remove_state(state)  # of a run that was killed
         link_store(ImageStore(cached.state / "images"))
         if with_machines:
             run(["cp", "-al", cached.state / "vm", state], timeout=600)
-        assert answer("ls")["labs"] == []  # also starts the rig's own process, which must not get the mark
+        assert answer("ls")["labs"] == []
         try:
             with monkeypatch.context() as marked:
                 marked.setenv(host_snapshot.MARK, str(state))

@@ -8,23 +8,27 @@ from tests.rig import wheel as installation
 from tests.rig.driver import FQDN, ROOT
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(9)
 
 
-@pytest.fixture(params=["wheel", "git", "lowest"])
-def programs(request, tmp_path):
-    if request.param == "wheel":
-        return request.getfixturevalue("wheel")
-    return installation.install(tmp_path, from_git=request.param == "git", lowest=request.param == "lowest")
+def start_a_lab(user):
+    assert re.search("[가-힣]", user("LABCTL_LANG=ko labctl up --help"))
+    assert "_LABCTL_COMPLETE" in user("labctl completion bash")
+    assert user.json("labctl doctor")["ready"]
+    user("./lab up")
+    assert failed(user.json("labctl validate")) == set()
 
 
-def test_the_installation_works(new_user, programs):
+def test_the_wheel_starts_a_lab(user):
+    """The journeys use this installation for fencing, the course and the pytest plugin."""
+    start_a_lab(user)
+
+
+@pytest.mark.parametrize("way", ["git", "lowest"])
+def test_the_installation_works(new_user, tmp_path, way):
+    programs = installation.install(tmp_path, from_git=way == "git", lowest=way == "lowest")
     with new_user("installed", programs) as user:
-        assert re.search("[가-힣]", user("LABCTL_LANG=ko labctl up --help"))
-        assert "_LABCTL_COMPLETE" in user("labctl completion bash")
-        assert user.json("labctl doctor")["ready"]
-        user("./lab up")
-        assert failed(user.json("labctl validate")) == set()
+        start_a_lab(user)
 
         started = user.lab.started("node3")
         user(f"labctl exec node1 pcs stonith fence node3{FQDN}")

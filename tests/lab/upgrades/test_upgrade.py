@@ -27,7 +27,7 @@ from tests.rig.releases import RELEASES
 from tests.rig.upgrade import CLASS, FAMILY, answer, installed, upgrade_in_place
 
 # The minutes include the first build of each release's image.
-pytestmark = [pytest.mark.minutes(28), pytest.mark.needs("upgrade")]
+pytestmark = [pytest.mark.minutes(34), pytest.mark.needs("upgrade")]
 
 NODES, EXERCISE = ("node1", "node2"), "own/file"
 TEXT = {"en": "Create /root/done.", "ko": "/root/done을 만드세요."}

@@ -6,14 +6,15 @@ import pytest
 
 from labctl.base.errors import FAILED
 from tests.rig import host_snapshot
-from tests.rig.driver import ALL, FQDN, Driver, labctl
+from tests.rig.driver import FQDN, Driver, labctl
 from tests.rig.machines import MACHINES, disk, writing
 from tests.rig.releases import PREVIOUS
 from tests.rig.upgrade import FAMILY, answer, installed, upgrade_in_place
 
-pytestmark = [pytest.mark.needs("vm"), pytest.mark.minutes(40), pytest.mark.timeout(5400)]
+pytestmark = [pytest.mark.needs("vm"), pytest.mark.minutes(33), pytest.mark.timeout(5400)]
 
 EXERCISE = "day3/ha-lvm"
+NODES = ["node1", "node2", "node3"]  # the fewest that it runs on
 COMMAND_SECONDS = 1800  # emulated, beside another lab
 SYSTEM_ID = """sed -i 's/^[#[:space:]]*system_id_source *=.*/system_id_source = "uname"/' /etc/lvm/lvm.conf"""
 
@@ -33,10 +34,10 @@ def test_a_begun_exercise_is_finished_after_the_upgrade(tmp_path, monkeypatch):
 
 
 def do_the_first_task(old, lab):
-    old.labctl("up", "--lab", lab.name, "--family", FAMILY, *MACHINES)
+    old.labctl("up", "--lab", lab.name, "--family", FAMILY, "--nodes", str(len(NODES)), *MACHINES)
     old.labctl("exercise", EXERCISE, "--lab", lab.name)
     old.labctl("hint", "--lab", lab.name)
-    for node in ALL:
+    for node in NODES:
         old.labctl("exec", node, "--lab", lab.name, "--", "sh", "-ec", SYSTEM_ID)
 
 
@@ -48,9 +49,9 @@ def check(lab):
 
 def the_work_is_kept(lab):
     assert answer("exercise", "list", "--lab", lab.name)["active"] == EXERCISE
-    boots = [lab.started(node) for node in ALL]
+    boots = [lab.started(node) for node in NODES]
     assert lab.json("up")["unrepaired"] == []
-    assert [lab.started(node) for node in ALL] == boots
+    assert [lab.started(node) for node in NODES] == boots
     code, statuses = check(lab)
     assert (code, statuses["system-id"], statuses["group"]) == (FAILED, "passed", "failed")
 
@@ -68,8 +69,8 @@ def the_old_snapshot_is_restored(lab):
 
 
 def the_cluster_fences(lab):
-    boot = lab.started("node4")
-    lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node4{FQDN}")
-    labctl("wait", "node", "node4", "--lab", lab.name, timeout=COMMAND_SECONDS)
-    assert lab.started("node4") != boot
-    assert writing(lab, disk(lab, "node4")) == list(ALL)
+    boot = lab.started("node3")
+    lab("exec", "node1", "--", "pcs", "stonith", "fence", f"node3{FQDN}")
+    labctl("wait", "node", "node3", "--lab", lab.name, timeout=COMMAND_SECONDS)
+    assert lab.started("node3") != boot
+    assert writing(lab, disk(lab, "node3")) == NODES

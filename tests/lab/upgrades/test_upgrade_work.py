@@ -1,0 +1,90 @@
+"""The user's work outlasts an upgrade from the previous release: in a custom image, and over a reboot."""
+
+import json
+
+import pytest
+
+from labctl.base.errors import FAILED
+from labctl.base.paths import image_store
+from labctl.image.custom import LAB_IMAGES
+from labctl.image.store import ImageStore
+from tests.rig.course import wrong
+from tests.rig.driver import Driver, labctl
+from tests.rig.rebootable_host import RebootableHost
+from tests.rig.releases import PREVIOUS
+from tests.rig.upgrade import FAMILY, installed, upgrade_in_place
+
+pytestmark = [pytest.mark.minutes(6), pytest.mark.needs("upgrade"), pytest.mark.timeout(3600)]
+
+NODES = ("node1", "node2")
+LAB_FILE = """\
+services:
+  node1: {build: ./image, x-lab: {packages: [sed]}}
+  node2: {}
+"""
+EXERCISE = "day4/break-fix"
+
+
+def custom_images():
+    images = ImageStore(image_store()).records("images")
+    return {name for image in images for name in image.get("names") or () if name.startswith(LAB_IMAGES)}
+
+
+def test_a_lab_with_a_custom_image_keeps_its_nodes_and_its_snapshot(tmp_path, monkeypatch):
+    context = tmp_path / "image"
+    context.mkdir()
+    (context / "Containerfile").write_text(f"FROM localhost/labctl/node:{FAMILY}\nCOPY app /opt/\n")
+    (context / "app").write_text("first\n")
+    (tmp_path / "lab.yaml").write_text(LAB_FILE)
+    with installed(PREVIOUS, tmp_path, monkeypatch) as old:
+        lab = Driver("t-upgrade-build")
+
+        def write_work(text):
+            old.labctl("exec", "node1", "--lab", lab.name, "--", "sh", "-c", f"echo {text} >/root/work")
+
+        def content():
+            return lab("exec", "node1", "--", "cat", "/opt/app", "/root/work").stdout.split()
+
+        options = ("--family", FAMILY, "--storage", "none", "--until", "nodes", "--no-snapshot")
+        old.labctl("up", "--lab", lab.name, "--file", str(tmp_path / "lab.yaml"), *options)
+        write_work("saved")
+        old.labctl("snapshot", "create", "saved", "--lab", lab.name)
+        write_work("later")
+        images, boots = custom_images(), [lab.started(node) for node in NODES]
+        assert len(images) == 2  # of `build`, and of `packages` on top of it
+        upgrade_in_place(old)
+
+        labctl("down", "--lab", f"{lab.name}-other")  # removes the custom images that no lab uses
+        assert lab.json("up", "--until", "nodes")["held"] == []
+        assert [lab.started(node) for node in NODES] == boots
+        assert (content(), custom_images()) == (["first", "later"], images)
+
+        (context / "app").write_text("second\n")
+        lab.snapshot("restore", "saved")
+        assert (content(), custom_images()) == (["first", "saved"], images)
+        lab.down()
+        assert custom_images() == set()
+
+
+def test_a_begun_exercise_is_finished_after_a_reboot_of_the_host(tmp_path, monkeypatch):
+    """The reboot removes the exercise's fault, a firewall rule, which the upgraded labctl must bring back."""
+    with (
+        installed(PREVIOUS, tmp_path, monkeypatch) as old,
+        RebootableHost(old.state, source=old.source).booted() as host,
+    ):
+        lab = ("--lab", Driver("t-upgrade-night").name)
+        host.labctl("up", *lab, "--family", FAMILY, "--storage", "none", "--until", "cluster")
+        host.labctl("exercise", f"{EXERCISE}/firewall", *lab)
+        host.labctl("hint", *lab)
+        host.labctl("exec", "node1", *lab, "--", "sh", "-c", "echo firewall >/root/cause")
+        host.reboot()
+        upgrade_in_place(old)
+
+        host.labctl("up", *lab)
+        half_done = host.labctl("check", *lab, "--json", check=False)
+        assert half_done.rc == FAILED, half_done.describe()
+        assert set(wrong(json.loads(half_done.stdout))) == {"answers"}, half_done.describe()
+        host.labctl("exec", "node1", *lab, "--", "nft", "delete", "table", "inet", "hardening")
+        host.labctl("check", *lab)
+        record = json.loads(host.labctl("progress", "show", *lab, "--json").stdout)["exercises"][EXERCISE]
+        assert (record["state"], record["hints"]) == ("done", 1)

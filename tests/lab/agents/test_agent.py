@@ -23,7 +23,7 @@ from labctl.trials.agents.standalone import read_meta_data
 from tests.rig.agents import NODES, assert_no_traces, run_test, small_lab
 from tests.rig.driver import FQDN, LABCTL, Begun
 
-pytestmark = pytest.mark.minutes(13)
+pytestmark = pytest.mark.minutes(12)
 
 AGENTS = Path(__file__).parent / "ocf"
 Edit = Callable[[str], str]
@@ -182,14 +182,23 @@ def test_defects_that_pacemaker_tolerates_do_not_end_the_test(lab, write):
         assert value in report.message(step)
 
 
+def split_off_library(agent: Path) -> Path:
+    """Move the agent's code into a file beside it, which the agent then reads."""
+    library = agent.with_name("acme-functions")
+    library.write_text(agent.read_text())
+    agent.write_text('#!/bin/sh\n. "$(dirname "$0")/acme-functions"\n')
+    return library
+
+
 def test_a_good_primitive_passes(lab, write, tmp_path):
-    """It is degraded, starts a short-lived helper, and checks its timeout and a parameter."""
+    """It has a library, is degraded, starts a short-lived helper, and checks its timeout and a parameter."""
     note = "a 'b' <c> & \"$d\" 한"
     check = """[ "$OCF_RESKEY_note" = "$(cat /srv/note)" ] && [ "$OCF_RESKEY_CRM_meta_timeout" = 20000 ]"""
     for node in NODES:
         lab.on(node, "sh", "-c", 'printf %s "$1" >/srv/note', "sh", note)
     degraded = on("monitor", '[ "${OCF_RESKEY_CRM_meta_interval-0}" != 0 ] && runs && exit 190')
     agent = write("sleeper", on("start", f"{check} || exit 1; (sleep 3 &)"), degraded)
+    split_off_library(agent)
     report = run_test(lab, agent, "-o", f"note={note}", "--junit", str(tmp_path / "junit.xml"))
     assert (report.modes, report.having("failed")) == (["primitive"], [])
     assert report.having("skipped") == ["clone", "promote", "demote", "recover", "notify"]
@@ -360,20 +369,6 @@ def test_direct_calls_get_pacemakers_environment(lab, write, mode, notify, kinds
     assert direct.keys() == real.keys()
     for kind in real:
         assert direct[kind] == real[kind], kind
-
-
-def split_off_library(agent: Path) -> Path:
-    """Move the agent's code into a file beside it, which the agent then reads."""
-    library = agent.with_name("acme-functions")
-    library.write_text(agent.read_text())
-    agent.write_text('#!/bin/sh\n. "$(dirname "$0")/acme-functions"\n')
-    return library
-
-
-def test_an_agent_finds_its_library_on_the_host(lab, write):
-    agent = write("sleeper")
-    split_off_library(agent)
-    assert run_test(lab, agent).having("failed") == []
 
 
 def test_an_installed_agent_is_tested_by_its_name_and_stays(lab, write):

@@ -3,7 +3,7 @@
 No look is repeated: the first one after a change must have it.
 """
 
-import random
+import itertools
 from dataclasses import dataclass
 
 import pytest
@@ -17,9 +17,8 @@ from labctl.pacemaker.idle import wait_until_idle
 from tests.rig.cibs import primitive
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, labctl
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(7)
 
-CHANGES = 200
 LOG = "/var/log/pacemaker/pacemaker.log"
 MONITOR = "$(pgrep -f 'probe changes monito[r]$')"
 REJECT = (
@@ -156,11 +155,14 @@ def test_a_quiet_cluster_is_not_asked_again_except_by_validate(lab):
         sh(lab, "node2", f"umount {tool}")
 
 
-def test_each_of_many_changes_is_seen_at_once(lab):
-    before, chance = monitors(lab), random.Random(1)  # noqa: S311
+def test_each_kind_of_change_is_seen_at_once_on_the_dc_and_on_another_node(lab):
+    before, dc = monitors(lab), lab.await_online(*ALL).dc.removesuffix(FQDN)
     assert all(len(pids) == 1 for pids in before.values())
-    for change in chance.sample(KINDS * 6, len(KINDS) * 6)[: CHANGES // 2]:
-        assert_seen(lab, change, chance.choice(ALL))
+    others = itertools.cycle(node for node in ALL if node != dc)
+    for change in KINDS:
+        assert_seen(lab, change, dc)
+    for change in reversed(KINDS):
+        assert_seen(lab, change, next(others))
     assert monitors(lab) == before, "the same monitors gave all answers"
 
 

@@ -63,10 +63,7 @@ class SheetHtml:
     def example(self, sheet: Sheet) -> str:
         if not (example := sheet.example):
             return ""
-        remarks = [
-            Text("The names and values differ from those of your tasks."),
-            example.recorded_on or Text("The output of this example has not been recorded."),
-        ]
+        remarks = [Text("The names and values differ from those of your tasks."), example.output_source]
         return (
             self._paragraphs(example.intro)
             + f'<p class="facts">{" ".join(map(self.text, remarks))}</p>'

@@ -207,7 +207,7 @@ def solution_step(step: results.SolutionStep) -> None:
 
 
 def _command(step: results.SolutionStep) -> None:
-    if step.running and len(step.nodes) > 1:
+    if step.follows_resource:
         console.prose(step.place)
     console.script(f"{_prompt(step)} ", step.command.rstrip("\n"))
 
@@ -215,7 +215,7 @@ def _command(step: results.SolutionStep) -> None:
 def example(result: results.Example) -> None:
     console.heading(Text("Worked example: {title}", title=result.title))
     console.prose(result.intro)
-    console.prose(result.recorded_on or Text("The output of this example has not been recorded."))
+    console.prose(result.output_source)
     console.prose(Text("A prompt names the nodes on which to type the lines; `all#` means each node."))
     for step in result.steps:
         _demonstrated(step)
@@ -237,7 +237,7 @@ def _demonstrated(step: results.DemonstratedStep) -> None:
 
 
 def _prompt(step: results.SolutionStep) -> str:
-    if step.running and len(step.nodes) > 1:
+    if step.follows_resource:
         return "#"
     return "all#" if step.all_nodes else f"{','.join(step.nodes)}#"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from labctl.api.course import convert, results
@@ -34,32 +34,37 @@ def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Exa
         return None
     file = worked_example.load(exercise.worked_example, exercise.directory)
     example, recording = file.content, file.recording()
-    outputs = [step.output for step in recording.steps] if recording else [{} for _ in example.all_steps]
+    if recording:
+        outputs = [step.output for step in recording.steps]
+        recorded_on = Text("The output was recorded on {family}.", family=recording.title)
+    else:
+        outputs, recorded_on = [{} for _ in example.all_steps], None
+    on_its_nodes = example.for_runner(exercise)
 
-    steps: list[results.DemonstratedStep] = []
-    failure: list[results.DemonstratedStep] = []
-    for position, (step, output) in enumerate(zip(example.all_steps, outputs, strict=True)):
-        if not step.printed:
-            continue
-        shown = results.DemonstratedStep(
-            **dict(convert.solution_step(example.for_runner(exercise), step, variables)),
-            output=_joined(output),
-            look=convert.filled(step.look.text, variables) if step.look else None,
-            fails=step.fails,
-        )
-        if step.running and output:  # the node of that run, which the earlier output names
-            shown = shown.model_copy(update={"nodes": list(output)})
-        (steps if position < len(example.steps) else failure).append(shown)
+    def demonstrated(
+        steps: Sequence[ExampleStep], outputs: Sequence[Mapping[str, str]]
+    ) -> list[results.DemonstratedStep]:
+        pairs = zip(steps, outputs, strict=True)
+        return [_with_output(on_its_nodes, step, output, variables) for step, output in pairs if step.printed]
+
     return results.Example(
         name=exercise.worked_example,
         title=example.title.text,
         intro=convert.filled(example.intro.text, variables),
-        recorded_on=Text("The output was recorded on {family}.", family=recording.title)
-        if recording
-        else None,
-        steps=steps,
-        failure=failure,
+        recorded_on=recorded_on,
+        steps=demonstrated(example.steps, outputs[: len(example.steps)]),
+        failure=demonstrated(example.failure, outputs[len(example.steps) :]),
     )
+
+
+def _with_output(
+    exercise: Exercise, step: ExampleStep, output: Mapping[str, str], variables: Mapping[str, str]
+) -> results.DemonstratedStep:
+    fields = dict(convert.solution_step(exercise, step, variables))
+    if step.running and output:  # the node of that run, which the earlier output names
+        fields["nodes"] = list(output)
+    look = convert.filled(step.look.text, variables) if step.look else None
+    return results.DemonstratedStep(**fields, output=_joined(output), look=look, fails=step.fails)
 
 
 def _joined(output: Mapping[str, str]) -> str:
@@ -71,17 +76,19 @@ def _joined(output: Mapping[str, str]) -> str:
 def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
     """Reset the lab and run an example. record: then save its output. Raises LabError."""
     file = worked_example.load(name, exercise.directory)
-    example, context = file.content, file.content.for_runner(exercise)
+    example, on_its_nodes = file.content, file.content.for_runner(exercise)
     with connected(lab) as env:
         env.host.go_to(example.start)
         env.disconnect()
         provide_pcs_timeouts(env)
         attempt.await_pcsd_everywhere(env)
-        run_steps(env, context, example.prepare)
-        steps = [RecordedStep(run=step.run, output=_output(env, context, step)) for step in example.all_steps]
+        run_steps(env, on_its_nodes, example.prepare)
+        steps = tuple(
+            RecordedStep(run=step.run, output=_output(env, on_its_nodes, step)) for step in example.all_steps
+        )
     if record:
         family = load_family(env.lab.family)
-        recording = Recording(family=family.name, title=family.title, steps=tuple(steps))
+        recording = Recording(family=family.name, title=family.title, steps=steps)
         output_file.write(file.recording_path, recording.model_dump_json(indent=1) + "\n")
 
 

@@ -284,9 +284,14 @@ class SolutionStep(Result):
     outputs: list[StepOutput] = Field(default=[], description="Empty if the step was not run.")
 
     @property
+    def follows_resource(self) -> bool:
+        """Whether the reader must look up its node, by where `running` is active."""
+        return bool(self.running) and len(self.nodes) > 1
+
+    @property
     def place(self) -> Text:
         """Where to type the command."""
-        if self.running and len(self.nodes) > 1:
+        if self.follows_resource:
             return Text(
                 "Run on the node that runs `{resource}`; `pcs status` shows it.", resource=self.running
             )
@@ -310,6 +315,10 @@ class Example(Result):
     recorded_on: Message | None = Field(description="Names the family of the output; null if there is none.")
     steps: list[DemonstratedStep]
     failure: list[DemonstratedStep] = Field(description="A typical failure, and how to find its cause.")
+
+    @property
+    def output_source(self) -> str:
+        return self.recorded_on or Text("The output of this example has not been recorded.")
 
 
 class Solution(Result):

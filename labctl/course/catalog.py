@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
+
+from pydantic import BaseModel
 
 from labctl.base.errors import BadFile, UsageError, unknown
 from labctl.base.text import Text
 from labctl.base.yamlfile import mistake
-from labctl.base.yamlfile.mistake import Mistake, Where
+from labctl.base.yamlfile.mistake import Mistake, Problem, Where
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
 from labctl.base.yamlfile.validate import validated
@@ -20,6 +22,8 @@ from labctl.course import cases, script_files
 from labctl.course.bilingual import Bilingual
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise, LessonExercise
+
+M = TypeVar("M", bound=BaseModel)
 
 MAX_BYTES: Final = 256 * 1024
 LIKE_YAML: Final = re.compile(r"\.ya?ml(\.txt)?$", re.IGNORECASE)
@@ -162,19 +166,33 @@ def read_file(
     root, mistakes = read_tree(path, most=MAX_BYTES)
     if root is None:
         return None, None, mistakes
-    if day_dirs and course_dir.resolve().name == _day(root):
-        course_dir = course_dir.resolve().parent
+    if day_dirs:
+        course_dir = whole_course(course_dir, _day(root))
     root, in_cases = cases.with_files(root, path, most=MAX_BYTES)
-    root, in_scripts = script_files.expand(root, course_dir)
-    if mistakes := [*mistakes, *in_cases, *in_scripts]:
-        return None, root, mistakes
     is_lesson = isinstance(root.value, Mapping) and "experiment" in root.value
-    exercise, mistakes = validated(LessonExercise if is_lesson else Exercise, root)
-    return (
-        exercise,
-        root,
-        mistakes or root.mistakes(crosscheck(exercise, path, variables) if exercise else ()),
-    )
+    model = LessonExercise if is_lesson else Exercise
+    check = functools.partial(crosscheck, path=path, variables=variables)
+    return to_model(model, root, course_dir, check, [*mistakes, *in_cases])
+
+
+def to_model(
+    model: type[M],
+    root: Item,
+    course_dir: Path,
+    check: Callable[[M], Iterable[Problem]],
+    mistakes: Sequence[Mistake],
+) -> tuple[M | None, Item, list[Mistake]]:
+    """Inline a tree's scripts, validate it, and check it. mistakes: those found while reading it."""
+    root, in_scripts = script_files.expand(root, course_dir)
+    if mistakes or in_scripts:
+        return None, root, [*mistakes, *in_scripts]
+    content, invalid = validated(model, root)
+    return content, root, root.mistakes(check(content)) if content else invalid
+
+
+def whole_course(folder: Path, day: str) -> Path:
+    """A directory that is named after the day stands for its parent."""
+    return folder.resolve().parent if folder.resolve().name == day else folder
 
 
 def _day(root: Item) -> str:
@@ -208,8 +226,7 @@ def read_all(
     """Read exercise files. Returns the valid exercises with their YAML trees, and all errors.
 
     sources: each file with its course directory, to which its scripts are confined.
-    day_dirs: a directory named after the exercise's day stands for its parent, so that one day or one file
-    of a course can be linted alone.
+    day_dirs: apply whole_course(), so that one day or one file of a course can be linted alone.
     """
     loaded, errors = [], []
     seen: dict[str, Path] = {}

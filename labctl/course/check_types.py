@@ -43,7 +43,8 @@ def _pattern(value: str) -> str:
     return value
 
 
-Pattern = Annotated[str, AfterValidator(_pattern)]
+COMPILES: Final = AfterValidator(_pattern)
+Pattern = Annotated[str, COMPILES]
 
 
 class BaseCheck(Frozen):

@@ -169,13 +169,9 @@ def _of_the_lab(exercise: Exercise, variables: frozenset[str]) -> Iterator[Probl
 
 
 def _nodes(exercise: Exercise) -> Iterator[Problem]:
-    known = (*exercise.nodes, ALL)
-    wrong: list[tuple[KeyPath, str]] = [
-        ((*where, "on"), name)
-        for where, step in _all_steps(exercise)
-        for name in step.on
-        if name not in (*known, HOST) or (name in (ALL, HOST) and len(step.on) > 1)
-    ]
+    for where, step in _all_steps(exercise):
+        yield from step_nodes(where, step, exercise.nodes)
+    wrong: list[tuple[KeyPath, str]] = []
     for number, check in enumerate(exercise.checks):
         for key in ("on", "source", "server", "hosts", "members"):
             value = getattr(check, key, None) or ()
@@ -192,8 +188,18 @@ def _nodes(exercise: Exercise) -> Iterator[Problem]:
     for name, substitute in exercise.fewer_nodes.items():
         wrong += [(("fewer_nodes", name), node) for node in (name, substitute) if node not in exercise.nodes]
     for where, name in wrong:
-        near = did_you_mean(name, known)
-        yield where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
+        yield _wrong_node(where, name, exercise.nodes)
+
+
+def step_nodes(where: KeyPath, step: ExerciseStep, nodes: Collection[str]) -> Iterator[Problem]:
+    """The errors in a step's key `on`. `all` and `host` must stand alone."""
+    if step.on not in ((ALL,), (HOST,)):
+        yield from (_wrong_node((*where, "on"), name, nodes) for name in step.on if name not in nodes)
+
+
+def _wrong_node(where: KeyPath, name: str, nodes: Collection[str]) -> Problem:
+    near = did_you_mean(name, (*nodes, ALL))
+    return where, "node", Text("{name!r} is not one of this exercise's nodes{near}", name=name, near=near)
 
 
 def _event_patterns(exercise: Exercise) -> Iterator[tuple[KeyPath, EventPattern]]:

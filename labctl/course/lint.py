@@ -133,7 +133,7 @@ def _missing_examples(
 ) -> Iterator[Mistake]:
     folders = {catalog.OWN, *sources.values()}
     days = {exercise.day for exercise, _ in loaded}
-    folders |= {folder.resolve().parent for folder in folders if folder.resolve().name in days}
+    folders |= {catalog.whole_course(folder, day) for folder in folders for day in days}
     known = {name for folder in folders for name in worked_example.paths_by_name(folder)}
     for exercise, tree in loaded:
         name = exercise.worked_example

@@ -2,36 +2,27 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Final, Literal
 
-from pydantic import AfterValidator, Field, ValidationError
+from pydantic import Field, ValidationError
 
-from labctl.base.errors import BadFile, did_you_mean
+from labctl.base.errors import BadFile
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Mistake, Problem
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
-from labctl.base.yamlfile.validate import validated
-from labctl.course import catalog, crosscheck, script_files
+from labctl.course import catalog, crosscheck
 from labctl.course.bilingual import Bilingual, NonEmpty
-from labctl.course.check_types import Nodes
-from labctl.course.exercise import ALL, HOST, Exercise, ExerciseStep, ExplainedStep, Start
+from labctl.course.check_types import COMPILES, Nodes
+from labctl.course.exercise import Exercise, ExerciseStep, ExplainedStep, Start
 from labctl.course.variables import unknown_variables
 from labctl.labfile.sections import Frozen
 
 HOST_COMMANDS: Final = (*crosscheck.HOST_COMMANDS, "labctl snapshot list")
-
-
-def _regular_expression(pattern: str) -> str:
-    try:
-        re.compile(pattern)
-    except re.error as error:
-        raise ValueError(Text("is not a valid regular expression: {reason}", reason=error.msg)) from None
-    return pattern
 
 
 class ExampleStep(ExplainedStep):
@@ -42,7 +33,7 @@ class ExampleStep(ExplainedStep):
     """
 
     look: Bilingual | None = None
-    shows: Annotated[NonEmpty, AfterValidator(_regular_expression)] | None = None
+    shows: Annotated[NonEmpty, COMPILES] | None = None
     fails: bool = False
 
 
@@ -129,11 +120,9 @@ def read_file(
     root, mistakes = read_tree(path, most=catalog.MAX_BYTES)
     if root is None:
         return None, None, mistakes
-    root, in_scripts = script_files.expand(root, course_dir)
-    if mistakes := [*mistakes, *in_scripts]:
-        return None, root, mistakes
-    example, mistakes = validated(WorkedExample, root)
-    return example, root, mistakes or root.mistakes(_problems(example, variables) if example else ())
+    return catalog.to_model(
+        WorkedExample, root, course_dir, partial(_problems, variables=variables), mistakes
+    )
 
 
 def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iterator[Problem]:
@@ -143,11 +132,7 @@ def _problems(example: WorkedExample, variables: Collection[str] | None) -> Iter
     for where, step in steps:
         allowed = crosscheck.HOST_COMMANDS if where[0] == "prepare" else HOST_COMMANDS
         yield from crosscheck.host_step(where, step, allowed)
-        for node in step.on:
-            if node not in example.nodes and step.on not in ((ALL,), (HOST,)):
-                text = Text("{name!r} is not one of this exercise's nodes{near}")
-                near = did_you_mean(node, example.nodes)
-                yield (*where, "on"), "node", text.with_values(name=node, near=near)
+        yield from crosscheck.step_nodes(where, step, example.nodes)
     if variables is not None:
         known = frozenset(variables)
         for where, words in _filled(example, steps):

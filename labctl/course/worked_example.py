@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Annotated, Final, Literal
 
@@ -100,17 +100,29 @@ def paths_by_name(folder: Path) -> dict[str, Path]:
 
 def load(name: str, course_dir: Path | None = None) -> ExampleFile:
     """The example in a teacher's directory, or else the built-in one of this name. Raises BadFile."""
-    for folder in filter(None, (course_dir, catalog.OWN)):
-        if path := paths_by_name(folder).get(name):
-            example, _, mistakes = read_file(path, folder, None)
-            if example is None or mistakes:
-                raise catalog.bad_course(mistakes)
-            return ExampleFile(path, example)
+    added = _find(name, course_dir) if course_dir else None
+    if example := added or _built_in(name):
+        return example
     raise BadFile(
         Text("There is no worked example {name!r}.", name=name),
         fix=Text("Add the file {name}.example.yaml to the course directory.", name=name),
         code="exercise.example_not_found",
     )
+
+
+@cache  # the book needs each for several exercises and families
+def _built_in(name: str) -> ExampleFile | None:
+    return _find(name, catalog.OWN)
+
+
+def _find(name: str, folder: Path) -> ExampleFile | None:
+    path = paths_by_name(folder).get(name)
+    if path is None:
+        return None
+    example, _, mistakes = read_file(path, folder, None)
+    if example is None or mistakes:
+        raise catalog.bad_course(mistakes)
+    return ExampleFile(path, example)
 
 
 def read_file(

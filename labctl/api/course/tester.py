@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, Self
@@ -114,11 +114,22 @@ class ExerciseTester:
                 self.context.note(note)
 
     @operation
-    def test(self, exercise: Exercise, depth: Depth | None = "solution") -> TestedExercise:
-        """Test an exercise in one of its variants. An error of the exercise or the lab is in the result.
+    def test(self, exercise: Exercise, depth: Depth = "solution") -> TestedExercise:
+        """Test an exercise in one of its variants. An error of the exercise or the lab is in the result."""
 
-        depth: with None, only its worked example is run, and the output is recorded.
-        """
+        def clauses(fitted: Exercise) -> list[Clause]:
+            contract = Contract(Course(self._lab, self._directories), fitted, self._baselines)
+            return [*self._example_clauses(fitted, record=False), *contract.clauses(depth)]
+
+        return self._run(exercise, clauses)
+
+    @operation
+    def record_example(self, exercise: Exercise) -> TestedExercise:
+        """Run only an exercise's worked example, and save its output. The result is as for test()."""
+        return self._run(exercise, partial(self._example_clauses, record=True))
+
+    def _run(self, exercise: Exercise, clauses: Callable[[Exercise], list[Clause]]) -> TestedExercise:
+        """Provide the lab, and verify the clauses of the fitted exercise until one fails."""
         if reason := self._choice.obstacle(exercise):
             return TestedExercise(id=exercise.word, status="skipped", message=reason)
         steps: list[TestedStep] = []
@@ -131,11 +142,7 @@ class ExerciseTester:
             if reason := self._choice.obstacle(exercise, family):
                 return result.model_copy(update={"status": "skipped", "message": reason})
             fitted = sizes.fitted(exercise, self._lab.description())
-            contract = Contract(Course(self._lab, self._directories), fitted, self._baselines)
-            clauses = self._example_clauses(fitted, record=depth is None)
-            if depth is not None:
-                clauses += contract.clauses(depth)
-            errors = (self._verify(exercise, clause, steps) for clause in clauses)
+            errors = (self._verify(exercise, clause, steps) for clause in clauses(fitted))
             error = next(filter(None, errors), None)
         seconds = round(sum(step.seconds for step in steps), 1)
         journal = self._save_journals(exercise)

@@ -52,14 +52,15 @@ def run_tests(
     output_file.require_paths(junit, inputs=[*names, *folders])
     choice = LabChoice.checked(family=family, mode=mode, storage=storage)
     chosen = select(names, folders)
-    exercises = _by_lab(_to_record(chosen, folders) if record else chosen, choice)
+    exercises = _by_lab(_to_record(chosen, only_added=bool(folders)) if record else chosen, choice)
     target = _given_directory(Path(journals)) if journals else _default_directory()
     results = []
     with ExerciseTester(context, choice, target, folders) as tester:
         if first := next((exercise for exercise in exercises if not choice.obstacle(exercise)), None):
             tester.provide_lab(first)  # a host that cannot run a lab is not the exercises' fault
         for exercise in exercises:
-            results.append(result := tester.test(exercise, None if record else depth))
+            result = tester.record_example(exercise) if record else tester.test(exercise, depth)
+            results.append(result)
             context.emit(ExerciseTested(result.message, result))
     counts = Counter(result.status for result in results)
     report = ExerciseTestReport(
@@ -95,13 +96,14 @@ def select(names: Sequence[str], directories: Sequence[Path] = ()) -> list[Exerc
     return list({variant.word: variant for exercise in chosen for variant in exercise.variants()}.values())
 
 
-def _to_record(exercises: Sequence[Exercise], directories: Sequence[Path]) -> list[Exercise]:
-    """One exercise for each example. With a teacher's directories, the built-in examples are left alone."""
+def _to_record(exercises: Sequence[Exercise], *, only_added: bool) -> list[Exercise]:
+    """One exercise for each example. only_added: leave the built-in examples alone."""
     by_example: dict[str, Exercise] = {}
-    added = {name for directory in directories for name in worked_example.paths_by_name(directory)}
     for exercise in exercises:
-        if exercise.worked_example and (not directories or exercise.worked_example in added):
-            by_example.setdefault(exercise.worked_example, exercise)
+        name, directory = exercise.worked_example, exercise.directory
+        is_added = directory is not None and name in worked_example.paths_by_name(directory)
+        if name and (is_added or not only_added):
+            by_example.setdefault(name, exercise)
     if not by_example:
         raise UsageError(
             Text("None of these exercises has a worked example to record."),

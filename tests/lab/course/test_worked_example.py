@@ -20,11 +20,11 @@ def test_an_example_is_recorded_only_if_it_is_true(image, tmp_path):
     with open_tester(tmp_path, [course]) as tester:
         for replacement, code in UNTRUE.items():
             write_worked_example(course, replacement)
-            result = tester.test(select([], [course])[0], None)
+            result = tester.record_example(select([], [course])[0])
             assert (result.steps[-1].id, result.code) == ("example", code)
             assert not (course / "banner.example.json").exists()
         write_worked_example(course)
-        assert tester.test(select([], [course])[0], None).status == "passed"
+        assert tester.record_example(select([], [course])[0]).status == "passed"
     [sheet] = read(Lab("none"), "extra/motd", family="debian", examples=True, courses=[course]).sheets
     assert sheet.example.steps[0].output.startswith("Kernel ")
     assert "/root/kernal" in sheet.example.failure[0].output, "stderr belongs to the output"

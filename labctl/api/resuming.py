@@ -8,7 +8,7 @@ from pathlib import Path
 
 from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.course import attempt, cases, catalog, preparation, progress, sizes
 from labctl.course.environment import ExerciseEnv
@@ -16,7 +16,7 @@ from labctl.course.exam import open_exam
 from labctl.course.exercise import Exercise, PrepareStep
 from labctl.course.grade import grade
 from labctl.course.quiescence import await_stable
-from labctl.course.steps import run_step
+from labctl.course.steps import StepFailed, run_step
 from labctl.lab import lock, power_cycle
 
 log = logging.getLogger(__name__)
@@ -114,9 +114,7 @@ def _repeat(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, steps: Sequenc
     """Whether the steps have succeeded."""
     try:
         results = [result for step in steps for result in run_step(env, exercise, step)]
-    except ActionFailed as error:
-        if error.code != "exercise.step_failed":
-            raise
+    except StepFailed as error:
         log.info("cannot repeat the preparation: %s\n%s", error.message, error.details)
         return False
     if not all(result.skipped for result in results):

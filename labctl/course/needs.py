@@ -83,6 +83,11 @@ class OtherLab:
         pairs = {"lab": self.name, **self.options}.items()
         return ["up", *(word for key, value in pairs for word in (f"--{key.replace('_', '-')}", str(value)))]
 
+    @property
+    def family_title(self) -> str:
+        """Only for a lab that is yet to be created with a named family."""
+        return load_family(str(self.options["family"])).title
+
     def command(self, exercise: Exercise) -> str:
         course = f" --course {shlex.quote(str(exercise.directory))}" if exercise.directory else ""
         return f"labctl {' '.join(self.up)} && labctl exercise {exercise.id} --lab {self.name}{course}"

@@ -23,9 +23,9 @@ MAX_OUTPUT = 2000  # characters in an error's details
 
 
 class StepFailed(ActionFailed):
-    """output: the step's command, and what it printed."""
+    """The details hold the step's command, and what it printed. The caller knows the fix."""
 
-    output: str = ""
+    code = "exercise.step_failed"
 
 
 @dataclass(frozen=True)
@@ -55,36 +55,28 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
     try:
         run_steps(env, exercise, steps)
     except StepFailed as error:
-        lines = [
-            error.output,
-            Text("This is not your mistake: the nodes had just been reset. No attempt is recorded."),
-        ]
-        fix = REPORT
         if other := proven_lab(exercise, env.lab):
-            fix = other.command(exercise)
-            offer = Text(
+            error.fix = other.command(exercise)
+            advice = Text(
                 "The course has not been tested with {family}. The command below runs the exercise in a"
                 " second lab with {proven}; your progress counts in both.",
                 family=load_family(env.lab.family).title,
-                proven=load_family(str(other.options["family"])).title,
+                proven=other.family_title,
             )
-            lines.append(offer)
         else:
-            lines.append(Text("If the host was busy, start the exercise again."))
-        lines.append(Text("`{command}` writes a report for the exercise's author.", command=REPORT))
-        raise ActionFailed(error.message, details=Joined("\n", lines), fix=fix, code=error.code) from error
+            error.fix = REPORT
+            advice = Text("If the host was busy, start the exercise again.")
+        cause = Text("This is not your mistake: the nodes had just been reset. No attempt is recorded.")
+        report = Text("`{command}` writes a report for the exercise's author.", command=REPORT)
+        error.details = Joined("\n", [error.details, cause, advice, report])
+        raise
 
 
 def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
-    """As run_step(). The student's work or the family may be to blame, so its error has a way on for each."""
+    """As run_step(). The student's work or the family may be to blame, so its error has advice for each."""
     try:
         return run_step(env, exercise, step)
     except StepFailed as error:
-        advice = Text(
-            "If the solution also fails right after a reset, that is not your mistake. `{command}` then"
-            " writes a report for the exercise's author.",
-            command=REPORT,
-        )
         if other := proven_lab(exercise, env.lab):
             advice = Text(
                 "If the solution also fails right after a reset, that is not your mistake: the course has not"
@@ -92,15 +84,23 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
                 family=load_family(env.lab.family).title,
                 command=other.command(exercise),
             )
-        error.details = Joined("\n", [error.details, advice])
+        else:
+            advice = Text(
+                "If the solution also fails right after a reset, that is not your mistake. `{command}` then"
+                " writes a report for the exercise's author.",
+                command=REPORT,
+            )
+        warning = Text("Starting again discards your work on the nodes.")
+        error.details = Joined("\n", [error.details, warning, advice])
+        error.fix = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
         raise
 
 
 def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
-        return [_on_host(env, exercise, env.fill(step.run))]
-    return in_parallel(lambda node: _on_node(env, exercise, step, node), _nodes_of(env, exercise, step))
+        return [_on_host(env, env.fill(step.run))]
+    return in_parallel(lambda node: _on_node(env, step, node), _nodes_of(env, exercise, step))
 
 
 def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Sequence[str]:
@@ -117,10 +117,10 @@ def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Seque
         resource=step.running,
         nodes=", ".join(candidates),
     )
-    raise _failed(env, exercise, message, f"[root@{candidates[0]}]# {shlex.join(argv)}\n{located.stderr}")
+    raise StepFailed(message, details=f"[root@{candidates[0]}]# {shlex.join(argv)}\n{located.stderr}")
 
 
-def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:
+def _on_host(env: ExerciseEnv, command: str) -> StepResult:
     """Perform `labctl snapshot ACTION NAME`, the only command that crosscheck allows on the host."""
     *_, action, name = shlex.split(command)
     host = env.host
@@ -135,13 +135,13 @@ def _on_host(env: ExerciseEnv, exercise: Exercise, command: str) -> StepResult:
             host.delete_snapshot(name)
     except LabError as error:
         details = Joined("\n", filter(None, [f"# {command}", error.message, error.details]))
-        raise _failed(env, exercise, Text("An exercise step failed on the host."), details) from error
+        raise StepFailed(Text("An exercise step failed on the host."), details=details) from error
     finally:
         env.disconnect()
     return StepResult(HOST)
 
 
-def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str) -> StepResult:
+def _on_node(env: ExerciseEnv, step: ExerciseStep, name: str) -> StepResult:
     node, command = env.node(name), env.fill(step.run)
     if (
         step.unless
@@ -154,20 +154,12 @@ def _on_node(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep, name: str
         awaited = node.run(["bash", "-c", UNTIL, "bash", condition], timeout=step.timeout, check=False)
         if not awaited.ok:
             message = Text("An exercise step on {node} did not have its effect in time.", node=name)
-            raise _failed(env, exercise, message, f"[root@{name}]# {command}\n# until: {condition}")
+            raise StepFailed(message, details=f"[root@{name}]# {command}\n# until: {condition}")
     if result.ok and step.settle:
         idle = wait_until_idle(node, timeout_factor=env.engine.timeout_factor, timeout=step.timeout)
         result = result if idle.ok else idle
     if not result.ok:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
         message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)
-        raise _failed(env, exercise, message, f"[root@{name}]# {command}\n{output}")
+        raise StepFailed(message, details=f"[root@{name}]# {command}\n{output}")
     return StepResult(name, stdout=result.stdout, stderr=result.stderr)
-
-
-def _failed(env: ExerciseEnv, exercise: Exercise, message: str, output: str) -> StepFailed:
-    reset = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
-    details = Joined("\n", [output, Text("Starting again discards your work on the nodes.")])
-    error = StepFailed(message, details=details, fix=reset, code="exercise.step_failed")
-    error.output = output
-    return error

@@ -18,7 +18,7 @@ from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 from labctl.lab import resolved
-from labctl.labfile.family import AUTO, load_family
+from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 
 
@@ -114,7 +114,7 @@ def _with_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab)
     """A named family is never replaced, so the error offers a lab of a proven one."""
     offer = Text(
         "The command below runs the exercise with {proven} instead, on which the course has been tested.",
-        proven=load_family(str(proven.options["family"])).title,
+        proven=proven.family_title,
     )
     details = Joined("\n", filter(None, [error.details, error.fix, offer]))
     return ActionFailed(error.message, details=details, fix=proven.command(exercise), code=error.code)

@@ -16,7 +16,7 @@ from labctl.api.exam_rules import refuse_after_submission
 from labctl.api.exercise_env import connected, environment_of, refresh_advice, variable_names
 from labctl.api.handle import LabHandle, operation
 from labctl.base import files
-from labctl.base.errors import ActionFailed, Busy, TimedOut, UsageError
+from labctl.base.errors import Busy, TimedOut, UsageError
 from labctl.base.text import Text
 from labctl.base.times import epoch, timestamp
 from labctl.course import attempt, needs, progress
@@ -25,6 +25,7 @@ from labctl.course.exam import draw, open_exam, reading
 from labctl.course.exam.model import Exam
 from labctl.course.exam.open_exam import OpenExam
 from labctl.course.exam_record import MAX_MINUTES, MAX_SEED, Sitting
+from labctl.course.steps import StepFailed
 
 __all__ = ["Exam", "LabExam", "random_seed", "read_exam", "require_valid"]
 
@@ -206,10 +207,9 @@ class LabExam:
                 attempt.reset_for(
                     env, lab.paths, paper.as_exercise(), previous=previous, reset=True, say=lab.context.say
                 )
-            except ActionFailed as error:
-                if error.code == "exercise.step_failed":
-                    other = needs.proven_lab(paper.as_exercise(), env.lab)
-                    error.fix = _start_in(other) if other else f"labctl exam start --reset{lab.flag}"
+            except StepFailed as error:
+                other = needs.proven_lab(paper.as_exercise(), env.lab)
+                error.fix = _start_in(other) if other else f"labctl exam start --reset{lab.flag}"
                 raise
             refresh_advice(env)
         other_labs.release(lab, keep=lab.name)

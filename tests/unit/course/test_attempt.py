@@ -19,7 +19,7 @@ from labctl.course import grade as grading
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import Exercise
 from labctl.course.problem import PROBLEM
-from labctl.course.steps import UNTIL, run_step, run_steps
+from labctl.course.steps import UNTIL, run_solution_step, run_step, run_steps
 from labctl.course.variables import of_lab
 from labctl.diagnose import intent
 from labctl.diagnose.checks.result import CheckStatus
@@ -462,6 +462,17 @@ def test_a_failed_preparation_is_no_dead_end_and_no_attempt(here, engine, paths,
     assert way_out in caught.value.fix
     assert "broken" in caught.value.details
     assert not progress.load(paths).exercises
+
+
+@pytest.mark.parametrize(("family", "way_out"), [("debian", "doctor --report"), ("alma9", "--family debian")])
+def test_a_failed_solution_advises_a_reset_and_what_to_do_if_that_fails(here, engine, family, way_out):
+    engine.script(["bash", "-e"], RunResult((), 3, "", "broken"))
+    here.lab = here.lab.model_copy(update={"family": family})
+    with raises_code("exercise.step_failed") as caught:
+        run_solution_step(here, made(), made().solution[0])
+    assert caught.value.commands[0][:4] == ["labctl", "exercise", "day1/small", "--reset"]
+    assert "broken" in caught.value.details
+    assert way_out in caught.value.details
 
 
 def test_a_standby_is_intended_only_during_its_exercise(here: ExerciseEnv, paths: LabPaths) -> None:

@@ -10,7 +10,7 @@ from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.course import attempt, cases, catalog, preparation, progress, sizes
+from labctl.course import attempt, catalog, preparation, progress
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exam import open_exam
 from labctl.course.exercise import Exercise, PrepareStep
@@ -62,7 +62,7 @@ def _active_exercise(lab: LabHandle) -> Exercise | None:
     if not record.active:
         return None
     course = catalog.load([Path(folder) for folder in record.folders], only=[record.active])
-    return sizes.fitted(cases.last_started(course.find(record.active), record), lab.description())
+    return course.find_started(record.active, record, lab.description())
 
 
 def _continue(lab: LabHandle, env: ExerciseEnv, exercise: Exercise, unsaved: Collection[str]) -> None:

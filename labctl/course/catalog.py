@@ -18,10 +18,12 @@ from labctl.base.yamlfile.mistake import Mistake, Problem, Where
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Item
 from labctl.base.yamlfile.validate import validated
-from labctl.course import cases, script_files
+from labctl.course import cases, script_files, sizes
 from labctl.course.bilingual import Bilingual
 from labctl.course.crosscheck import crosscheck
 from labctl.course.exercise import Exercise, LessonExercise
+from labctl.course.progress import CourseProgress
+from labctl.labfile.model import LabSpec
 
 M = TypeVar("M", bound=BaseModel)
 
@@ -110,6 +112,10 @@ class Catalog:
         raise unknown(
             Text("exercise"), word, known, also=also, fix="labctl exercise list", code="exercise.not_found"
         )
+
+    def find_started(self, word: str, record: CourseProgress, lab: LabSpec) -> Exercise:
+        """As find(), in the case in which the exercise was last started, and fitted to the lab."""
+        return sizes.fitted(cases.last_started(self.find(word), record), lab)
 
     def is_day(self, word: str) -> bool:
         return word in (*self.days, PATH)

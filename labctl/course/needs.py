@@ -52,7 +52,7 @@ def unmet(exercise: Exercise, lab: LabSpec) -> str:
     if _lacks_disks(exercise, lab):
         lacks.append(Text("shared disks"))
     missing = _missing_nodes(exercise, lab)
-    if not (scenario := _scenario(exercise)):
+    if not (scenario := scenario_of(exercise)):
         lacks += missing or filter(None, [_missing_cluster(exercise, lab)])
     elif missing or not _has(lab, scenario):
         lacks.append(NEED_SCENARIO[scenario])
@@ -110,7 +110,7 @@ def other_lab(
     is_auto: `auto` chose this lab's family.
     """
     kind, options = _options(exercise, lab)
-    if needs_vms(exercise) and not _scenario(exercise):
+    if needs_vms(exercise) and not scenario_of(exercise):
         options = {**MACHINES, **_shared_size(exercise, course)}
     for_machines = options.get("mode") == "vm"
     options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_machines=for_machines)
@@ -167,13 +167,13 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
         options |= MACHINES
         if exercise.memory:
             options["vm_memory"] = exercise.memory
-        if not _scenario(exercise):
+        if not scenario_of(exercise):
             options["nodes"] = max(MIN_NODES, _nodes_up_to(exercise))
     elif _lacks_disks(exercise, lab):
         names.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
         options |= MACHINES if lab.has_machines else {"storage": "userspace"}
-    if scenario := _scenario(exercise):
+    if scenario := scenario_of(exercise):
         names.append(scenario)
         options["scenario"] = scenario
     elif _missing_nodes(fitted, lab) or _missing_cluster(fitted, lab):
@@ -188,7 +188,7 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
 def _shared_size(exercise: Exercise, course: Iterable[Exercise]) -> dict[str, int]:
     """The options of `up` for the smallest VMs that can run the exercise and the others of its day."""
     same_day = [other for other in course if other.day == exercise.day]
-    sharing = [exercise, *(other for other in same_day if needs_vms(other) and not _scenario(other))]
+    sharing = [exercise, *(other for other in same_day if needs_vms(other) and not scenario_of(other))]
     count = max(MIN_NODES, *map(_nodes_up_to, sharing))
     size = {"nodes": _nodes_up_to(exercise) if _counts_four_members(exercise) else count}
     memory = [other.memory for other in sharing if other.memory]
@@ -206,7 +206,8 @@ def _lacks_disks(exercise: Exercise, lab: LabSpec) -> bool:
     return "block" in exercise.needs and lab.storage.driver == "none"
 
 
-def _scenario(exercise: Exercise) -> str:
+def scenario_of(exercise: Exercise) -> str:
+    """The scenario that the exercise needs, or ""."""
     return next((need for need in exercise.needs if need in NEED_SCENARIO), "")
 
 

@@ -123,6 +123,11 @@ def auto_families() -> list[str]:
     return list(dict.fromkeys(names))
 
 
+def fallback_family() -> str:
+    """The family that `auto` tries last. It can run every exercise."""
+    return auto_families()[-1]
+
+
 def ranked_families() -> list[str]:
     """The families with the key auto, lowest first."""
     ranks = {name: load_family(name).auto for name in families()}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Iterator
 
 from labctl.base.errors import UsageError
 from labctl.base.paths import DEFAULT_LAB
@@ -58,14 +58,14 @@ def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_
             return first
         if not any(missing_capabilities(name, needs) for name in auto_families()):
             return AUTO
-    candidates = (*auto_families(), *families())
-    return next((name for name in candidates if not missing_capabilities(name, needs)), first)
+    return next(_capable_families(needs, auto_families()), first)
 
 
-def proven_family(needs: Iterable[str]) -> str:
+def proven_family(needs: Collection[str]) -> str:
     """A family on which the course has been tested, and which meets these needs; "" if there is none."""
-    needs = tuple(needs)
-    for family in map(load_family, (*ranked_families(), *families())):
-        if family.proven and not missing_capabilities(family.name, needs):
-            return family.name
-    return ""
+    capable = _capable_families(needs, ranked_families())
+    return next((name for name in capable if load_family(name).proven), "")
+
+
+def _capable_families(needs: Collection[str], preferred: Iterable[str]) -> Iterator[str]:
+    return (name for name in (*preferred, *families()) if not missing_capabilities(name, needs))

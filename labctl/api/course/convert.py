@@ -18,7 +18,7 @@ from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.family import auto_families
+from labctl.labfile.family import fallback_family
 from labctl.labfile.kernel_features import all_limits, vm_command
 from labctl.labfile.model import LabSpec
 
@@ -114,7 +114,7 @@ def _example_command(env: ExerciseEnv, exercise: Exercise) -> str | None:
     if not exercise.worked_example:
         return None
     words = ["labctl", "exercise", "show", exercise.id, "--example"]
-    if env.lab.family != auto_families()[-1]:
+    if env.lab.family != fallback_family():
         words += ["--family", env.lab.family]
     if exercise.directory:
         words += ["--course", str(exercise.directory)]

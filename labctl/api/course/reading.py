@@ -15,7 +15,7 @@ from labctl.base.errors import LabError
 from labctl.course import catalog, guide
 from labctl.course.exercise import Exercise
 from labctl.course.needs import absent_from
-from labctl.labfile.family import auto_families, load_family
+from labctl.labfile.family import auto_families, fallback_family, load_family
 
 
 @dataclass(frozen=True)
@@ -65,12 +65,7 @@ def read(
 def _family_of(lab: LabHandle) -> str:
     with contextlib.suppress(LabError, OSError):
         return lab.description().family
-    return _default_family()
-
-
-def _default_family() -> str:
-    """The family that `up` falls back to. It can run every exercise."""
-    return auto_families()[-1]
+    return fallback_family()
 
 
 def contents(context: Context) -> BookContents:
@@ -97,7 +92,7 @@ def contents(context: Context) -> BookContents:
 def _sheets_by_family(exercises: Sequence[Exercise]) -> dict[str, dict[str, Sheet]]:
     """By exercise, then by the title of each family that can run it."""
     sheets: dict[str, dict[str, Sheet]] = {exercise.id: {} for exercise in exercises}
-    for family in dict.fromkeys([_default_family(), *auto_families()]):
+    for family in dict.fromkeys([fallback_family(), *auto_families()]):
         possible = [exercise for exercise in exercises if not absent_from(family, exercise)]
         for sheet in handout_of(possible, family, answers=True, with_examples=True).sheets:
             sheets[sheet.id][load_family(family).title] = sheet

@@ -10,7 +10,7 @@ from labctl.api.handle import LabHandle
 from labctl.base.context import Context
 from labctl.base.errors import LabError, UsageError, is_full
 from labctl.base.text import Text
-from labctl.course import cases, catalog, migration, progress, sizes
+from labctl.course import catalog, migration, progress, sizes
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
 
@@ -79,7 +79,7 @@ def find_started(
     """An exercise (by default the active one), in the case in which it was last started in this lab."""
     name = name or active_id(lab, record)
     course = load_catalog(lab.context, directories_for(directories, record), only=[name])
-    return sizes.fitted(cases.last_started(course.find(name), record), lab.description())
+    return course.find_started(name, record, lab.description())
 
 
 def find_previous(lab: LabHandle, directories: Sequence[Path], record: CourseProgress) -> Exercise | None:

@@ -206,7 +206,8 @@ def start(
     link = _link(choice, exercise, lab, record)
     if not reset and cases.is_active(exercise, record):
         lab.require_running()
-        resuming.after_boot(lab, cases.last_started(exercise, record))
+        exercise = cases.last_started(exercise, record)
+        resuming.after_boot(lab, exercise)
         if any(getattr(record, field) != value for field, value in link.items()):
             progress.update(lab.paths, **link)
         other_labs.release(home, keep=lab.name)
@@ -219,7 +220,7 @@ def start(
                     reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
                 )
             )
-        assignment = convert.assignment(environment_of(lab), cases.last_started(exercise, record))
+        assignment = convert.assignment(environment_of(lab), exercise)
         return result.model_copy(update={"exercise": assignment, "resumed": True, "student": record.student})
 
     exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))

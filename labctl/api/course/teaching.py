@@ -15,7 +15,7 @@ from labctl.base.context import Context, current
 from labctl.base.text import Text
 from labctl.course import catalog, sizes, timetable
 from labctl.course.exercise import Exercise, ExplainedStep
-from labctl.course.needs import NEED_SCENARIO, needs_vms, unmet
+from labctl.course.needs import NEED_SCENARIO, needs_vms, scenario_of, unmet
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec
 
@@ -129,13 +129,13 @@ def handout_of(
 ) -> Handout:
     """Each exercise has the nodes of the lab that labctl offers for it. Raises UsageError for a family."""
     family = load_family(family.lower()).name
-    scenarios = {_scenario(exercise) for exercise in exercises}
-    variables = {scenario: printed_variables(family, scenario) for scenario in scenarios}
+    scenarios = {scenario_of(exercise) for exercise in exercises}
+    variables = {scenario: printed_variables(family, scenario or None) for scenario in scenarios}
     unique = {exercise.word: sizes.smallest(exercise) for exercise in exercises}.values()
     return Handout(
         family=family,
         sheets=[
-            _sheet(exercise, variables[_scenario(exercise)], answers=answers, with_examples=with_examples)
+            _sheet(exercise, variables[scenario_of(exercise)], answers=answers, with_examples=with_examples)
             for exercise in unique
         ],
     )
@@ -172,18 +172,14 @@ def require_known(name: str, courses: Iterable[Path | str] = ()) -> None:
         course.find(name)
 
 
-def _scenario(exercise: Exercise) -> str | None:
-    return next((need for need in exercise.needs if need in NEED_SCENARIO), None)
-
-
 def _needs(exercise: Exercise) -> str:
     if needs_vms(exercise):
         return Text("virtual machines")
-    return NEED_SCENARIO.get(_scenario(exercise) or "", "")
+    return NEED_SCENARIO.get(scenario_of(exercise), "")
 
 
 def _entry(exercise: Exercise) -> TimetableEntry:
-    lab = "vm" if needs_vms(exercise) else _scenario(exercise) or "default"
+    lab = "vm" if needs_vms(exercise) else scenario_of(exercise) or "default"
     return TimetableEntry(id=exercise.id, title=exercise.title.text, minutes=exercise.minutes, lab=lab)
 
 

@@ -82,24 +82,26 @@ def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
-    return files.read(paths.prepared) == _attempt(paths) and _stored(paths) is None
+    attempt = _attempt(paths)
+    return files.read(paths.prepared) == attempt and _stored(paths, attempt) is None
 
 
 def load(paths: LabPaths) -> PreparationState:
     """The state of the current attempt. Raises BadFile for a newer format."""
-    return _stored(paths) or PreparationState(attempt=_attempt(paths))
+    attempt = _attempt(paths)
+    return _stored(paths, attempt) or PreparationState(attempt=attempt)
 
 
 def save(paths: LabPaths, state: PreparationState) -> None:
     students.write(paths.preparation, state)
 
 
-def _stored(paths: LabPaths) -> PreparationState | None:
+def _stored(paths: LabPaths, attempt: str) -> PreparationState | None:
     try:
         state = students.read(paths.preparation, PreparationState, FORMAT)
     except students.DAMAGE:
         return None
-    return state if state and state.attempt == _attempt(paths) else None
+    return state if state and state.attempt == attempt else None
 
 
 def _attempt(paths: LabPaths) -> str:

@@ -290,21 +290,20 @@ class Course:
 
     def _next_steps(self, lab: LabHandle, record: CourseProgress, name: str) -> results.NextSteps:
         home = other_labs.home_of(lab, record)
-        description = home.description()
+        resolved = home.resolved()
         course = selection.load_catalog(self.context, selection.directories_for(self.directories, record))
         exercise = course.find(name)
         record = record.model_copy(update={"active": ""}) if home is not lab else record
-        choice = next_exercise.of_day(course.of_day(exercise.day), record, description)
+        choice = next_exercise.of_day(course.of_day(exercise.day), record, resolved.lab)
         complete = choice.exercise is None
         options = home.flag + "".join(f" --course {shlex.quote(folder)}" for folder in record.folders)
-        target = next_exercise.following(course, record, description, exercise)
+        target = next_exercise.following(course, record, resolved.lab, exercise)
         existing = other_labs.candidates(home, record.student)
+        skipped = choice.skipped if complete else ()
         return results.NextSteps(
             day=exercise.day,
             day_complete=complete,
-            skipped=convert.unavailable(
-                choice.skipped if complete else (), home.resolved(), existing, course.exercises
-            ),
+            skipped=convert.unavailable(skipped, resolved, existing, course.exercises),
             suggestions=[results.Suggestion(target=target, command=f"labctl exercise {target}{options}")]
             if target
             else [],

@@ -186,12 +186,10 @@ class LabExam:
     def _paper(self, exam: Exam, seed: int) -> Exam:
         """Raises UsageError if the lab cannot hold it."""
         self.lab.require_cluster()
-        description = self.lab.description()
-        paper = draw.draw(exam, seed, description).without_solution()
-        if lacks := needs.unmet(paper.as_exercise(), description):
-            other = needs.other_lab(
-                paper.as_exercise(), description, is_auto=self.lab.resolved().is_family_auto
-            )
+        resolved = self.lab.resolved()
+        paper = draw.draw(exam, seed, resolved.lab).without_solution()
+        if lacks := needs.unmet(paper.as_exercise(), resolved.lab):
+            other = needs.other_lab(paper.as_exercise(), resolved.lab, is_auto=resolved.is_family_auto)
             raise UsageError(
                 Text("The exam needs {what}, which lab {lab} lacks.", what=lacks, lab=self.lab.name),
                 fix=_start_in(other),

@@ -18,6 +18,15 @@ class OpenPoint(NamedTuple):
     task: int | None
 
 
+def points_of(exercise: Exercise) -> list[OpenPoint]:
+    """The checks in the order of their tasks, followed by the tasks that have none."""
+    tasks = range(1, len(exercise.tasks) + 1)
+    checks = sorted(exercise.checks, key=lambda check: check.task or len(tasks) + 1)
+    checked_tasks = {check.task for check in checks}
+    unchecked = [OpenPoint("", task) for task in tasks if task not in checked_tasks]
+    return [*(OpenPoint(check.id, check.task) for check in checks), *unchecked]
+
+
 def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
     """The indexes of the hints that this attempt has used, in that order."""
     return _revealed(paths, exercise, progress.load(paths))

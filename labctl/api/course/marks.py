@@ -19,7 +19,7 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     deferred = _deferred_proofs(exercise, checks)
     complete = all(check.status is CheckStatus.PASSED for check in checks)
     tasks = []
-    told: set[str] = set()
+    named_causes: set[str] = set()
     for number, task in enumerate(exercise.tasks, start=1):
         task_checks = [check for check in checks if check.task == number]
         status = next(
@@ -39,17 +39,16 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         elif status is None and not complete:
             state = "unchecked"
         text = env.fill_text(task.text)
+        problems = _problems(task_checks, named_causes)
         tasks.append(
-            results.TaskMark(
-                number=number, text=text, status=status, state=state, problems=_problems(task_checks, told)
-            )
+            results.TaskMark(number=number, text=text, status=status, state=state, problems=problems)
         )
     return results.Marks(
         exercise=exercise.id,
         ok=not any(check.failed for check in checks),
         done=sum(task.state == "done" for task in tasks),
         tasks=tasks,
-        problems=_problems([check for check in checks if check.task is None], told),
+        problems=_problems([check for check in checks if check.task is None], named_causes),
         points=[results.Point.model_validate(check, from_attributes=True) for check in checks],
     )
 
@@ -64,10 +63,10 @@ def _deferred_proofs(exercise: Exercise, checks: Sequence[PointResult]) -> set[s
     return deferred & {check.id for check in checks if check.status is CheckStatus.SKIPPED}
 
 
-def _problems(checks: Sequence[PointResult], told: set[str]) -> list[results.Problem]:
+def _problems(checks: Sequence[PointResult], named_causes: set[str]) -> list[results.Problem]:
     """One for each failed check, with its nodes merged.
 
-    told: the causes that an earlier problem has named. They are not repeated, and the new ones are added.
+    named_causes: those of earlier problems. They are not repeated, and the new ones are added.
     """
     by_id: dict[str, list[PointResult]] = {}
     for check in checks:
@@ -75,8 +74,8 @@ def _problems(checks: Sequence[PointResult], told: set[str]) -> list[results.Pro
             by_id.setdefault(check.id, []).append(check)
     problems = []
     for name, failed in by_id.items():
-        causes = [cause for cause in findings.causes(failed) if cause not in told]
-        told.update(causes)
+        causes = [cause for cause in findings.causes(failed) if cause not in named_causes]
+        named_causes.update(causes)
         problem = results.Problem(
             id=name,
             nodes=[result.node for result in failed if result.node],

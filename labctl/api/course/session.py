@@ -367,16 +367,11 @@ def _open_points(lab: LabHandle, exercise: Exercise) -> list[hints.OpenPoint]:
         with contextlib.suppress(ActionFailed):  # a broken lab is no reason to withhold a hint
             marks = grading.preview(lab, exercise).marks
     failing = progress.load(lab.paths).of(exercise.id).failing
-    in_task_order = sorted(exercise.checks, key=lambda check: check.task or len(exercise.tasks) + 1)
-    points = [hints.OpenPoint(check.id, check.task) for check in in_task_order]
-    checked = {point.task for point in points}
-    unchecked = [
-        hints.OpenPoint("", task) for task in range(1, len(exercise.tasks) + 1) if task not in checked
-    ]
+    points = hints.points_of(exercise)
     if marks is None:
-        return [*sorted(points, key=lambda point: point.check not in failing), *unchecked]
-    failed = {point.id for point in marks.points if point.status == "failed"}
-    skipped = {point.id for point in marks.points if point.status == "skipped"}
+        return sorted(points, key=lambda point: point.check not in failing)
     proofs = {check.id for check in exercise.checks if isinstance(check, Proof)}
-    failed |= proofs.intersection(failing)
-    return [*(point for point in points if point.check in (failed or skipped)), *unchecked]
+    failed = {point.id for point in marks.points if point.status == "failed"} | proofs.intersection(failing)
+    skipped = {point.id for point in marks.points if point.status == "skipped"}
+    open_checks = failed or skipped
+    return [point for point in points if point.check in open_checks or not point.check]

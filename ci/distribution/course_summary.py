@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 Row = tuple[str, str, float, str]  # test, result, seconds, message
+POINTS = "{solved} of {total} points; untouched: {untouched}"
 
 
 def read(path: str) -> dict[str, Any]:
@@ -27,10 +28,11 @@ def rows(exercises: dict[str, Any], exam: dict[str, Any]) -> Iterator[Row]:
     for exercise in exercises.get("exercises", ()):
         message = "" if exercise["status"] == "passed" else exercise["message"]
         yield exercise["id"], exercise["status"], exercise["seconds"], message
-    for paper in exam.get("papers", ()):
-        has_passed = paper["untouched"] == 0 and paper["solved"] == paper["total"]
-        points = f"{paper['solved']} of {paper['total']} points; untouched: {paper['untouched']}"
-        yield f"exam, seed {paper['seed']}", "passed" if has_passed else "failed", paper["seconds"], points
+    if papers := exam.get("papers"):
+        seeds = ", ".join(str(paper["seed"]) for paper in papers)
+        seconds = sum(paper["seconds"] for paper in papers)
+        points = ". ".join(POINTS.format_map(paper) for paper in papers)
+        yield f"exam, seed {seeds}", "passed" if exam["ok"] else "failed", seconds, points
     for name, document, key in (("exercises", exercises, "exercises"), ("exam", exam, "papers")):
         if key not in document:
             yield name, "failed", 0, "no result; see the step's log"

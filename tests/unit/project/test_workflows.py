@@ -69,7 +69,8 @@ def test_an_image_is_published_only_after_its_course_has_passed(failing, tmp_pat
     paper = exam_results.TestedPaper(
         seed=1, tasks=[], total=9, untouched=0, solved=9, unearned=[], lost=[], seconds=5
     )
-    for name, document in (("exercise", exercises), ("exam", {"papers": [paper.document()]})):
+    exam = exam_results.ExamTestReport(exam="final", ok=paper.ok, papers=[paper])
+    for name, document in (("exercise", exercises), ("exam", exam.document())):
         (tmp_path / name).write_text(json.dumps(document))
     (tmp_path / "ci").symlink_to(ROOT / "ci")
     (tmp_path / "lab").write_text(f'#!/bin/sh\n[ "$1" != "{failing}" ] && cat "$1"\n')

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import re
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -9,7 +10,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course import event_checks, intact
 from labctl.course.check_types import (
@@ -40,6 +41,7 @@ CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated mac
 LAST_COMPARISON = re.compile(r"(?P<rest>.+\])\[@(?P<attribute>[\w-]+)='(?P<value>[^']*)'\]", re.DOTALL)
 IDENTIFYING = ("id", "name", "uname")  # another value means another element, not a wrong one
 MAX_OUTPUT = 300
+PAGE_TITLE = re.compile(r"\s*<.*?<title>(?P<title>[^<]*)</title>", re.DOTALL | re.IGNORECASE)
 SSH = (
     "ssh", "-n", "-o", "BatchMode=yes", "-o", "PreferredAuthentications=publickey",
     "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR",
@@ -165,15 +167,25 @@ def _found(check: CommandCheck, what: str, right: str, output: str, rc: int | No
             "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
             names=" ".join(dict.fromkeys(names)),
         )
-    text = " | ".join(output.strip().splitlines())
-    text = text if len(text) <= MAX_OUTPUT else f"…{text[-MAX_OUTPUT:]}"
+    text = _shortened(output)
     if rc is not None:
-        words = {"right": check.rc, "found": f"{rc} ({text})" if text else rc}
-        return Text("{what} exited with {found} instead of {right}", what=what, **words)
+        found = Joined("", [f"{rc} (", text, ")"]) if text else rc
+        return Text("{what} exited with {found} instead of {right}", what=what, right=check.rc, found=found)
     if right:
         words = {"right": right, "found": text or Text("nothing")}
         return Text("instead of {right}, {what} printed: {found}", what=what, **words)
     return Text("{what} printed: {found}", what=what, found=text or Text("nothing"))
+
+
+def _shortened(output: str) -> str:
+    """The output on one line. If it is too long: its end, or of a web page the title."""
+    text = " | ".join(output.strip().splitlines())
+    if len(text) <= MAX_OUTPUT:
+        return text
+    page = PAGE_TITLE.match(output)
+    if page and (title := " ".join(html.unescape(page["title"]).split())):
+        return Text('a web page with the title "{title}"', title=title[:MAX_OUTPUT])
+    return f"…{text[-MAX_OUTPUT:]}"
 
 
 def _password(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:

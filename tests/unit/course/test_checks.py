@@ -544,6 +544,24 @@ def test_a_commands_output_is_compared(
     assert told in result.message
 
 
+@pytest.mark.parametrize(
+    ("output", "shown", "omitted"),
+    [
+        (f"\n<!DOCTYPE html>\n<TITLE>\n It &amp;\n works</TITLE>{'<p>x' * 99}", "It & works", "<p>"),
+        ("<html><title>Mine</title>Helo</html>", "Helo", "…"),
+        (f"<html><title> </title>{'<p>x' * 99}the end", "the end", "<html>"),
+        (f"a log with <title>x</title>{' line' * 99} the end", "the end", "a log"),
+    ],
+    ids=["long page", "short page", "no title", "no page"],
+)
+def test_a_long_web_page_is_named_by_its_title(engine: FakeEngine, output, shown, omitted) -> None:
+    engine.script(["bash"], answer(output, 0))
+    command = check("command", run="curl x", on=["node1"], contains="Hello")
+    [result] = ask(env(engine), observed(), command)
+    assert shown in result.message
+    assert omitted not in result.message
+
+
 @pytest.mark.parametrize("words", [{}, {"rc": None}, {"found": {"en": "in words", "ko": "한국어"}}])
 def test_a_command_cut_off_by_its_time_is_no_finding(engine: FakeEngine, words: dict[str, Any]) -> None:
     engine.script(["bash"], RunResult((), 124, "half", "", timed_out=True))

@@ -13,7 +13,6 @@ from labctl.diagnose.why.suspects_constraints import describe
 from labctl.diagnose.why.suspects_resources import promotion_score
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import INFINITY, score_text
-from labctl.pacemaker.cib.policy import configuration_of
 from labctl.pacemaker.scheduler.simulation import Scores
 from labctl.pacemaker.status import Resource
 
@@ -106,12 +105,13 @@ class Places:
 
     def _by_utilization(self, node: str) -> Iterator[Obstacle]:
         """Yield each utilization attribute of which a node has too little left for a resource that runs."""
-        config = configuration_of(self._cluster.configuration, locations=())  # utilization needs none
-        resource = self._resource.id
-        running = [other for other in self._cluster.view.resources if other.runs and node in other.nodes]
-        others = [config.needs.get(other.id, {}) for other in running if other.id != resource]
-        for name, needed in config.needs.get(resource, {}).items():
-            free = config.room.get(node, {}).get(name, 0) - sum(needs.get(name, 0) for needs in others)
+        configuration, resource = self._cluster.configuration, self._resource.id
+        elements = configuration.resources()
+        capacity = configuration.utilization(configuration.nodes().get(node))
+        running = [other.id for other in self._cluster.view.resources if other.runs and node in other.nodes]
+        loads = [configuration.utilization(elements.get(other)) for other in running if other != resource]
+        for name, needed in configuration.utilization(elements.get(resource)).items():
+            free = capacity.get(name, 0) - sum(load.get(name, 0) for load in loads)
             if needed > free:
                 text = Text(
                     "utilization attribute {name}: the resource needs {needed}, but the node has only"

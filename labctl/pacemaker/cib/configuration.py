@@ -198,6 +198,10 @@ class CibConfiguration:
         owners = [*self.lineage(resource), self.element.find("rsc_defaults")]
         return CibOptions(pair for owner in owners for pair in self.pairs(owner, META, context))
 
+    def utilization(self, owner: ET.Element | None) -> dict[str, int]:
+        """The capacity of a node, or the part of it that a primitive needs."""
+        return {name: score(value) for name, value in self.values(owner, "utilization").items()}
+
     def operation(self, primitive: ET.Element, name: str, interval: int) -> CibOptions:
         """An operation's options, with op_defaults (pcmk__unpack_action_meta()). interval: milliseconds.
 

@@ -14,7 +14,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration, read_configuration
-from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, REMOTE_AGENT, is_true, score
+from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, REMOTE_AGENT, is_true
 from labctl.pacemaker.cib.rules import RuleContext
 
 # Fence agents that take their targets as a parameter of their own.
@@ -111,7 +111,6 @@ class ClusterPolicy:
 
     tickets: resource → the tickets without which it does not run.
     to_promote: the resources that are promoted only with a ticket.
-    needs, room: what a resource uses, and what a node has, where the property placement-strategy counts it.
     mounts: the parameters of each Filesystem resource.
     """
 
@@ -121,8 +120,6 @@ class ClusterPolicy:
     orders: tuple[Dependency, ...] = ()
     tickets: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     to_promote: frozenset[str] = frozenset()
-    needs: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
-    room: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     mounts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
 
     @property
@@ -175,14 +172,12 @@ def parse_configuration(text: str) -> ClusterPolicy | None:
 
 
 def configuration_of(cib: CibConfiguration, locations: tuple[LocationScore, ...]) -> ClusterPolicy:
-    properties = cib.properties()
-    counts = properties.get("placement-strategy", "default") != "default"
     links = [
         link for link in constraints.links(cib) if link.starts and link.needs_all and not link.to_promote
     ]
     primitives = {primitive.get("id", ""): primitive for primitive in cib.primitives()}
     return ClusterPolicy(
-        properties=properties,
+        properties=cib.properties(),
         locations=locations,
         together=_dependencies(links, "with"),
         orders=_dependencies(links, "after"),
@@ -193,8 +188,6 @@ def configuration_of(cib: CibConfiguration, locations: tuple[LocationScore, ...]
             if item.get("rsc-role") in PROMOTED
             for name in constraints.constrained(cib, item)
         ),
-        needs=_utilization(cib, primitives) if counts else {},
-        room=_utilization(cib, cib.nodes()) if counts else {},
         mounts={
             name: cib.parameters(item)
             for name, item in primitives.items()
@@ -245,13 +238,6 @@ def _tickets(cib: CibConfiguration) -> dict[str, tuple[str, ...]]:
         for resource in constraints.constrained(cib, item):
             needed.setdefault(resource, []).append(item.get("ticket", ""))
     return {resource: tuple(tickets) for resource, tickets in needed.items()}
-
-
-def _utilization(cib: CibConfiguration, owners: Mapping[str, ET.Element]) -> dict[str, dict[str, int]]:
-    return {
-        name: {key: score(value) for key, value in cib.values(owner, "utilization").items()}
-        for name, owner in owners.items()
-    }
 
 
 def _topology(configuration: ET.Element) -> dict[str, tuple[tuple[str, ...], ...]]:

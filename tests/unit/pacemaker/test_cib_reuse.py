@@ -7,6 +7,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl.course.resource_names import resource_of
+from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.policy import parse_cib, parse_configuration
 from labctl.pacemaker.membership import parse_connections
 from labctl.trials.drills.evidence import evidence
@@ -82,7 +83,8 @@ def test_fence_devices():
 def test_constraints_and_utilization():
     configuration = parse_configuration(CIB)
     assert [(order.resource, order.other) for order in configuration.orders] == [("far", "vip")]
-    assert configuration.needs["vip"] == {"cpu": 2}
+    cib = read_configuration(CIB)
+    assert cib.utilization(cib.resources()["vip"]) == {"cpu": 2}
 
 
 @pytest.mark.parametrize("text", [CIB, RESOURCES, f"<cib>{CIB}</cib>"], ids=["section", "resources", "cib"])

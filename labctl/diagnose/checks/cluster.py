@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import replace
+from collections.abc import Iterator, Mapping
 
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.causes import of_cluster, of_machine, of_machines, of_name
@@ -64,46 +63,41 @@ def coordinator(roster: Roster, facts: Facts) -> CheckResult:
     seen, anywhere = views(roster.lab, facts), any_pacemaker(roster)
     if not seen:
         return failed("dc", None, CheckProblem(NO_CLUSTER, anywhere, anywhere), "labctl up")
-    named = {name: view.dc for name, view in seen.items()}
-    problems = [
-        CheckProblem(
-            Text(
-                "Pacemaker is not responding on {node} ({said})",
-                node=node.name,
-                said=fact.silent.get("crm_mon", Text("crm_mon printed nothing")),
-            ),
-            of_machine(node.name, "pacemaker"),
-            of_machine(node.name, "pacemaker", "ring"),
-        )
-        for node in roster.lab.nodes
-        if isinstance(fact := facts.get(node.name), NodeFacts) and fact.cluster is None
-    ]
+    dc_by_node = {name: view.dc for name, view in seen.items()}
+    silent = list(_silent_pacemakers(roster, facts))
     look = in_node(next(iter(seen)), "crmadmin", "-D")
-    hint = "labctl up" if problems else look  # it starts a Pacemaker that has stopped
-    if len({dc for dc in named.values() if dc}) > 1:
-        listed = Joined(
-            ", ",
-            [
-                Text("{node} reports {host} as DC", node=name, host=dc or Text("none"))
-                for name, dc in named.items()
-            ],
-        )
-        text = Text(
-            "the nodes disagree about which node is the DC (Designated Controller): {named}", named=listed
-        )
-        problems.append(CheckProblem(text, after=anywhere))
-    else:
-        problems += [
-            CheckProblem(
-                Text("{node} reports no DC (Designated Controller)", node=name),
-                of_machine(name, "pacemaker"),
-                anywhere,
-            )
-            for name, dc in named.items()
-            if not dc
+    hint = "labctl up" if silent else look  # it starts a Pacemaker that has stopped
+    good = Text("{host} is the DC (Designated Controller).", host=next(iter(dc_by_node.values())))
+    return judged("dc", None, [*silent, *_dc_problems(dc_by_node, anywhere)], good=good, hint=hint, look=look)
+
+
+def _silent_pacemakers(roster: Roster, facts: Facts) -> Iterator[CheckProblem]:
+    for node in roster.lab.nodes:
+        answer = facts.get(node.name)
+        if isinstance(answer, NodeFacts) and answer.cluster is None:
+            reason = answer.silent.get("crm_mon", Text("crm_mon printed nothing"))
+            text = Text("Pacemaker is not responding on {node} ({said})", node=node.name, said=reason)
+            pacemaker = of_machine(node.name, "pacemaker")
+            yield CheckProblem(text, pacemaker, after=of_machine(node.name, "pacemaker", "ring"))
+
+
+def _dc_problems(dc_by_node: Mapping[str, str], after: frozenset[Part]) -> Iterator[CheckProblem]:
+    """Report that the nodes name different DCs, or else each node that names none."""
+    if len({dc for dc in dc_by_node.values() if dc}) > 1:
+        reports = [
+            Text("{node} reports {host} as DC", node=name, host=dc or Text("none"))
+            for name, dc in dc_by_node.items()
         ]
-    good = Text("{host} is the DC (Designated Controller).", host=next(iter(named.values())))
-    return judged("dc", None, problems, good=good, hint=hint, look=look)
+        text = Text(
+            "the nodes disagree about which node is the DC (Designated Controller): {named}",
+            named=Joined(", ", reports),
+        )
+        yield CheckProblem(text, after=after)
+        return
+    for name, dc in dc_by_node.items():
+        if not dc:
+            text = Text("{node} reports no DC (Designated Controller)", node=name)
+            yield CheckProblem(text, of_machine(name, "pacemaker"), after=after)
 
 
 def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> CheckResult:
@@ -116,16 +110,8 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         return failed(
             "nodes.online", None, CheckProblem(NO_CLUSTER, after=any_pacemaker(roster)), "labctl up"
         )
-    known = {node.name: node for node in view.nodes}
-    resting = [
-        name
-        for name, node in known.items()
-        if node.standby and not node.failed_there and roster.machine_of(name) in intended.standby
-    ]
-    known |= {name: replace(known[name], standby=False) for name in resting}
-    for name, node in known.items():
-        if roster.machine_of(name) in intended.maintenance:
-            known[name] = replace(node, maintenance=False)
+    known = {node.name: intended.without_intended_states(roster, node) for node in view.nodes}
+    intended_standby = [node.name for node in view.nodes if node.standby and not known[node.name].standby]
     expected = [entry for entry in roster.entries if entry.kind != "guest"]  # a guest is judged as a resource
     expected += [
         ClusterMember(node.member_name, node.name, "remote")
@@ -150,8 +136,9 @@ def online(roster: Roster, *, set_up: bool, intended: Intent = NO_INTENT) -> Che
         )
         found.insert(0, (paused, in_node(asked, "pcs", "property", "set", "maintenance-mode=false")))
     good: str = Text("All {count} nodes are online.", count=len(expected))
-    if resting:
-        good = Joined(" ", [good, Text("In standby, as intended: {names}.", names=", ".join(resting))])
+    if intended_standby:
+        remark = Text("In standby, as intended: {names}.", names=", ".join(intended_standby))
+        good = Joined(" ", [good, remark])
     return judged(
         "nodes.online",
         None,

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from labctl.diagnose.checks.roster import Roster
+from labctl.pacemaker.status import ClusterNode
 
 
 @dataclass(frozen=True)
@@ -17,6 +18,15 @@ class Intent:
     def standby_nodes(self, roster: Roster) -> frozenset[str]:
         """Those in standby, by their names in a cluster."""
         return frozenset(entry.name for entry in roster.entries if entry.machine in self.standby)
+
+    def without_intended_states(self, roster: Roster, node: ClusterNode) -> ClusterNode:
+        """The node as the checks judge it. A standby that a failure has caused is never intended."""
+        machine = roster.machine_of(node.name)
+        if machine in self.standby and not node.failed_there:
+            node = replace(node, standby=False)
+        if machine in self.maintenance:
+            node = replace(node, maintenance=False)
+        return node
 
 
 NO_INTENT = Intent()

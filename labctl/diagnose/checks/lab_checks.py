@@ -35,7 +35,6 @@ from labctl.nodes.facts import Facts, NodeFacts, StorageFacts
 
 Stage = Literal["nodes", "cluster", "storage", "all"]
 OfNode = Callable[[NodeFacts], CheckResult]
-OfCluster = Callable[[Roster], list[CheckResult]]
 
 OF_MACHINE = (
     "node.units", "daemons", "names.hostname", "names.resolve", "time.source", "time.agree", "disk.room",
@@ -75,18 +74,25 @@ def validate(
     a stopped resource has no reason, and a failed action only its result.
     """
     set_up = lab.cluster.enabled and stage != "nodes"
-
-    def of_state(roster: Roster) -> list[CheckResult]:
-        return [
+    clusters = [roster for roster in rosters(lab, facts) if roster.found or set_up]
+    results = _of_nodes(lab, facts, clusters, no_outside, tolerated_units, set_up=set_up)
+    for roster in clusters:
+        of_cluster = [
+            corosync.quorum(roster, facts),
+            cluster.coordinator(roster, facts),
             cluster.online(roster, set_up=set_up, intended=intended),
             settings.properties(roster, facts),
             *resources.every(roster, facts, diagnoses, failure_causes),
+            *_fencing(lab, roster, facts),
         ]
-
-    results = [
-        *_every(lab, facts, no_outside, tolerated_units, of_state, set_up=set_up),
-        *_storage(lab, facts, stage, storage),
-    ]
+        name = roster.name if len(clusters) > 1 else ""
+        results += [result if result.node else replace(result, cluster=name) for result in of_cluster]
+    if lab.cluster.enabled:
+        results += _skipped_outside_clusters(lab, clusters)
+    else:
+        results += [bmc(lab, facts, node) for node in lab.nodes]
+    results += [arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"]
+    results += _storage(lab, facts, stage, storage)
     return causes.linked([_addressed(causes.by_faults(result, faults), lab) for result in results])
 
 
@@ -98,17 +104,16 @@ def _addressed(result: CheckResult, lab: LabSpec) -> CheckResult:
     return replace(result, hint=for_lab(lab.name, result.hint), look=for_lab(lab.name, look))
 
 
-def _every(
+def _of_nodes(
     lab: LabSpec,
     facts: Facts,
+    clusters: Sequence[Roster],
     no_outside: str,
     tolerated_units: Collection[str],
-    of_state: OfCluster,
     *,
     set_up: bool,
 ) -> list[CheckResult]:
     """set_up: labctl has set up a cluster. A lab that is to have none gets no results about one."""
-    clusters = [roster for roster in rosters(lab, facts) if roster.found or set_up]
     results = [nodes.running(node, facts.get(node.name)) for node in lab.nodes]
     checks = {
         node.name: _of_machine(
@@ -132,13 +137,12 @@ def _every(
                 )
             elif node.is_member and lab.cluster.enabled:
                 results.append(skipped(name, node.name, _outside(lab, clusters, node)))
-    if not lab.cluster.enabled:
-        return results + [bmc(lab, facts, node) for node in lab.nodes]
-    for roster in clusters:
-        name = roster.name if len(clusters) > 1 else ""
-        found = _of(lab, roster, facts, of_state)
-        results += [result if result.node else replace(result, cluster=name) for result in found]
-    results += [
+    return results
+
+
+def _skipped_outside_clusters(lab: LabSpec, clusters: Sequence[Roster]) -> list[CheckResult]:
+    """The fencing checks of the members in no cluster, and the checks of a cluster if there is none."""
+    results = [
         skipped(name, node.name, _outside(lab, clusters, node))
         for name in FENCING_OF_NODE
         for node in lab.members
@@ -146,9 +150,7 @@ def _every(
     ]
     if not clusters:
         results += [skipped(name, None, NO_CLUSTER_YET) for name in CLUSTER_OF_LAB]
-    return results + [
-        arbitration.qnetd(lab, facts, node) for node in lab.others if set_up and node.role == "qnetd"
-    ]
+    return results
 
 
 def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
@@ -168,13 +170,9 @@ def _outside(lab: LabSpec, clusters: Sequence[Roster], node: NodeSpec) -> str:
     )
 
 
-def _of(lab: LabSpec, roster: Roster, facts: Facts, of_state: OfCluster) -> list[CheckResult]:
-    """The checks of one whole cluster. of_state: those of its nodes, properties and resources."""
+def _fencing(lab: LabSpec, roster: Roster, facts: Facts) -> list[CheckResult]:
     fenced = [entry for entry in roster.entries if entry.machine and entry.kind != "guest"]
     return [
-        corosync.quorum(roster, facts),
-        cluster.coordinator(roster, facts),
-        *of_state(roster),
         fencing.enabled(roster, facts),
         *(fencing.devices(roster, facts, entry) for entry in fenced),
         fencing.running(roster, facts),

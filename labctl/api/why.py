@@ -163,9 +163,8 @@ def _of_resource(
     kernel_limits = limits(roster, facts)
     # The log of a resource that cannot work in a container would only distract.
     explained = account.involved.difference(*(limit.resources for limit in kernel_limits))
-    if any(operation.resource in explained for operation in failed_operations(view)):
-        operations = failed_operations(view, Diagnostician(engine, roster, examined.facts).failure_causes())
-        operations = [operation for operation in operations if operation.resource in explained]
+    if operations := [operation for operation in failed_operations(view) if operation.resource in explained]:
+        operations = Diagnostician(engine, roster, examined.facts).with_causes(operations)
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
     if not any(member.remote for member in view.nodes):  # the CIB's nodes section need not list those

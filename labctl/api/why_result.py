@@ -13,8 +13,9 @@ from labctl.api.faults import FaultInfo
 from labctl.api.result import Message, Result, optional
 from labctl.base.not_judged import NotJudged
 from labctl.base.text import Text
+from labctl.diagnose.checks.obstacles import not_examined
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault
-from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount, not_examined
+from labctl.diagnose.why.answer import Effect, GoalFinding, NodeScore, ResourceAccount
 from labctl.diagnose.why.suspect import Suspect
 
 if TYPE_CHECKING:

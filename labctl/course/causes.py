@@ -82,13 +82,14 @@ class CauseFinder:
         """The failed actions. Without quorum, resources are down for another reason."""
         causes = []
         for roster, view in self._clusters:
-            if only_down and not (view.quorate and any(op.is_down for op in failed_operations(view))):
-                continue
-            examined = {} if self._is_exam else self._diagnostician(roster).failure_causes()
-            for operation in failed_operations(view, examined):
-                if operation.is_down or not only_down:
-                    command = operation.cause.command if operation.cause else ""
-                    causes.append(ShownCause(operation.clauses, command))
+            operations = failed_operations(view)
+            if only_down:
+                operations = [operation for operation in operations if operation.is_down and view.quorate]
+            if operations and not self._is_exam:
+                operations = self._diagnostician(roster).with_causes(operations)
+            for operation in operations:
+                command = operation.cause.command if operation.cause else ""
+                causes.append(ShownCause(operation.clauses, command))
         return causes
 
     def bans(self) -> list[ShownCause]:
@@ -150,7 +151,7 @@ class CauseFinder:
 
     def _of_stopped(self, roster: Roster, view: ClusterView, primitives: list[str]) -> Iterator[ShownCause]:
         instances = [instance for name in primitives for instance in find(view, name)]
-        if tops := [(*instance.parents, instance.id)[0] for instance in instances if instance.disabled]:
+        if tops := [instance.top for instance in instances if instance.disabled]:
             disabled = dict.fromkeys(part.id for top in tops for part in find(view, top) if part.disabled)
             yield ShownCause(
                 [Text("{name} is disabled (target-role=Stopped)", name=name) for name in disabled]

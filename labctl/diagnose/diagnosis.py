@@ -9,13 +9,14 @@ import contextlib
 import hashlib
 import json
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from labctl.base import files
 from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import lab_paths
-from labctl.base.text import Text, as_json, from_json
+from labctl.base.text import as_json, from_json
 from labctl.base.threads import in_parallel
 from labctl.diagnose.bmc_causes import bmc_cause
 from labctl.diagnose.checks.failed_actions import (
@@ -23,11 +24,16 @@ from labctl.diagnose.checks.failed_actions import (
     FailureCause,
     FailureCauses,
     failed_operations,
-    failure_key,
 )
 from labctl.diagnose.checks.gaps import PlacementGap, placement_gaps
 from labctl.diagnose.checks.intended import Intent
-from labctl.diagnose.checks.obstacles import Diagnoses, PlacementDiagnosis, PlacementReason, stuck
+from labctl.diagnose.checks.obstacles import (
+    Diagnoses,
+    PlacementDiagnosis,
+    PlacementReason,
+    not_examined,
+    stuck,
+)
 from labctl.diagnose.checks.resource_state import find, where
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.engine.base import Engine
@@ -79,7 +85,12 @@ class Diagnostician:
         if of_services:
             found = in_parallel(lambda operation: self._cause(view, operation), of_services)
             causes.update(zip(of_services, found, strict=True))
-        return {failure_key(operation.failures[0]): cause for operation, cause in causes.items() if cause}
+        return {operation.key: cause for operation, cause in causes.items() if cause}
+
+    def with_causes(self, operations: Sequence[FailedOperation]) -> list[FailedOperation]:
+        """Add the causes to some of the cluster's failed actions."""
+        causes = self.failure_causes()
+        return [replace(operation, cause=causes.get(operation.key)) for operation in operations]
 
     def _of_fence_device(self, name: str, agent: str) -> FailureCause | None:
         """Only its settings are examined: a BMC that is gone has its own check."""
@@ -146,8 +157,7 @@ class Diagnostician:
         try:
             diagnoses = self._ask_scheduler(view, gaps, standby)
         except LabError as error:
-            text = Text("labctl could not examine the cause: {error}", error=error.message)
-            return {gap.key: PlacementDiagnosis(text) for gap in gaps}
+            return {gap.key: PlacementDiagnosis(not_examined(error.message)) for gap in gaps}
         if self._answer.cib and all(map(_is_lasting, diagnoses.values())):
             _save(path, state, {key: _placement_as_json(diagnosis) for key, diagnosis in diagnoses.items()})
         return diagnoses
@@ -202,8 +212,9 @@ def _placement_as_json(diagnosis: PlacementDiagnosis) -> dict[str, Any]:
 
 
 def _placement_from_json(entry: dict[str, Any]) -> PlacementDiagnosis:
-    reasons = []
-    for reason in entry["reasons"]:
-        converted = {"text": from_json(reason["text"]), "argv": tuple(reason["argv"])}
-        reasons.append(PlacementReason(**{**reason, **converted, "nodes": tuple(reason["nodes"])}))
-    return PlacementDiagnosis(from_json(entry["text"]), tuple(reasons))
+    return PlacementDiagnosis(from_json(entry["text"]), tuple(map(_reason_from_json, entry["reasons"])))
+
+
+def _reason_from_json(entry: dict[str, Any]) -> PlacementReason:
+    raw = PlacementReason(**entry)
+    return replace(raw, text=from_json(raw.text), argv=tuple(raw.argv), nodes=tuple(raw.nodes))

@@ -8,7 +8,7 @@ from pathlib import PurePath
 from labctl.diagnose.checks.duplicates import duplicates
 from labctl.diagnose.checks.failed_actions import NOT_EXAMINED, FailureCauses
 from labctl.diagnose.checks.partitions import partitions
-from labctl.diagnose.checks.roster import Roster, roster_of, rosters
+from labctl.diagnose.checks.roster import Roster, memberships, roster_of, rosters
 from labctl.lab.status_result import (
     CloneStatus,
     ClusterStatus,
@@ -103,8 +103,7 @@ def _is_healthy(roster: Roster, facts: Facts) -> bool:
     if view is None or len(with_pacemaker) < len(roster.lab.nodes):
         return False
     online = all(entry.name in view.healthy for entry in roster.entries if entry.kind != "guest")
-    known = {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
-    return bool(view.quorate and view.dc) and online and len(partitions(roster, known)) == 1
+    return bool(view.quorate and view.dc) and online and len(partitions(roster, memberships(facts))) == 1
 
 
 def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:

@@ -66,6 +66,11 @@ class Resource:
     target: str = ""
 
     @property
+    def top(self) -> str:
+        """The id of the outermost clone or group that it is in, or else its own."""
+        return self.parents[0] if self.parents else self.id
+
+    @property
     def is_started(self) -> bool:
         """Also while its first monitor is still under way."""
         return self.role == "Started" and self.pending in ("", "Monitoring")

@@ -57,6 +57,10 @@ class FailedOperation:
     cause: FailureCause | None
 
     @property
+    def key(self) -> str:
+        return failure_key(self.failures[0])
+
+    @property
     def resource(self) -> str:
         return primitive_of(self.failures[0].resource)
 

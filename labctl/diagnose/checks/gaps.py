@@ -37,8 +37,7 @@ def placement_gaps(view: ClusterView, config: ClusterPolicy) -> list[PlacementGa
     by_top: dict[str, list[Resource]] = {}
     for resource in stopped(view):
         if not resource.disabled and _has_tickets(view, config, resource):
-            top = resource.parents[0] if resource.parents else resource.id
-            by_top.setdefault(top, []).append(resource)
+            by_top.setdefault(resource.top, []).append(resource)
     return [
         *(PlacementGap("stopped", tuple(resources)) for resources in by_top.values()),
         *_missing_instances(view, config),

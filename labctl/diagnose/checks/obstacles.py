@@ -59,6 +59,10 @@ BUSY = PlacementReason(
 )
 
 
+def not_examined(error: str) -> str:
+    return Text("labctl could not examine the cause: {error}", error=error)
+
+
 def first(reasons: Iterable[PlacementReason]) -> PlacementReason | None:
     """Return the reason whose repair is to be suggested."""
 

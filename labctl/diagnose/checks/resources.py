@@ -98,8 +98,8 @@ def failed(roster: Roster, node: str, answer: NodeFacts, causes: FailureCauses) 
     only = wrong[:1] if len(set(wrong)) == 1 else []
     clean = Fix(node, ("pcs", kind, "cleanup", *only))
     # A user's resource has to be repaired first, so its hint shows the cause.
-    shown = next((operation.cause.command for operation in operations if operation.cause), "")
-    hint = shown or (clean if (devices | remotes).issuperset(wrong) else in_node(node, *clean.argv))
+    evidence = next((operation.cause.command for operation in operations if operation.cause), "")
+    hint = evidence or (clean if (devices | remotes).issuperset(wrong) else in_node(node, *clean.argv))
     good = Text("None of the {count} resources has a failed action.", count=len(view.resources))
     look = f"labctl why {wrong[0]}" if wrong else ""
     return judged("resources.failed", None, problems, good=good, hint=hint, look=look)

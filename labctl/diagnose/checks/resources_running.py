@@ -101,8 +101,7 @@ def _unmanaged(resource: Resource) -> PlacementReason:
     text = Text(
         "{resource} is running, but is unmanaged, so the cluster will not recover it", resource=resource.id
     )
-    outermost = resource.parents[0] if resource.parents else resource.id
-    return PlacementReason("unmanaged", text, ("pcs", "resource", "manage", outermost))
+    return PlacementReason("unmanaged", text, ("pcs", "resource", "manage", resource.top))
 
 
 def _repair(node: str, reasons: Sequence[PlacementReason]) -> str | Fix:

@@ -86,9 +86,12 @@ class Roster:
 
 def rosters(lab: LabSpec, facts: Facts) -> tuple[Roster, ...]:
     """The lab's clusters according to the probe; see rosters_from()."""
-    return rosters_from(
-        lab, {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
-    )
+    return rosters_from(lab, memberships(facts))
+
+
+def memberships(facts: Facts) -> dict[str, Membership]:
+    """By machine, for those that have answered."""
+    return {name: answer.membership for name, answer in facts.items() if isinstance(answer, NodeFacts)}
 
 
 def rosters_from(lab: LabSpec, known: Mapping[str, Membership]) -> tuple[Roster, ...]:

@@ -85,10 +85,6 @@ def fence_line(node: str, why: str) -> AnswerLine:
     return AnswerLine(text)
 
 
-def not_examined(error: str) -> str:
-    return Text("labctl could not examine the cause: {error}", error=error)
-
-
 def finding_lines(finding: GoalFinding) -> Iterator[AnswerLine]:
     """Each cause, after the links that lead to it."""
     if not finding.causes:

@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import ActionFailed
 from labctl.base.text import Joined, Text, listed
-from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, stuck
+from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, stuck
 from labctl.diagnose.checks.resource_state import find, is_held, is_starting, is_up
 from labctl.diagnose.why.answer import (
     AnswerLine,
@@ -18,7 +18,6 @@ from labctl.diagnose.why.answer import (
     ResourceAccount,
     fence_line,
     finding_lines,
-    not_examined,
     reason,
 )
 from labctl.diagnose.why.cluster import ExplainedCluster

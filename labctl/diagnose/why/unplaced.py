@@ -7,8 +7,14 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.text import Joined
 from labctl.diagnose.checks.gaps import PlacementGap
-from labctl.diagnose.checks.obstacles import BUSY, Diagnoses, PlacementDiagnosis, PlacementReason
-from labctl.diagnose.why.answer import GoalFinding, merged, not_examined, path_clauses
+from labctl.diagnose.checks.obstacles import (
+    BUSY,
+    Diagnoses,
+    PlacementDiagnosis,
+    PlacementReason,
+    not_examined,
+)
+from labctl.diagnose.why.answer import GoalFinding, merged, path_clauses
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.pending import awaited_unfencing
 from labctl.diagnose.why.search import ConfirmedCause, Goal

@@ -11,7 +11,7 @@ from labctl.api.why_result import account_fields
 from labctl.base.errors import TimedOut
 from labctl.base.run import RunResult
 from labctl.diagnose.checks.kernel import KernelLimit
-from labctl.diagnose.why.answer import not_examined
+from labctl.diagnose.checks.obstacles import not_examined
 from labctl.diagnose.why.cluster import ExplainedCluster
 from labctl.diagnose.why.inquiry import BATCH_BYTES, Inquiry
 from labctl.diagnose.why.limits import with_limits

@@ -20,7 +20,7 @@ from labctl.bubble.faults import amount, client, record
 from labctl.bubble.faults.base import LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.bubble.faults.registry import ALL, KINDS
-from labctl.lab import lock, transport
+from labctl.lab import lock
 from labctl.nodes.engine.base import State
 
 
@@ -153,7 +153,6 @@ def inject(lab: LabHandle, kind: str, *nodes: str | Named, **options: Unpack[Fau
     with lab.engine() as engine, client.fault_lock(lab.paths, engine.timeout_factor):
         _require_no_drill(lab)
         injected = client.inject(LabConnection(lab.paths, lab.description(), engine), fault)
-    transport.forget_shared_connections(lab.paths)
     return FaultInjected(lab=lab.name, fault=FaultInfo.of(injected))
 
 

@@ -89,9 +89,7 @@ class LabPaths:
     prepared = _Child("log/prepared")  # labctl.course.preparation
     power_off = _Child("power-off.json")
     preparation = _Child("preparation.json")  # labctl.course.preparation
-    drill = _Child(
-        "drill.json"
-    )  # what a drill has put into the lab, while it is there (labctl.trials.drills)
+    drill = _Child("drill.json")  # what a drill has put into the lab (labctl.trials.drills)
     snapshots = _Child("snapshots")  # one directory each
     ready = _Child("ready.json")
 
@@ -112,6 +110,10 @@ class LabPaths:
     libvirt_uri_file = _Child("libvirt-uri")  # only with --libvirt-uri (labctl.nodes.engine.hypervisor)
     wires = _Child("wires")  # the sockets that are the networks of machines there
     remote = _Child("remote")  # this end of the connection to another host: sockets of ssh, libvirtd, disks
+
+    def ssh_socket(self, host: str) -> Path:
+        """The control socket of the shared ssh connection to a node. Logs are in no snapshot."""
+        return self.logs / f"ssh-{host}"
 
     @property
     def cgroup(self) -> Path:

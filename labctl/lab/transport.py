@@ -24,7 +24,6 @@ if TYPE_CHECKING:
 # A recreated node has new host keys, and no other machine can have its address.
 UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
 PODMAN_FAILED, SSH_FAILED = CLIENT_FAILED = 125, 255  # exit codes for the clients' own errors
-CONTROL_PREFIX = "ssh-"  # of the sockets of shared connections
 CHECK_SECONDS = 10.0
 LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 NETWORK_PROFILE = "/etc/profile.d/labctl-network.sh"  # written by labctl.lab.host_network, if needed
@@ -64,17 +63,11 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
         *(word for name, value in UNKNOWN_HOSTS.items() for word in ("-o", f"{name}={value}")),
     ]  # fmt: skip
     if shared:
-        path = f"ControlPath={paths.logs}/{CONTROL_PREFIX}%h"  # logs are in no snapshot
+        path = f"ControlPath={paths.ssh_socket('%h')}"
         options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
         # A connection whose other end was locked out must not be taken for one that works.
         options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]
     return options
-
-
-def forget_shared_connections(paths: LabPaths) -> None:
-    """Make later commands reconnect. A connection that a fault has cut would hang for a minute, then fail."""
-    for control_socket in paths.logs.glob(f"{CONTROL_PREFIX}*"):
-        control_socket.unlink(missing_ok=True)
 
 
 def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:

@@ -74,10 +74,19 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
     paths, timeout_factor = connection.paths, connection.engine.timeout_factor
     earlier = {current.id for current in active(paths)}
     try:
-        return _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, timeout_factor)[0]
+        injected = _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, timeout_factor)[0]
     except KeyboardInterrupt:
         _roll_back(paths, earlier, timeout_factor)
         raise
+    _forget_ssh_connections(paths)
+    return injected
+
+
+def _forget_ssh_connections(paths: LabPaths) -> None:
+    """Make later commands reconnect. A connection that a fault has cut would hang for a minute, then fail."""
+    pattern = paths.ssh_socket("*")
+    for control_socket in pattern.parent.glob(pattern.name):
+        control_socket.unlink(missing_ok=True)
 
 
 def _roll_back(paths: LabPaths, earlier: set[str], timeout_factor: float) -> None:

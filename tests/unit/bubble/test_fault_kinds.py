@@ -194,6 +194,16 @@ def test_inject_list_and_heal(connection: LabConnection, engine: FakeEngine, ser
     assert faults.active(connection.paths) == faults.heal(connection.paths) == ()
 
 
+def test_no_shared_ssh_connection_outlives_an_injection(connection, server) -> None:
+    paths = connection.paths
+    paths.logs.mkdir(exist_ok=True)
+    control_socket = paths.ssh_socket("192.168.100.12")
+    for path in (control_socket, paths.intent):
+        path.touch()
+    client.inject(connection, Fault("freeze", ("node2",)))
+    assert (control_socket.exists(), paths.intent.exists()) == (False, True)
+
+
 def test_a_timed_fault_expires(connection: LabConnection, engine: FakeEngine, server: FaultServer) -> None:
     client.inject(connection, Fault("freeze", ("node2",), seconds=0.4))
     assert engine.observe()["node2"].state == "frozen"

@@ -77,9 +77,8 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     """As audit_saved(), for the CIB and corosync.conf of a lab. cluster: needed if it has several."""
     check_options(options)
     refuse_during_exam(lab)
-    lab.require_cluster()
+    known = lab.require_cluster()
     lab.require_running()
-    known = lab.resolved()
     source = _read_lab(lab, cluster)
     sandbox = lab_sandbox(lab.context, known.lab.family, known.image)
     return _audit(lab.context, source, sandbox, known.lab.family, options)

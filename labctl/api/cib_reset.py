@@ -16,10 +16,10 @@ __all__ = ["LabBaseline", "record_baseline", "reset_cib"]
 @operation
 def record_baseline(lab: LabHandle) -> LabBaseline:
     """The state that reset_cib() returns to. Waits until the clusters are idle. Raises LabError."""
-    lab.require_cluster()
+    known = lab.require_cluster()
     lab.require_running()
     with lab.engine() as engine:
-        return cib_reset.record(engine, lab.resolved())
+        return cib_reset.record(engine, known)
 
 
 @operation

@@ -21,6 +21,7 @@ from labctl.bubble.faults.base import LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.bubble.faults.registry import ALL, KINDS
 from labctl.lab import lock
+from labctl.lab import record as lab_record
 from labctl.nodes.engine.base import State
 
 
@@ -127,11 +128,12 @@ def active_faults(lab: LabHandle) -> list[FaultInfo]:
 def list_faults(lab: LabHandle) -> FaultList:
     """List the active faults and all kinds. The lab need not exist."""
     unsupported = _unsupported(lab) if lab.running else {}
+    has_cluster = lab_record.has_cluster(lab.paths)
     kinds = [
         FaultKind(
             kind=kind.name,
             about=kind.description,
-            example=f"labctl fault inject {kind.example}",
+            example=f"labctl fault inject {kind.example_for(has_cluster=has_cluster)}",
             lacks=unsupported[kind.name].reason if kind.name in unsupported else None,
             options=sorted(kind.options),
             lasts=kind.lasts,

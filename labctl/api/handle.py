@@ -148,12 +148,14 @@ class LabHandle:
             )
         return bubble
 
-    def require_cluster(self, *, fix: str = "") -> None:
-        """Raises UsageError if the lab file disables the cluster. fix: what to do in this lab instead."""
+    def require_cluster(self, *, fix: str = "") -> ResolvedLab:
+        """As resolved(), but raises UsageError for a lab without a cluster. fix: what to do there instead."""
         from labctl.labfile.other_lab import no_cluster
 
-        if not self.description().cluster.enabled:
+        known = self.resolved()
+        if not known.lab.cluster.enabled:
             raise no_cluster(self.name, fix=fix)
+        return known
 
     def resolved(self) -> ResolvedLab:
         """The record that the last `up` stored. Raises UsageError, BadFile."""

@@ -25,6 +25,7 @@ class LabInfo(Result):
     version: Message
     ports: list[int]
     forwards: list[ForwardedPort] = internal(())
+    has_cluster: bool = internal(True)
 
 
 class LabList(Result):
@@ -60,4 +61,5 @@ def _info(name: str) -> LabInfo:
         version=version,
         ports=[forward.host_port for forward in forwards],
         forwards=forwards,
+        has_cluster=record.has_cluster(paths),
     )

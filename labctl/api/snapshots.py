@@ -13,6 +13,7 @@ from labctl.api.result import Message, Result, Stage, internal, stages
 from labctl.api.up import active_exercise, continue_course
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
+from labctl.lab import record
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import capture, snapshot
 from labctl.lab.snapshots.copying import format_size
@@ -120,14 +121,8 @@ def list_snapshots(lab: LabHandle) -> SnapshotList:
         except LabError as error:
             damaged.append(DamagedSnapshot(name=name, problem=error.message))
     readable.sort(key=lambda entry: entry.created, reverse=True)
-    return SnapshotList(lab=lab.name, snapshots=readable, damaged=damaged, has_cluster=_has_cluster(lab))
-
-
-def _has_cluster(lab: LabHandle) -> bool:
-    try:
-        return lab.description().cluster.enabled
-    except LabError:  # the list shows how to repair a damaged lab
-        return True
+    has_cluster = record.has_cluster(lab.paths)
+    return SnapshotList(lab=lab.name, snapshots=readable, damaged=damaged, has_cluster=has_cluster)
 
 
 @operation

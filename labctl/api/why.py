@@ -68,9 +68,8 @@ FAULTS = ("failed", "left", "quorum-lost", "to-fence", "fenced", "not-fenced")
 def why(lab: LabHandle, name: str) -> Explanation:
     """Explain the state of a resource, group, clone or node. Raises UsageError if there is none."""
     refuse_during_exam(lab)
-    lab.require_cluster(fix=f"labctl validate{lab.flag}")
+    known = lab.require_cluster(fix=f"labctl validate{lab.flag}")
     lab.require_running()
-    known = lab.resolved()
     with lab.engine() as engine:
         examined = _examine(engine, known, name)
         clusters = rosters(known.lab, examined.facts)
@@ -196,9 +195,8 @@ def overview(lab: LabHandle) -> Overview:
     from labctl.diagnose.incidents.review import review
 
     refuse_during_exam(lab)
-    lab.require_cluster(fix=f"labctl logs{lab.flag}")
+    known = lab.require_cluster(fix=f"labctl logs{lab.flag}")
     lab.require_running()
-    known = lab.resolved()
     missing: list[MissingFile] = []
     with lab.engine() as engine:
         facts = examine_resources(engine, known, since=1.0).facts

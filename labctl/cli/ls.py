@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import typer
 
 from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, cli_context
+
+if TYPE_CHECKING:
+    from labctl.api.ls import LabInfo
 
 
 def register(app: typer.Typer) -> None:
@@ -30,7 +35,7 @@ def ls(as_json: JsonOption = False) -> None:
                 Text("up") if entry.state == "up" else Text("off"),
                 str(entry.nodes),
                 entry.family,
-                " ".join(f"127.0.0.1:{port.host_port}" for port in entry.forwards if port.is_pcsd),
+                _pcsd_addresses(entry),
                 entry.version,
             ]
             for entry in result.labs
@@ -38,3 +43,10 @@ def ls(as_json: JsonOption = False) -> None:
         console.table(
             [Text("lab"), Text("state"), Text("nodes"), Text("family"), "pcsd", Text("version")], rows
         )
+
+
+def _pcsd_addresses(lab: LabInfo) -> str:
+    """A lab without a cluster may forward the port, but does not start pcsd."""
+    if not lab.has_cluster:
+        return ""
+    return " ".join(f"127.0.0.1:{port.host_port}" for port in lab.forwards if port.is_pcsd)

@@ -9,7 +9,7 @@ from typing import Any
 
 import labctl
 from labctl.base.advice import or_recreate, restore_or_recreate
-from labctl.base.errors import BadFile, raise_if_unreadable
+from labctl.base.errors import BadFile, LabError, raise_if_unreadable
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 
@@ -27,6 +27,13 @@ def glance(paths: LabPaths) -> tuple[str, int, str] | None:
         return str(raw["version"]), len(lab["nodes"]), str(lab["family"])
     except (KeyError, TypeError) as error:
         raise damaged(paths.record, paths.lab, error) from None
+
+
+def has_cluster(paths: LabPaths) -> bool:
+    """False only if a readable record says that the lab file disables the cluster."""
+    with contextlib.suppress(LabError, KeyError, TypeError):
+        return bool((read(paths.record, paths.lab) or {})["lab"]["cluster"]["enabled"])
+    return True
 
 
 def container_named(paths: LabPaths, name: str) -> str | None:

@@ -93,6 +93,10 @@ class FaultType(ABC):
     breaks: ClassVar[BrokenPart | None] = None
     drill_target: ClassVar[DrillTarget | None] = None
 
+    def example_for(self, *, has_cluster: bool) -> str:  # noqa: ARG002
+        """Return an example that works in a lab with, or without, a cluster."""
+        return self.example
+
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:  # noqa: ARG002
         """Return why the fault is not supported on these running nodes, or None. Changes nothing."""
         return None

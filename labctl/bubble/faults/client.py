@@ -67,7 +67,8 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
         fault = _validated(connection, kind, fault)
         plan = dict(kind.plan(connection, fault))
     except UsageError as error:
-        error.fix = error.fix or connection.command(f"inject {kind.example}")
+        example = kind.example_for(has_cluster=connection.lab.cluster.enabled)
+        error.fix = error.fix or connection.command(f"inject {example}")
         raise
     _require_no_conflict(connection, kind, fault)
     _require_daemon_support(connection.paths, kind)

@@ -21,6 +21,7 @@ DAEMONS = (
     "corosync", "pacemakerd", "pacemaker-based", "pacemaker-fenced", "pacemaker-execd", "pacemaker-attrd",
     "pacemaker-schedulerd", "pacemaker-controld",
 )  # fmt: skip
+SYSTEM_DAEMONS = ("sshd", "chronyd")  # the examples for a lab without a cluster
 
 
 class KillDaemon(FaultType):
@@ -34,10 +35,13 @@ class KillDaemon(FaultType):
     )  # fmt: skip
     signal_number = signal.SIGKILL
 
+    def example_for(self, *, has_cluster: bool) -> str:
+        return self.example if has_cluster else f"{self.name} node2 --daemon {SYSTEM_DAEMONS[0]}"
+
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
         """Find the units to restart: the daemon's own, and those that systemd stops with it."""
         if not fault.daemon:
-            names = (*DAEMONS, "pcsd") if connection.lab.cluster.enabled else ("sshd", "chronyd")
+            names = (*DAEMONS, "pcsd") if connection.lab.cluster.enabled else SYSTEM_DAEMONS
             raise UsageError(
                 Text("Fault {kind} requires --daemon with a process name.", kind=self.name),
                 details=Text("Any process name is accepted, e.g. {names}", names=", ".join(names)),

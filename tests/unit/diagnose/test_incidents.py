@@ -304,8 +304,8 @@ def test_a_lab_names_the_node_whose_journal_it_cannot_read(monkeypatch, capsys, 
 
     handle = SimpleNamespace(
         name="spike", paths=LabPaths("spike", tmp_path), context=Context(), require_running=lambda: None,
-        resolved=lambda: SimpleNamespace(lab=spec), engine=lambda: nullcontext(SimpleNamespace(node=node)),
-        require_cluster=lambda fix: None, flag="",
+        require_cluster=lambda fix: SimpleNamespace(lab=spec), flag="",
+        engine=lambda: nullcontext(SimpleNamespace(node=node)),
     )  # fmt: skip
     monkeypatch.setattr("labctl.api.handle.require_root", lambda: None)
     monkeypatch.setattr(why_lab, "examine_resources", lambda *_, **__: SimpleNamespace(facts=facts))

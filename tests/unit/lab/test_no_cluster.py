@@ -10,7 +10,9 @@ import pytest
 
 from labctl import Lab
 from labctl.api import live
-from labctl.base.errors import USAGE, BadFile
+from labctl.base.errors import OK, USAGE, BadFile
+from labctl.bubble import start as bubble
+from labctl.cli.main import run
 from labctl.course import catalog, needs
 from labctl.diagnose.checks.lab_checks import OF_MACHINE, validate
 from labctl.lab import record, resolved
@@ -180,6 +182,17 @@ def test_a_command_that_needs_pacemaker_is_refused(running_lab, paths, lab, caps
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=lab, lab=lab))
     refuses(capsys, command.split(), USAGE, "lab.no_cluster", fix="labctl ")
     assert Lab("x").description() == lab
+
+
+@pytest.mark.parametrize("text", ["", DISABLED])
+def test_only_a_lab_with_a_cluster_lists_its_daemons(ask, monkeypatch, capsys, text):
+    ask(TWO_NODES + text)
+    examples = " ".join(kind.example for kind in Lab("x").list_faults().kinds)
+    assert ("corosync" in examples) == (not text)
+    monkeypatch.setattr(bubble, "find", lambda _: object())
+    monkeypatch.setattr(bubble, "forwards", lambda _: [(2224, 2224, "192.168.100.11", 2224)])
+    assert run(["ls"]) == OK
+    assert ("127.0.0.1:2224" in capsys.readouterr().out) == (not text)
 
 
 def test_no_exercise_takes_such_a_lab_as_its_second_lab(lab):

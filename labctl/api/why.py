@@ -166,10 +166,9 @@ def _of_resource(
         operations = Diagnostician(engine, roster, examined.facts).with_causes(operations)
         account = with_failure_causes(account, operations, partial(for_lab, lab.name))
     account = with_limits(account, kernel_limits)
-    if not any(member.remote for member in view.nodes):  # the CIB's nodes section need not list those
-        misnamed = ineffective_constraints(cib, names_of(found[0]))
-        remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
-        account = replace(account, lines=(*account.lines, *remarks))
+    misnamed = ineffective_constraints(cib, names_of(found[0]))
+    remarks = [AnswerLine(Text("However, {reason}.", reason=clause)) for clause in misnamed]
+    account = replace(account, lines=(*account.lines, *remarks))
     fields = account_fields(account, lambda argv: for_lab(lab.name, in_node(machine, *argv)))
     ids = {resource.id for resource in found}
     if twice := [duplicate for duplicate in duplicates(roster, examined.facts) if duplicate.resource in ids]:

@@ -13,6 +13,7 @@ from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.constraints import named_nodes
 from labctl.pacemaker.cib.policy import FenceSetup
+from labctl.pacemaker.cib.status import node_records
 
 
 def ineffective_constraints(cib: ET.Element, resources: Container[str] | None = None) -> Iterator[str]:
@@ -21,7 +22,9 @@ def ineffective_constraints(cib: ET.Element, resources: Container[str] | None = 
     resources: only the constraints of these.
     """
     configuration = CibConfiguration(cib)
-    known = {name.lower() for name in configuration.nodes()}
+    # Only the status section names the nodes of a bundle.
+    names = (*configuration.nodes(), *configuration.remote_nodes(), *node_records(cib))
+    known = {name.lower() for name in names}
     for constraint in configuration.constraints("rsc_location"):
         if resources is not None and constraint.get("rsc", "") not in resources:
             continue

@@ -9,7 +9,15 @@ from typing import NamedTuple
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.building import child
-from labctl.pacemaker.cib.elements import PROMOTED, ResourceAgent, is_true, milliseconds, score, xml_or_none
+from labctl.pacemaker.cib.elements import (
+    PROMOTED,
+    REMOTE_AGENT,
+    ResourceAgent,
+    is_true,
+    milliseconds,
+    score,
+    xml_or_none,
+)
 from labctl.pacemaker.cib.rules import CibRule, RuleContext, combined
 
 META, PARAMETERS, PROPERTIES = "meta_attributes", "instance_attributes", "cluster_property_set"
@@ -74,6 +82,16 @@ class CibConfiguration:
     def cluster_nodes(self) -> dict[str, ET.Element]:
         """Those that run corosync, by name."""
         return {name: node for name, node in self.nodes().items() if node.get("type") != "remote"}
+
+    def remote_nodes(self) -> set[str]:
+        """The names of the remote and guest nodes that primitives define."""
+        names = set()
+        for primitive in self.primitives():
+            if self.agent(primitive) == REMOTE_AGENT:
+                names.add(primitive.get("id", ""))
+            if guest := self.meta(primitive).get("remote-node"):
+                names.add(guest)
+        return names
 
     # -- resources ----------------------------------------------------------------------------------
 

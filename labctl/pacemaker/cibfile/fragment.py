@@ -12,7 +12,7 @@ from labctl.base.not_judged import NotJudged
 from labctl.base.text import Joined, Text, listed
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import REMOTE_AGENT, is_true
+from labctl.pacemaker.cib.elements import is_true
 from labctl.pacemaker.cib.policy import fence_hosts, is_fencing_on
 from labctl.pacemaker.cib.status import has_status
 from labctl.pacemaker.cibfile import CibFile
@@ -138,7 +138,7 @@ def named_nodes(configuration: CibConfiguration) -> list[str]:
     names.update(constraints.named_nodes(root, ("eq", "ne")))
     for primitive in configuration.primitives():
         names.update(configuration.parameters(primitive).get("node_list", "").replace(",", " ").split())
-    return sorted(names - _remote_nodes(configuration) - {""})
+    return sorted(names - configuration.remote_nodes() - {""})
 
 
 def fenced_nodes(configuration: CibConfiguration) -> set[str]:
@@ -170,16 +170,6 @@ def _at_least_two(names: list[str]) -> list[str]:
     return names + spare_names[: max(MIN_NODES - len(names), 0)]
 
 
-def _remote_nodes(configuration: CibConfiguration) -> set[str]:
-    """The names of the remote and guest nodes that resources define."""
-    names = set()
-    for primitive in configuration.primitives():
-        if configuration.agent(primitive) == REMOTE_AGENT:
-            names.add(primitive.get("id", ""))
-        names.add(configuration.meta(primitive).get("remote-node", ""))
-    return names
-
-
 def _lacks_fence_device(configuration: CibConfiguration) -> bool:
     """Whether fencing is enabled, but there is neither a device nor SBD's watchdog."""
     properties = configuration.properties()
@@ -192,7 +182,7 @@ def _add_fence_device(configuration: CibConfiguration) -> None:
     resources = configuration.section("resources")
     agent = {"class": "stonith", "type": "fence_apc"}
     device = configuration.add(resources, "primitive", ASSUMED_DEVICE, **agent)
-    nodes = [*configuration.cluster_nodes(), *sorted(_remote_nodes(configuration) - {""})]
+    nodes = [*configuration.cluster_nodes(), *sorted(configuration.remote_nodes())]
     parameters = {"pcmk_host_list": " ".join(nodes), "pcmk_delay_base": f"{nodes[0]}:15s"}
     configuration.add_set(device, "instance_attributes", f"{ASSUMED_DEVICE}-parameters", parameters)
     operations = ET.SubElement(device, "operations")

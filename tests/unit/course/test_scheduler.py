@@ -188,6 +188,18 @@ def test_a_constraint_for_an_unknown_node_is_named(engine: FakeEngine) -> None:
     assert asked(engine, where={"web": "node2"})[1:] == dead
 
 
+@pytest.mark.parametrize("node", ["far", "Guest", "box-0", "nowhere"])
+def test_remote_guest_and_bundle_nodes_are_known(node: str) -> None:
+    cib = ET.fromstring(f"""<cib><configuration><nodes><node uname="a"/></nodes><resources>
+        <primitive id="far" class="ocf" provider="pacemaker" type="remote"/>
+        <primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain">
+          <meta_attributes id="m"><nvpair id="n" name="remote-node" value="guest"/></meta_attributes>
+        </primitive></resources>
+        <constraints><rsc_location id="l" rsc="web" node="{node}" score="1"/></constraints>
+        </configuration><status><node_state uname="box-0" remote_node="true"/></status></cib>""")
+    assert bool(list(ineffective_constraints(cib))) == (node == "nowhere")
+
+
 def test_a_scheduler_that_cannot_be_asked(engine: FakeEngine) -> None:
     engine.failures["run"] = ActionFailed("The node is gone.")
     assert "The node is gone." in asked(engine, where={"web": "node2"})[0]

@@ -153,10 +153,14 @@ class Selection:
         ]
         return found if self._retest else sorted(found, key=_rank)
 
-    def _families(self) -> list[str]:
+    def _named_family(self) -> str:
+        """The family that an option, the lab file or a Containerfile asks for; "" if none does."""
         if self._lab.family != AUTO:
-            return [self._lab.family]
-        if named := next(filter(None, (required_family(node.extras.build) for node in self._lab.nodes)), ""):
+            return self._lab.family
+        return next(filter(None, (required_family(node.extras.build) for node in self._lab.nodes)), "")
+
+    def _families(self) -> list[str]:
+        if named := self._named_family():
             return [named]
         order = auto_order.candidates(AUTO, self._store)
         # A classroom without a network may have no other image than that of a family that has ended.
@@ -171,8 +175,10 @@ class Selection:
 
     def _announce_new_default(self, chosen: str, *, is_new_image: bool) -> None:
         """Tell those who have used the former default family, and those who are about to learn another."""
-        former, is_named = load_family(ranked_families()[0]), len(self._images) == 1
-        if is_named or not former.has_ended or chosen == former.name:
+        if self._named_family() or self._request.options.vm_image:
+            return
+        former = load_family(ranked_families()[0])
+        if not former.has_ended or chosen == former.name:
             return
         notice = Text(
             "{former} reached its end of life on {date}, so new labs no longer use it by default.",

@@ -96,11 +96,11 @@ def _row(services: Sequence[Row]) -> tuple[list[str], Row]:
 def harmless(result: Audit, most: int | None = None) -> str:
     """Return a sentence that lists the failures that affect no service; empty if there are none."""
     # A scenario after a failover is listed only if it does harm.
-    later_failures = [
-        scenario.failures[0] for scenario in result.scenarios if scenario.failures[0].failover_node
+    failures = [scenario.failures[0] for scenario in result.scenarios]
+    harmful_later = [
+        failure.model_copy(update={"failover_node": None}) for failure in failures if failure.failover_node
     ]
-    harmful_later = [failure.model_copy(update={"failover_node": None}) for failure in later_failures]
-    # With two nodes, two scenarios describe the same split.
+    # They are excluded by description, because with two nodes, two scenarios describe the same split.
     excluded = {
         scenario.description for scenario in result.scenarios if scenario.failures[0] in harmful_later
     }

@@ -125,13 +125,16 @@ def _cluster(roster: Roster, sides: Sequence[Partition], seen: WatchedLab, name:
 
 
 def _links(roster: Roster, reports: Mapping[str, NodeFacts]) -> list[results.Link]:
+    """corosync's links, each with the pairs of a machine and a peer that it cannot reach there."""
     machines = {entry.id: entry.machine or entry.name for entry in roster.members}
     networks: dict[int, str | None] = {}
     down: dict[int, list[tuple[str, str]]] = {}
     for name in roster.machines:
         membership = reports[name].membership if name in reports else None
-        for link in membership.corosync.links if membership and membership.corosync else ():
-            address = membership.hosts.get(link.address.lower(), link.address) if membership else ""
+        if membership is None or membership.corosync is None:
+            continue
+        for link in membership.corosync.links:
+            address = membership.hosts.get(link.address.lower(), link.address)
             networks[link.number] = networks.get(link.number) or _network_of(roster.lab, address)
             lost = [peer for peer, state in link.peers.items() if state == "disconnected"]
             down.setdefault(link.number, []).extend((name, machines.get(peer, str(peer))) for peer in lost)

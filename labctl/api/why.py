@@ -196,11 +196,15 @@ def overview(lab: LabHandle) -> Overview:
     refuse_during_exam(lab)
     known = lab.require_cluster(fix=f"labctl logs{lab.flag}")
     lab.require_running()
+    results = []
     missing: list[MissingFile] = []
     with lab.engine() as engine:
         facts = examine_resources(engine, known, since=1.0).facts
         clusters = rosters(known.lab, facts)
-        results = [review(_files(engine, roster, facts, missing)) for roster in clusters]
+        for roster in clusters:
+            files, unreadable = _cluster_files(engine, roster, facts)
+            results.append(review(files))
+            missing += unreadable
     warning = duplicates_warning(
         [duplicate for roster in clusters for duplicate in duplicates(roster, facts)]
     )
@@ -228,15 +232,16 @@ def _recent_incidents(engine: Engine, clusters: Sequence[Roster], facts: Facts, 
     """The last faults that concern a resource or node. The scheduler is not asked, to save time."""
     from labctl.diagnose.incidents.review import review
 
-    results = (review(replace(_files(engine, roster, facts, []), load=None), name) for roster in clusters)
-    return ranked(
-        [incident for result in results for incident in result.incidents if not incident.intended][
-            -MOST_RECENT:
-        ]
-    )
+    incidents: list[Incident] = []
+    for roster in clusters:
+        files, _ = _cluster_files(engine, roster, facts)
+        result = review(replace(files, load=None), name)
+        incidents += [incident for incident in result.incidents if not incident.intended]
+    return ranked(incidents[-MOST_RECENT:])
 
 
-def _files(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingFile]) -> ClusterFiles:
+def _cluster_files(engine: Engine, roster: Roster, facts: Facts) -> tuple[ClusterFiles, list[MissingFile]]:
+    """The journals and the CIB of a running cluster, and the journals that cannot be read."""
     from labctl.diagnose.incidents.live import live_files, read_journal
 
     machines = {member.name: member.machine for member in roster.members if member.machine}
@@ -254,14 +259,16 @@ def _files(engine: Engine, roster: Roster, facts: Facts, missing: list[MissingFi
 
     with ThreadPool(len(machines) or 1) as pool:
         journals = dict(zip(machines, pool.map(journal, machines), strict=True))
-    for name in (name for name, log in journals.items() if log is None):
-        message = Text("The journal of {node} cannot be read now.", node=machines[name])
-        missing.append(MissingFile(code=NO_LOGS, message=message, node=name, file=""))
+    missing = []
+    for name, log in journals.items():
+        if log is None:
+            message = Text("The journal of {node} cannot be read now.", node=machines[name])
+            missing.append(MissingFile(code=NO_LOGS, message=message, node=name, file=""))
+    scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
     reference = facts.get(roster.reference or "")
     cib = xml_or_none(reference.whole_cib) if isinstance(reference, NodeFacts) else None
-    scheduler = engine.node(roster.reference) if roster.reference else next(iter(nodes.values()), None)
     if cib is None and scheduler:
         with contextlib.suppress(ActionFailed):  # the logs alone give an answer, too
             cib = live_cib(scheduler)
     files = live_files([log for log in journals.values() if log], nodes, scheduler, cib)
-    return replace(files, history=fault_history.read(lab_paths(roster.lab.name)))
+    return replace(files, history=fault_history.read(lab_paths(roster.lab.name))), missing

@@ -132,23 +132,30 @@ def _make_private(descriptor: int, path: Path) -> None:
 
 @contextlib.contextmanager
 def _replacing(target: Path, old: os.stat_result | None, *, private: bool) -> Iterator[IO[bytes]]:
-    mode = old.st_mode & 0o777 if old else 0o644 & ~_umask()
-    number, name = tempfile.mkstemp(dir=target.parent, prefix=".labctl-output-")
-    with run.cleanup_on_exit(["rm", "-f", "--", name]), os.fdopen(number, "w+b") as file:
+    """A temporary file that replaces the target after the block. old: None if the target is new."""
+    descriptor, name = tempfile.mkstemp(dir=target.parent, prefix=".labctl-output-")
+    with run.cleanup_on_exit(["rm", "-f", "--", name]), os.fdopen(descriptor, "w+b") as file:
         with contextlib.suppress(PermissionError):  # FAT has neither modes nor owners
-            os.fchmod(number, mode & OWNER_ONLY if private else mode)
-            if old:
-                os.fchown(number, old.st_uid, old.st_gid)
-            elif user := caller_account():
-                os.fchown(number, user.pw_uid, user.pw_gid)
+            _set_mode_and_owner(descriptor, old, private=private)
         yield file
         file.flush()
-        os.fsync(number)
-        if (old and old.st_nlink > 1) or not _rename(Path(name), target):
+        os.fsync(descriptor)
+        has_hard_links = old is not None and old.st_nlink > 1  # they would keep the old content
+        if has_hard_links or not _rename(Path(name), target):
             file.seek(0)
             with _in_place(target, private=private) as original:
                 shutil.copyfileobj(file, original)
             Path(name).unlink()
+
+
+def _set_mode_and_owner(descriptor: int, old: os.stat_result | None, *, private: bool) -> None:
+    """Those of the replaced file, or else those of a new file of the calling user."""
+    mode = old.st_mode & 0o777 if old else 0o644 & ~_umask()
+    os.fchmod(descriptor, mode & OWNER_ONLY if private else mode)
+    if old:
+        os.fchown(descriptor, old.st_uid, old.st_gid)
+    elif user := caller_account():
+        os.fchown(descriptor, user.pw_uid, user.pw_gid)
 
 
 def _rename(source: Path, target: Path) -> bool:

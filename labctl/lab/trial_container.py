@@ -142,18 +142,19 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
     try:
         parts = _parts(api, _netavark())
         document = _of_host(node, root)
-        with _tried(api, document) as (said, _):
-            if not said:
+        with _finished_container(api, document) as (error, _):
+            if not error:
                 return ContainerTrialResult(parts)
         # Without a network of its own netavark has no part in it.
-        alone = {key: value for key, value in document.items() if key != "networks"}
-        with _tried(api, {**alone, "netns": {"nsmode": "host"}}) as (still, identity):
-            if not still:
-                return ContainerTrialResult(parts, "netavark", said)
-            if not identity:
-                return ContainerTrialResult(parts, "", said)
-            words = _by_itself(paths, parts["runtime"], identity)
-        return ContainerTrialResult(parts, "runtime" if words else "conmon", words or said)
+        on_host_network = {key: value for key, value in document.items() if key != "networks"}
+        on_host_network["netns"] = {"nsmode": "host"}
+        with _finished_container(api, on_host_network) as (second_error, container_id):
+            if not second_error:
+                return ContainerTrialResult(parts, "netavark", error)
+            if not container_id:
+                return ContainerTrialResult(parts, "", error)
+            runtime_error = _by_itself(paths, parts["runtime"], container_id)
+        return ContainerTrialResult(parts, "runtime" if runtime_error else "conmon", runtime_error or error)
     finally:
         api.close()
         # Only links and empty folders: the host's are mounted there in the container's own namespace alone.
@@ -217,10 +218,10 @@ def _of_host(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def _tried(api: Api, document: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """Run a container to its end: what podman said, "" when all went well, and the container's id.
+def _finished_container(api: Api, document: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Run a container to its end, and remove it after the block.
 
-    The container is there meanwhile and gone afterwards.
+    Yields the error, "" for none, and the container's id, "" if it could not be created.
     """
     path = f"/containers/{document['name']}"
     _remove(api, path)
@@ -240,9 +241,9 @@ def _run(api: Api, path: str, document: Mapping[str, Any]) -> tuple[str, str]:
         return reason_of(started), identity
     ended = {"condition": ["stopped", "exited"], "interval": "20ms"}
     code = api.call("POST", f"{path}/wait", params=ended, timeout=SECONDS).json()
-    return "" if code == 0 else Text(
-        "{program} exited with code {code}", program=PROGRAM, code=code
-    ), identity
+    if code != 0:
+        return Text("{program} exited with code {code}", program=PROGRAM, code=code), identity
+    return "", identity
 
 
 def _remove(api: Api, path: str) -> None:

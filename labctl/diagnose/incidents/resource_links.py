@@ -302,10 +302,10 @@ class ResourceLinker:
         """Whether a node's log lacks any of the time from the plan of a start until a later moment."""
         if not self._index.covers(start.node, start.at):
             return True
+        if self._index.covers(start.node, until):
+            return False
         # The log of a node also ends if the node is lost, and then it starts nothing.
-        return not self._index.covers(start.node, until) and not self._nodes[start.node].link_to_absence(
-            until
-        )
+        return not self._nodes[start.node].link_to_absence(until)
 
     def _is_stop_logged(self, action: events.ActionPlanned, at: float) -> bool:
         """Whether the logs would show a planned stop: in its node's log, or confirmed by the DC."""

@@ -150,29 +150,39 @@ def of_opt_in(cluster: ExplainedCluster, locations: Sequence[LocationScores]) ->
 def of_link(cluster: ExplainedCluster, link: ResourceLink) -> Iterator[Suspect]:
     if link.element is None or not (link.score and link.dependents and link.primaries):
         return
-    text = describe_link(link, listed(link.dependents), listed(link.primaries))
     if link.kind == "group":
-        edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
-        if link.primaries[0] == cluster.members(link.id)[0]:
+        if link.primaries[0] == cluster.members(link.id)[0]:  # the first link stands for the whole group
+            edit = option(link.element, "meta_attributes", {"ordered": "false", "collocated": "false"})
             text = Text("the members of the group {id} must start in order on one node", id=link.id)
             yield Suspect("with", text, (edit,), (link.id,), id=link.id, rank=Rank.LINK)
         return
-    edits, argv = (Edit(link.element),), ("pcs", "constraint", "delete", link.id)
-    nodes = tuple(
-        dict.fromkeys(
-            node for primary in link.primaries for node in cluster.where(primary, promoted=link.promoted)
-        )
+    suspect = Suspect(
+        code="apart" if link.score < 0 else link.kind,
+        text=describe_link(link, listed(link.dependents), listed(link.primaries)),
+        edits=(Edit(link.element),),
+        resources=link.dependents,
+        id=link.id,
+        rank=Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE,
+        promotion=link.to_promote,
     )
-    if link.score < 0 and nodes:
-        text = Text(
-            "{link}, which runs on {where}", link=text, where=listed([cluster.short(node) for node in nodes])
-        )
-        bars = link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib
-        suspect = Suspect(
-            "apart", text, edits, link.dependents, nodes, link.id, argv, bars=bars, promotion=link.to_promote
-        )
-        yield _protected(suspect, _protections(cluster).of_link(link))
-    else:
-        rank = Rank.LINK if link.score >= INFINITY else Rank.PREFERENCE
-        code = "apart" if link.score < 0 else link.kind
-        yield Suspect(code, text, edits, link.dependents, id=link.id, rank=rank, promotion=link.to_promote)
+    occupied = _nodes_of_primaries(cluster, link)
+    if link.score >= 0 or not occupied:
+        yield suspect
+        return
+    where = listed([cluster.short(node) for node in occupied])
+    obstacle = replace(
+        suspect,
+        text=Text("{link}, which runs on {where}", link=suspect.text, where=where),
+        nodes=occupied,
+        argv=("pcs", "constraint", "delete", link.id),
+        rank=Rank.OBSTACLE,
+        bars=link.score <= -INFINITY and not link.to_promote and "node-attribute" not in link.element.attrib,
+    )
+    yield _protected(obstacle, _protections(cluster).of_link(link))
+
+
+def _nodes_of_primaries(cluster: ExplainedCluster, link: ResourceLink) -> tuple[str, ...]:
+    nodes: list[str] = []
+    for primary in link.primaries:
+        nodes += cluster.where(primary, promoted=link.promoted)
+    return tuple(dict.fromkeys(nodes))

@@ -57,17 +57,19 @@ class Testbed:
         """Whether the service replies to its client; True if there is no client."""
         return self.workload is None or self.workload.is_answered(timeout=ANSWER_SECONDS)
 
-    def compare(self, end: DrillOutcome) -> DrillOutcome:
+    def compare(self, outcome: DrillOutcome) -> DrillOutcome:
         """Add the comparison of the acknowledged writes with the disk to the outcome."""
         answers = tuple(self.answers)  # read first, so that the disk must contain all of them
-        end = replace(end, asked=self.workload is not None, answered=len(answers))
+        outcome = replace(outcome, has_client=self.workload is not None, answered=len(answers))
         if not (self.service and self.service.disk):
-            return end
+            return outcome
         try:
             runs = service.written(self.actions.members, self.service)
         except LabError as error:
-            return replace(end, read_error=error.text)
-        return replace(end, kept=True, lost=tuple(lost(answers, runs)), interleaved=tuple(interleaved(runs)))
+            return replace(outcome, read_error=error.text)
+        return replace(
+            outcome, has_disk=True, lost=tuple(lost(answers, runs)), interleaved=tuple(interleaved(runs))
+        )
 
 
 @contextlib.contextmanager

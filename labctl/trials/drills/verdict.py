@@ -29,9 +29,9 @@ class DrillOutcome:
     """The raw results of a drill.
 
     promotable: whether the cluster has a promotable clone.
-    asked: whether a client used the service.
+    has_client: whether a client used the service.
     answered: the number of acknowledged writes or successful probes.
-    kept: whether the service stored its writes on a shared disk.
+    has_disk: whether the service stored its writes on a shared disk.
     lost: all lost writes, including those that a later fault overwrote.
     interleaved: where two service instances wrote at the same time.
     read_error: why the disk could not be read.
@@ -42,9 +42,9 @@ class DrillOutcome:
     lab: str
     rounds: tuple[Round, ...] = ()
     promotable: bool = False
-    asked: bool = False
+    has_client: bool = False
     answered: int = 0
-    kept: bool = False
+    has_disk: bool = False
     lost: tuple[int, ...] = ()
     interleaved: tuple[Run, ...] = ()
     interrupted: bool = False
@@ -88,7 +88,7 @@ def _faults(outcome: DrillOutcome) -> CheckResult:
 def _writes(outcome: DrillOutcome) -> CheckResult:
     if outcome.read_error:
         return failed("drill.writes", None, outcome.read_error, f"labctl validate{lab_flag(outcome.lab)}")
-    if not outcome.kept:
+    if not outcome.has_disk:
         return skipped(
             "drill.writes",
             None,
@@ -195,7 +195,7 @@ def _resources(outcome: DrillOutcome) -> CheckResult:
 
 def _answers(outcome: DrillOutcome) -> CheckResult:
     """Check the service from outside: Pacemaker may report a resource as running that does not work."""
-    if not outcome.asked:
+    if not outcome.has_client:
         return skipped(
             "drill.answers", None, Text("the service was not tested because --probe was not given")
         )

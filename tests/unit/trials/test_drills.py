@@ -259,7 +259,7 @@ GOOD = Round(
     recovered=18.1,
     healthy_after=30.0,
 )
-END = DrillOutcome("default", (GOOD,), answered=1000, kept=True)
+END = DrillOutcome("default", (GOOD,), answered=1000, has_disk=True)
 
 
 def failures(end: DrillOutcome) -> list[str]:
@@ -283,7 +283,7 @@ def test_a_good_drill() -> None:
         (replace(END, rounds=(replace(GOOD, healthy_after=None, missing=("node2",)),)), "drill.members"),
         (replace(END, rounds=(replace(GOOD, healthy_after=None, stopped=("web",)),)), "drill.resources"),
         (replace(END, rounds=(replace(GOOD, healthy_after=None),)), "drill.members"),
-        (replace(END, asked=True, rounds=(replace(GOOD, unresponsive=True),)), "drill.answers"),
+        (replace(END, has_client=True, rounds=(replace(GOOD, unresponsive=True),)), "drill.answers"),
         (
             replace(END, rounds=(replace(GOOD, healthy_after=None, stopped=("db/promoted",)),)),
             "drill.resources",
@@ -323,7 +323,7 @@ def test_a_node_that_the_drill_switched_on_is_named() -> None:
 
 
 def test_the_write_check_is_skipped_without_a_disk() -> None:
-    statuses = {result.id: result.status for result in verdict(replace(END, kept=False))}
+    statuses = {result.id: result.status for result in verdict(replace(END, has_disk=False))}
     assert statuses["drill.writes"] == "skipped"
 
 

@@ -176,7 +176,7 @@ def drilled(
         running=("web",),
         is_answered=lambda: answers,
         outage=Gap,
-        compare=lambda end: replace(end, asked=True),
+        compare=lambda end: replace(end, has_client=True),
     )
     monkeypatch.setattr(drill, "prepared", lambda *_, **__: contextlib.nullcontext(testbed))
     monkeypatch.setitem(steps.STEPS, "failover", lambda *_: None)

@@ -22,6 +22,7 @@ from labctl.diagnose.why.suspect import without
 from labctl.diagnose.why.suspects import Suspects
 from labctl.labfile.kernel_features import FEATURES
 from labctl.nodes.facts import NodeFacts, ProbeFailure
+from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import INFINITY
 from labctl.pacemaker.scheduler.placement import Placement, after
 from labctl.pacemaker.status import ClusterNode, ClusterView, FenceEvent, Resource
@@ -80,6 +81,19 @@ def test_the_scheduler_is_not_asked_about_a_resource_that_runs():
     account = of_live(root, view_of(root, a="n1", b="n1"), {"a": {"n1": 0, "n2": -INFINITY}}, "g", runner)
     assert (account.runs, account.findings, runner.calls) == (("n1",), (), 0)
     assert [place.codes for place in account.places] == [[], ["constraint"]]
+
+
+@pytest.mark.parametrize(("capacity", "codes"), [("4", ["room"]), ("5", [])])
+def test_a_node_without_enough_capacity_left_is_named(capacity, codes):
+    root = cib(primitive("a"), primitive("b"))
+    configuration = CibConfiguration(root)
+    strategy = {"placement-strategy": "utilization"}
+    configuration.add_set(configuration.section("crm_config"), "cluster_property_set", "more", strategy)
+    owners = configuration.resources() | configuration.nodes()
+    for name, cpu in {"a": "3", "b": "2", "n1": "3", "n2": capacity}.items():
+        configuration.add_set(owners[name], "utilization", f"{name}-cpu", {"cpu": cpu})
+    account = of_live(root, view_of(root, a="n1", b="n2"), {"a": {"n1": 0, "n2": 0}}, "a", Unreachable())
+    assert [place.codes for place in account.places] == [[], codes]
 
 
 def test_an_error_of_the_scheduler_call_is_not_reported_as_a_cause_in_the_cluster():

@@ -257,7 +257,7 @@ def _is_interrupted(step: Callable[[], None]) -> bool:
 
 def _examine(context: Context, runs: Sequence[AuditRun], plans: Sequence[Sequence[Failures]]) -> None:
     """Examine the planned scenarios of each cluster."""
-    context.note(Text("Scenarios to examine: {count}", count=sum(map(len, plans))))
+    context.note(Text("Simulations to run: {count}", count=sum(map(len, plans))))
     for run, plan in zip(runs, plans, strict=True):
         run.examine(plan, context.say)
 

@@ -91,7 +91,7 @@ def planned_scenarios(run: AuditRun, options: AuditOptions, *, is_old: bool) -> 
     if count > MOST_SCENARIOS:
         raise UsageError(
             Text(
-                "The audit would have {count} scenarios; the limit is {limit}.",
+                "The audit would need {count} simulations; the limit is {limit}.",
                 count=count,
                 limit=MOST_SCENARIOS,
             ),

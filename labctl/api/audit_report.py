@@ -169,7 +169,7 @@ def _first_clauses(clauses: Sequence[str], most: int | None) -> str:
 
 def advice(finding: AuditFinding) -> str:
     """Return a finding's advice, with the words that introduce its commands if it has any."""
-    return Joined(" ", [finding.advice, Text("Proven on a copy:")]) if finding.commands else finding.advice
+    return Joined(" ", [finding.advice, Text("Verified on a copy:")]) if finding.commands else finding.advice
 
 
 def twin_setup(result: Audit) -> list[str]:
@@ -193,7 +193,7 @@ def summary(result: Audit) -> str:
     """Return the closing line, which counts the scenarios and the findings."""
     if result.examined < result.planned:
         return Text(
-            "Incomplete: only {done} of {count} scenarios were examined.",
+            "Incomplete: only {done} of {count} simulations were run.",
             done=result.examined,
             count=result.planned,
         )
@@ -203,7 +203,8 @@ def summary(result: Audit) -> str:
         return Text("Findings compared with {path}: {worse} worse, {better} better", **values)
     counts = Counter(finding.severity if finding.waived is None else "waived" for finding in leading(result))
     return Text(
-        "Scenarios: {count}, services: {services}, errors: {errors}, warnings: {warnings}, waived: {waived}",
+        "Simulations: {count}, services: {services}, errors: {errors}, warnings: {warnings},"
+        " waived: {waived}",
         count=result.examined,
         services=len(result.verdicts),
         errors=counts["error"],

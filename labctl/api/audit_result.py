@@ -90,11 +90,11 @@ class AuditFinding(Result):
     subjects: list[str] = Field(
         description="Services, or the resource, node, device or constraint of a rule."
     )
-    failure: str = Field(description="The key of its first scenario; empty for a rule.")
+    failure: str = Field(description="The key of its first simulation; empty for a rule.")
     failures: list[FindingFailure]
     fix: Message = Field(description="The commands, joined with &&; without any, the advice.")
     advice: Message
-    commands: list[str] = Field(description="A fix that the audit has proven on a copy of the CIB.")
+    commands: list[str] = Field(description="A fix that the audit has verified on a copy of the CIB.")
     part_of: int | None = optional(description="The index of an earlier finding that has the same cause.")
     reproduce: list[str] = Field(description="The commands that inject the failure into a twin or the lab.")
     source: str = Field(description="The upstream source of a rule.")
@@ -119,7 +119,7 @@ class Audit(Result):
     file: str = Field(description="Empty for a lab.")
     against: str | None = optional(description="The CIB that the result is compared with.")
     interrupted: bool = Field(description="The result is incomplete.")
-    planned: int = Field(description="The number of scenarios.")
+    planned: int = Field(description="The number of simulations.")
     examined: int
     assumptions: list[Message]
     scheduler: str = Field(description="The version of Pacemaker that made the predictions.")

@@ -35,8 +35,8 @@ AGAINST_COROSYNC = typer.Option(
 HTML = typer.Option("--html", metavar="FILE", help="Also write the results as an HTML page.")
 CLUSTER = typer.Option("--cluster", metavar="NAME", help="The cluster to audit, in a lab that has several.")
 VERBOSE = typer.Option("--verbose", "-v", help="Also show the outcome of each failure, and all commands.")
-FIXED = typer.Option("--fixed-cib", metavar="FILE", help="Also write the CIB with all proven fixes.")
-NO_PROOFS = typer.Option("--no-proofs", help="Save the time for proving fixes, and give only advice.")
+FIXED = typer.Option("--fixed-cib", metavar="FILE", help="Also write the CIB with all verified fixes.")
+NO_PROOFS = typer.Option("--no-proofs", help="Save the time for verifying fixes, and give only advice.")
 EXAMPLES = (
     "labctl audit",
     "labctl audit --cib cib.xml --corosync-conf corosync.conf --depth 2",
@@ -72,8 +72,8 @@ def audit(
     """Predict which failures would take a service down, and exit with 1 if a single one does.
 
     Pacemaker's scheduler examines each failure of a node, the network, a resource or a device on a copy of
-    the CIB. A fix is printed as a command only if an audit of the changed copy proves it. The cluster is not
-    touched. The exit code is also 1 if a service cannot run, or could not be examined.
+    the CIB. A fix is printed as a command only if an audit of the changed copy verifies it. The cluster is
+    not touched. The exit code is also 1 if a service cannot run, or could not be examined.
     """
     import labctl.api.audit as api
     from labctl.cli.audit_output import AuditPrinter
@@ -94,7 +94,7 @@ def audit(
         def print_early(findings: Audit) -> None:
             progress.close()
             printer.print_early(findings)
-            progress.enter_context(showing_progress(Text("proving fixes")))
+            progress.enter_context(showing_progress(Text("verifying fixes")))
 
         if not as_json:
             options["on_findings"] = print_early

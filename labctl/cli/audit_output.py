@@ -29,7 +29,7 @@ class AuditPrinter:
         """The result before its fixes are proven. print() then adds only those."""
         self._body(result)
         console.line("")
-        console.heading(Text("The fixes follow when they are proven."))
+        console.heading(Text("The fixes follow when they are verified."))
         self._early = result
 
     def print(self, result: Audit) -> None:
@@ -42,7 +42,9 @@ class AuditPrinter:
         if result.fixed_cib:
             count = sum(bool(finding.commands) for finding in report.leading(result))
             console.prose(
-                _shown(Text("Wrote {path}; proven fixes in it: {count}.", path=result.fixed_cib, count=count))
+                _shown(
+                    Text("Wrote {path}; verified fixes in it: {count}.", path=result.fixed_cib, count=count)
+                )
             )
         console.heading(_shown(report.summary(result)))
 

@@ -69,7 +69,7 @@ class FixProver:
         """Try each fix by itself, then all together. Fixes that cannot influence each other share a copy."""
         waiting = independent_batches(self._old.baseline, findings)
         while waiting:
-            say(Measured(Text("proving fixes"), len(self.proofs), len(findings), in_bytes=False))
+            say(Measured(Text("verifying fixes"), len(self.proofs), len(findings), in_bytes=False))
             batch = waiting.pop(0)
             proof = self._try(batch)
             if proof.objection and len(batch) > 1:  # find out which of the fixes is to blame

@@ -123,7 +123,7 @@ class AuditRun:
                 futures = [pool.submit(self._examine_batch, batch) for batch in batches]
                 for future in as_completed(futures):
                     done += future.result()
-                    say(Measured(Text("examining scenarios"), done, len(scenarios), in_bytes=False))
+                    say(Measured(Text("simulating failures"), done, len(scenarios), in_bytes=False))
             except BaseException:
                 pool.cancel()
                 pool.shutdown(cancel_futures=True)

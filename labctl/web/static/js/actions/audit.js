@@ -123,7 +123,7 @@ function Outcome({ result, at }) {
     <${Notice} tone=${tone} role="status" data-verdict=${tone}>
       <b>${text}</b>
       <p class="small muted">
-        ${t("Predictions for {count} scenarios, from the cluster's state at {time}.", {
+        ${t("Predictions of {count} simulations, from the cluster's state at {time}.", {
           count: result.examined,
           time,
         })}
@@ -204,7 +204,7 @@ function Finding({ item: { id, severity, message, advice, commands, failures, pa
       </div>
       <p><${Prose} text=${message} /></p>
       <p class="muted">
-        <${Prose} text=${commands.length ? `${advice} ${t("Proven on a copy:")}` : advice} />
+        <${Prose} text=${commands.length ? `${advice} ${t("Verified on a copy:")}` : advice} />
       </p>
       ${commands.map(
         (command) => html`

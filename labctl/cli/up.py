@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 import typer
 
-from labctl.base.context import Context
-from labctl.base.events import Event, StageStarted
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.base.vm_memory import MIN_VM_MIB
@@ -105,7 +102,7 @@ def up(
     title = Text("{command}, lab {lab}", command="labctl up", lab=lab)
     with showing_progress(title, stages=() if open_lab(lab).exists else NEW_LAB_STAGES) as context:
         result = bring_up(
-            open_lab(lab, _starting_server(context, lab)),
+            open_lab(lab, context),
             file=file,
             overrides=overrides or (),
             nodes=nodes,
@@ -122,6 +119,8 @@ def up(
             snapshot=snapshot,
             lock_timeout=lock_timeout,
         )
+    if not dry_run:
+        resident.start_early(lab)
     if as_json:
         console.document(result.document())
         return
@@ -135,17 +134,6 @@ def up(
         _print_unchanged(result)
     _print_unrepaired(result)
     warn_of_no_disks(result)
-
-
-def _starting_server(context: Context, lab: str) -> Context:
-    """A context that starts the command server while `up` waits for the cluster, for the first `status`."""
-
-    def on_event(event: Event) -> None:
-        if event == StageStarted("cluster"):
-            resident.start_early(lab)
-        context.emit(event)
-
-    return replace(context, on_event=on_event)
 
 
 def takes_options_of_up(command: Callable[..., None]) -> Callable[..., None]:

@@ -37,6 +37,7 @@ class UpRequest:
     check: run the checks of `validate`.  repair: fix the problems that they find.
     replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
     boot_only: start the machines, and leave their cluster, services and logins as the boot brings them.
+    is_restore: the caller has just swapped the lab's files, and is deleting the old ones.
     """
 
     lab: str
@@ -49,6 +50,7 @@ class UpRequest:
     repair: bool = True
     replaces: bool = False
     boot_only: bool = False
+    is_restore: bool = False
 
 
 def asked_for(

@@ -99,7 +99,9 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
     began = time.monotonic()
     paths = lab_paths(request.lab)
     if not request.dry_run:
-        _recover_from_interruption(paths, progress)
+        if not request.is_restore:
+            _recover_from_interruption(paths, progress)
+        _repair_daemon(paths, progress)
     before, is_new = resolved.load(paths), not paths.storage.exists()
     running = bubble.find(paths) is not None
     if running:
@@ -244,7 +246,7 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress
 
 
 def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
-    """Clean up after an interrupted snapshot or restore, a crash, or a lost connection to the VM host."""
+    """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
     capture.resume_if_frozen(paths, progress.say)
     if paths.root.is_dir() and swap.finish_interrupted(paths):
         progress.say(Text("completed an interrupted snapshot restore"))
@@ -256,7 +258,6 @@ def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
             )
         )
         end_processes(paths)
-    _repair_daemon(paths, progress)
 
 
 def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:

@@ -32,7 +32,10 @@ def delegate(arguments: list[str]) -> None:
 
 
 def start_early(lab: str) -> None:
-    """Start the lab's server, which imports with the CPU time that nothing else needs."""
+    """Start the lab's server ahead of the first `status`.
+
+    Not while nodes boot: its low priority does not count against other cgroups or sessions (sched(7)).
+    """
     if not os.environ.get(DISABLE):
         from labctl.cli.resident import client
 

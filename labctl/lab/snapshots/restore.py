@@ -88,8 +88,10 @@ def restore(
             fencing=fencing,
             replaces=was_running,
             boot_only=boot_only,
+            is_restore=True,
         )
-        bring_up_locked(request, progress, memory_in=memory_directory)
+        with swap.deleting_old_content(paths):
+            bring_up_locked(request, progress, memory_in=memory_directory)
         quorate = chosen.quorate  # `up` has waited for it if it has started the cluster
         if quorate and (boot_only or record.until == Until.NODES):
             with progress.during(Text("cluster")):

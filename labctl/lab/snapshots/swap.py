@@ -7,10 +7,11 @@ written first and names the snapshot to copy after the old content has been dele
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from labctl.base import files
@@ -18,6 +19,7 @@ from labctl.base.advice import or_recreate
 from labctl.base.errors import ActionFailed, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
 from labctl.lab.down import end_processes
 from labctl.lab.snapshots import copying
 from labctl.lab.snapshots.copying import remove_tree
@@ -54,9 +56,21 @@ def abort(paths: LabPaths) -> None:
 
 
 def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "") -> None:
-    """Stop the lab and move the prepared entries into place. snapshot: the name of their source."""
+    """Stop the lab and move the prepared entries into place. snapshot: the name of their source.
+
+    The old content remains until deleting_old_content() or the next command deletes it.
+    """
     _mark(paths, names, snapshot, whole=True)
-    finish_interrupted(paths)
+    _swap_if_marked(paths)
+
+
+@contextlib.contextmanager
+def deleting_old_content(paths: LabPaths) -> Iterator[None]:
+    """Delete what commit() has replaced while the block runs. That mostly waits for the disk."""
+    with ThreadPool(1) as pool:
+        deletion = pool.submit(remove_tree, _folder(paths))
+        yield
+        deletion.result()
 
 
 def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> None:
@@ -116,10 +130,15 @@ def finish_interrupted(paths: LabPaths) -> bool:
 
     Returns True if the content was replaced; the lab is then stopped.
     """
+    is_replaced = _swap_if_marked(paths)
+    remove_tree(_folder(paths))
+    return is_replaced
+
+
+def _swap_if_marked(paths: LabPaths) -> bool:
     try:
         wanted = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
-        remove_tree(_folder(paths))
         return False
     names, snapshot = frozenset(wanted["names"]), str(wanted["snapshot"])
     end_processes(paths)
@@ -138,7 +157,6 @@ def finish_interrupted(paths: LabPaths) -> bool:
             (tree / name).rename(here)
     _stamp(paths).write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
     _marker(paths).unlink()
-    remove_tree(_folder(paths))
     return True
 
 

@@ -410,7 +410,14 @@ def test_a_swap_that_is_killed_anywhere_is_finished(lab: LabSpec, paths: LabPath
     (paths.root / "new-folder" / "file").write_text("made since")
     tree = swap.prepare(paths)
     copying.copy_all(snapshot.folder(paths, "one") / TREE, ["disks", "lab.json", "storage"], tree)
-    killed = killed_at(step, CHANGES, lambda: swap.commit(paths, ["disks", "lab.json", "storage"]))
+
+    def replace_content():
+        swap.commit(paths, ["disks", "lab.json", "storage"])
+        with swap.deleting_old_content(paths):
+            assert state_of(paths) == wanted
+        assert not (paths.root / ".restore").exists()
+
+    killed = killed_at(step, CHANGES, replace_content)
     marked = (paths.root / ".restore" / "marker").exists()
     assert killed == (step <= 9), "the steps of a swap are no longer what this test counts"
     assert swap.finish_interrupted(paths) == marked

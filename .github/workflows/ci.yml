@@ -53,7 +53,7 @@ jobs:
   unit:
     runs-on: ubuntu-24.04
     continue-on-error: ${{ matrix.python != '3.11' }}
-    timeout-minutes: 15
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:

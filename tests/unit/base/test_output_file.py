@@ -11,8 +11,7 @@ from labctl.base.context import Context
 from labctl.base.errors import NotPermitted
 from labctl.base.run import run
 from tests.rig.errors import raises_code
-
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="it needs root")
+from tests.rig.markers import needs_root
 
 
 @pytest.fixture

@@ -12,6 +12,7 @@ from labctl.base import revision
 from labctl.base.errors import BUG, UsageError
 from labctl.base.run import run
 from labctl.cli import main
+from tests.rig.markers import needs_root
 
 
 def git(directory, *arguments):
@@ -49,7 +50,7 @@ def test_a_worktree_names_its_own_commit(clone, tmp_path):
     assert revision.commit(tmp_path / "second/labctl") == head(tmp_path / "second") != head(clone)
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to change the owner")
+@needs_root
 def test_root_reads_the_clone_of_a_user_and_leaves_no_file_in_it(clone, tmp_path):
     expected = head(clone)
     os.utime(clone / "Containerfile.node", (0, 0))  # `git status` would refresh the index

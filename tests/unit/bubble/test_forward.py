@@ -16,6 +16,7 @@ from labctl.bubble import forward, kernel
 from labctl.bubble.listeners import listen
 from labctl.bubble.start import Bubble
 from labctl.host.peers import CONNECTIONS, PeerUidFilter
+from tests.rig.markers import needs_root
 
 
 def _answer_at_the_end(server: socket.socket) -> None:
@@ -56,7 +57,7 @@ def test_who_has_said_all_still_hears_the_answer() -> None:
         answering.join()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can be somebody else")
+@needs_root
 def test_another_user_is_sent_away() -> None:
     """Everybody knows pcsd's password, and a cluster's resources run as root."""
     ask = (

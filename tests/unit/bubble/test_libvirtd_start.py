@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 from pathlib import Path
 from types import SimpleNamespace
@@ -16,6 +15,7 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.nodes.engine import hypervisor
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
 
 # Mounts hugetlbfs as a host with systemd does, then sets up the bubble's mounts and prints them.
 BUBBLE = """
@@ -34,7 +34,7 @@ print(Path("/proc/mounts").read_text())
 """
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="mounting requires root")
+@needs_root
 @pytest.mark.skipif("hugetlbfs" not in Path("/proc/filesystems").read_text(), reason="no hugetlbfs")
 def test_libvirtd_sees_no_hugetlbfs_of_the_host(tmp_path: Path) -> None:
     (tmp_path / "conf").mkdir()

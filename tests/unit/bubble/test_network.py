@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
 from labctl.base.run import run
 from labctl.bubble.network import ruleset
+from tests.rig.markers import needs_root
 
 
 def test_a_lab_without_a_way_out_has_no_rules() -> None:
     assert ruleset([]) == ""
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
+@needs_root
 @pytest.mark.needs("up")
 def test_nft_takes_the_rules() -> None:
     rules = ruleset(["192.168.122.1/24", "10.1.0.1/16"])

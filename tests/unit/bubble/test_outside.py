@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -16,6 +15,7 @@ from labctl.bubble import outside
 from labctl.bubble.settings import BubbleSettings
 from labctl.host.namespaces import PRIVATE, unshare
 from labctl.host.packages import find_program
+from tests.rig.markers import needs_root
 
 # A bubble's PID 1 as far as its mounts go. In slirp4netns's place stands a program that shows the resolver.
 FIRST = """
@@ -32,7 +32,7 @@ os.wait()
 """
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="mounts are root's")
+@needs_root
 def test_outbound_dns_uses_the_hosts_resolver(tmp_path: Path) -> None:
     for name in ("conf", "log"):
         (tmp_path / name).mkdir()
@@ -136,7 +136,7 @@ def python_below_tmp(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         yield
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces are root's")
+@needs_root
 @pytest.mark.parametrize("resolver", ["198.51.100.2", "127.0.0.1"])
 @pytest.mark.parametrize(("program", "enforce"), [("slirp4netns", "1"), ("pasta", "0"), ("pasta", "1")])
 @pytest.mark.needs("up", "pasta")

@@ -26,6 +26,7 @@ from labctl.classroom.tasks import ClassLabSpec, Heal, Remove
 from labctl.course import progress
 from tests.rig.classroom import new_lab
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
 
 LAB = "ha-0000-01"
 SPEC = ClassLabSpec(settings=LabSettings(), courses=(), language="en")
@@ -59,6 +60,7 @@ def entry(context, name):
     return students.record(context, LAB).exercises[name]
 
 
+@needs_root
 def test_a_connection_leaves_both_sides_with_every_pass_and_the_latest_attempt(outside, inside, target):
     passed, again = {"started": MONDAY, "passed": TUESDAY, "hints": 2}, {"started": FRIDAY, "shown": 1}
     students.merge(outside, LAB, dumped(both=passed, old=passed), is_source=True)
@@ -84,6 +86,7 @@ def test_a_lab_from_an_old_copy_does_not_forget_the_help_used(inside):
     assert (entry(inside, "one").shown, entry(inside, "one").helped) == (2, True)
 
 
+@needs_root
 def test_a_tasks_error_keeps_its_code_and_its_translation(outside, target):
     with pytest.raises(ActionFailed) as caught:
         run_task(target, Heal())
@@ -142,6 +145,7 @@ async def get(page, path):
     return sent[0]["status"], json.loads(sent[1]["body"])
 
 
+@needs_root
 def test_a_grade_is_stored_before_the_page_gets_its_next_answer(outside, inside, target):
     async def scenario():
         page = InstancePage(lambda: target, outside)
@@ -156,6 +160,7 @@ def test_a_grade_is_stored_before_the_page_gets_its_next_answer(outside, inside,
     asyncio.run(asyncio.wait_for(scenario(), 120))
 
 
+@needs_root
 def test_up_in_an_instance_uses_the_classs_settings_until_the_lab_is_removed(outside, inside, target):
     spec = SPEC.model_copy(update={"settings": LabSettings(nodes=2, family="Debian")})
 

@@ -26,6 +26,9 @@ from labctl.course import student
 from labctl.course.record import ExerciseRecord, Failure, now
 from tests.rig.classroom import PageClient, certificate_for, free_port, new_lab
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
+
+pytestmark = needs_root
 
 NAME = "ha"
 

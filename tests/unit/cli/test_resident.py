@@ -29,8 +29,9 @@ from labctl.lab import resolved
 from labctl.lab.options import LabOptions
 from labctl.lab.snapshots.swap import content
 from labctl.labfile.load import load_lab
+from tests.rig.markers import needs_root
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="labctl's commands need root")
+pytestmark = needs_root
 
 # labctl, which also records whether it has run the command itself. A busy host must not make it do so.
 LABCTL = """

@@ -68,7 +68,7 @@ def test_what_is_run(line, expected):
         "exercise lint /etc",
         "exercise day3 --other-lab other",
         "exercise --lab other day1",
-        "why --cib /etc/shadow a",
+        "why --cib /etc/passwd a",
         "check --junit a",
         "drill failover --resource a --probe id",
         "progress export a",

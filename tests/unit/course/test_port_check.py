@@ -1,15 +1,15 @@
 """The port check between two network namespaces, with the kernel's firewall."""
 
-import os
 import sys
 
 import pytest
 
 from labctl.base.run import run
 from labctl.course.port_check import try_port
+from tests.rig.markers import needs_root
 from tests.rig.namespaces import IDLE, enter, ip, isolated, started
 
-pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"), pytest.mark.needs("up")]
+pytestmark = [needs_root, pytest.mark.needs("up")]
 
 CLIENT, SERVER, PORT = "192.168.90.4", "192.168.90.1", 80
 ANY = ""  # to bind(), all addresses of the namespace

@@ -15,6 +15,7 @@ import pytest
 
 from labctl.guest.scripts import probe as script
 from tests.rig.host_values import host_value
+from tests.rig.markers import needs_root
 
 
 def test_programs_run_side_by_side_and_none_is_waited_for_in_vain() -> None:
@@ -45,7 +46,7 @@ def test_echo_requests_find_who_answers() -> None:
         assert found == {}  # without CAP_NET_RAW nothing is claimed
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="a raw socket needs root")
+@needs_root
 def test_a_reply_counts_if_the_probe_runs_only_after_its_deadline():
     assert script.ping(["127.0.0.1"], 0.0) == {"127.0.0.1": True}
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 import time
 from pathlib import Path
@@ -13,11 +12,11 @@ from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start
 from labctl.host import namespaces, processes
+from tests.rig.markers import needs_root
 
 ALL = ("--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation", "private")
 OURS = (sys.executable, "-I", "-S", str(Path(namespaces.__file__).with_name("unshare.py")))
 WAYS = pytest.mark.parametrize("way", [("unshare",), OURS], ids=["unshare", "ours"])
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="namespaces are root's")
 
 
 @pytest.mark.parametrize(

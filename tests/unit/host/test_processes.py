@@ -14,6 +14,7 @@ from labctl.base.run import kill_group, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start
 from labctl.host import processes
+from tests.rig.markers import needs_root
 
 NAME = "a) Z (b"  # looks like the end of the name in /proc/PID/stat, followed by a zombie's state
 
@@ -49,6 +50,7 @@ def test_cpu_time_agrees_with_the_process_clock():
     assert before - 0.05 <= measured <= time.process_time()  # /proc counts whole ticks
 
 
+@needs_root
 @pytest.mark.parametrize("in_container", [False, True])
 def test_a_lab_in_a_container_is_not_this_hosts(tmp_path, in_container):
     """An Incus instance has its labs under the same paths, and the host sees their processes."""

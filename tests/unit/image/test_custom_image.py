@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import tempfile
 from contextlib import nullcontext
 from types import SimpleNamespace
@@ -21,6 +20,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.resolve import with_own_images
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
 
 BASE = SimpleNamespace(id="base", family="debian", tag="localhost/labctl/node:debian")
 
@@ -78,7 +78,8 @@ def test_a_changed_folder_is_another_image(store, tmp_path) -> None:
     assert custom_image(wanted, BASE, store, print) != first
 
 
-def test_another_programs_image_has_no_effect(store, tmp_path) -> None:
+def test_another_programs_image_has_no_effect(store, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr("labctl.image.custom.HOST", tmp_path / "roots-podman")
     folder = tmp_path / "overlay-images"
     folder.mkdir()
     names = ["docker.io/library/nginx:latest", "localhost/mine:1"]
@@ -119,7 +120,7 @@ def test_one_of_another_family_and_a_failed_build_name_the_fix(tmp_path) -> None
         custom_image(CustomImageSpec(packages=("crul",)), BASE, store, print)
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="podman's store needs root")
+@needs_root
 @pytest.mark.needs("up")
 def test_down_removes_only_unused_images_of_labs_and_none_during_a_build(request, monkeypatch):
     state = tempfile.TemporaryDirectory(prefix="t-")  # podman limits the length of its paths

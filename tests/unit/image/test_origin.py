@@ -14,6 +14,7 @@ from labctl.image.registry import REPOSITORY, pull_matching
 from labctl.image.store import ImageStore
 from tests.rig.action import STEPS
 from tests.rig.driver import ROOT
+from tests.rig.markers import needs_root
 from tests.rig.registry import clone_of
 
 KIMS = "ghcr.io/kim/labctl/node"
@@ -86,7 +87,7 @@ def test_the_repository_around_an_installation_is_not_its_origin(tmp_path):
     assert origin.image_repository() is None
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to change the owner")
+@needs_root
 def test_root_reads_the_origin_of_a_users_clone(top):
     clone_of("https://github.com/kim/labctl", top)
     run(["chown", "-R", "1234", top], timeout=60)

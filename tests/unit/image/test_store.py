@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
 from labctl.base import files
@@ -13,6 +11,7 @@ from labctl.image.store import ImageStore
 from labctl.image.transaction import Transaction
 from labctl.lab import stored_state
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
 from tests.rig.tiny_images import empty_state
 
 
@@ -78,7 +77,7 @@ def test_a_running_build_of_an_earlier_release_keeps_its_files(store, boot_as):
     assert not mounts.exists()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="podman's store needs root")
+@needs_root
 @pytest.mark.needs("up")
 def test_only_podmans_answer_makes_an_image_absent(monkeypatch):
     with empty_state() as state:

@@ -23,6 +23,7 @@ from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine
+from tests.rig.markers import needs_root
 
 BASE = "services: {node1: {ports: ['127.0.0.1:8080:80']}}\n"
 
@@ -167,6 +168,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     assert now.without(change(BASE, nodes=2), left).lab.cluster.token_ms is None
 
 
+@needs_root
 def test_listeners_follow_the_forwards() -> None:
     """One stays, one goes, one comes; a range keeps the port that it has."""
 

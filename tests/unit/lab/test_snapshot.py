@@ -37,10 +37,10 @@ from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.domain import Hardware
 from tests.rig.errors import raises_code, refuses
+from tests.rig.markers import needs_root
 
 NAME = "unit"
 IMAGE = "0123abcd"
-root_only = pytest.mark.skipif(os.geteuid() != 0, reason="devices and trusted attributes need root")
 
 
 @pytest.fixture(autouse=True)
@@ -613,7 +613,7 @@ def test_a_start_without_a_snapshot_recreates_the_lab(paths: LabPaths, made_anew
     assert (paths.logs / "podman.log").exists()
 
 
-@root_only
+@needs_root
 @pytest.mark.parametrize("fill", ["data", "entries"])
 def test_a_start_recreates_the_lab_on_a_full_disk(
     paths: LabPaths, made_anew: list[UpRequest], fill: str
@@ -764,7 +764,7 @@ def test_applying_the_changes_makes_the_copy_equal(trees: tuple[Path, Path]) -> 
     assert stat.S_IMODE((copy / "a" / "new").stat().st_mode) == 0o711
 
 
-@root_only
+@needs_root
 def test_overlay_metadata_is_preserved(trees: tuple[Path, Path]) -> None:
     """Whiteouts, opaque folders and their attributes, in both passes (overlayfs.rst of the kernel)."""
     top, copy = trees
@@ -809,7 +809,7 @@ def described(top: Path) -> dict[str, object]:
     return descriptions
 
 
-@root_only
+@needs_root
 @pytest.mark.parametrize("passes", [1, 2])
 def test_every_kind_of_entry_is_copied_exactly(trees: tuple[Path, Path], passes: int) -> None:
     top, copy = trees

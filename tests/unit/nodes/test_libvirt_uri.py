@@ -40,6 +40,7 @@ from labctl.nodes.engine.libvirt_host import QemuAccount, account_of
 from labctl.nodes.engine.libvirt_uri import absolute, is_remote, parse, require_usable, socket_folder
 from labctl.nodes.engine.ssh import FOLDER
 from tests.rig.errors import raises_code
+from tests.rig.markers import needs_root
 
 LAB = load_lab("x").with_mode("vm")
 HARDWARE = domain.Hardware(Path("/b/disk.img"), Path("/b/vmlinuz"), Path("/b/initrd"), "quiet", "tcg", 8.0)
@@ -376,7 +377,7 @@ def test_down_keeps_a_lab_whose_libvirtd_does_not_answer(
     assert paths.root.is_dir()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="gives files away")
+@needs_root
 def test_only_disks_are_handed_over_and_folders_stay_roots(paths: LabPaths) -> None:
     folder = paths.vms / "node1"
     folder.mkdir(parents=True, mode=0o700)

@@ -1,7 +1,6 @@
 """The interface of the releases is still there (docs/reference/stability.md)."""
 
 import json
-import os
 import sys
 from pathlib import Path
 
@@ -19,6 +18,7 @@ from labctl.guest import scripts
 from labctl.host import doctor
 from labctl.labfile.load import load_lab
 from tests.fakes import recorded
+from tests.rig.markers import needs_root
 
 RECORDED = Path(__file__).parents[1] / "recorded"
 JSON_KEYS = yaml.safe_load((RECORDED / "json-keys.yaml").read_text())
@@ -99,7 +99,7 @@ def test_ids_of_exercises_and_their_checks():
     assert released_ids("exercise-check") - checks == set()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="doctor tests the kernel's features only as root")
+@needs_root
 @pytest.mark.needs("up")
 def test_finding_ids(tmp_path):
     assert released_ids("finding") - {finding.id for finding in doctor.examine(tmp_path)} == set()

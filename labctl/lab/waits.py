@@ -78,21 +78,9 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
             elif restart is None:  # not before: on a busy host, one query can take longer than the limit
                 restart = Deadline(OFF_SECONDS, context)
             elif restart.expired or gave_up(context.engine, node.name):
-                raise ActionFailed(
-                    Text("{node} powered off while booting.", node=node.name),
-                    details=member.failure,
-                    code="node.boot_failed",
-                )
-            if (
-                member.failure
-                and node.mode == "vm"
-                and (where := stuck_at(context.engine.console(node.name)))
-            ):
-                raise ActionFailed(
-                    Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where),
-                    details=member.failure,
-                    code="node.boot_failed",
-                )
+                message = Text("{node} powered off while booting.", node=node.name)
+                raise _boot_failure(context, node.name, message, member)
+            _require_booting(context, node, member)
             booting[node.name] = not member.booted
             if not member.booted:
                 names = ", ".join(name for name, late in booting.items() if late)
@@ -108,11 +96,25 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 last_seen=lambda: member.failure or Text("systemd is still starting units"),
                 code="node.boot_timed_out",
             )
-        except ActionFailed as error:
-            fix = f"labctl logs {node.name} --lab {context.lab.name}"
-            raise _with(error, recent_log(context.engine, node.name), fix=fix) from None
+        except TimedOut as error:
+            raise _with_log(error, context, node.name) from None
 
     together(awaited, await_node)
+
+
+def _require_booting(context: UpContext, node: NodeSpec, member: NodeFacts) -> None:
+    """Raise ActionFailed if a VM does not answer, and its console shows that it never will."""
+    if member.failure and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
+        message = Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where)
+        raise _boot_failure(context, node.name, message, member)
+
+
+def _boot_failure(context: UpContext, name: str, message: str, member: NodeFacts) -> ActionFailed:
+    return _with_log(ActionFailed(message, details=member.failure, code="node.boot_failed"), context, name)
+
+
+def _with_log(error: ActionFailed, context: UpContext, name: str) -> ActionFailed:
+    return _with(error, recent_log(context.engine, name), fix=f"labctl logs {name} --lab {context.lab.name}")
 
 
 def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
@@ -173,6 +175,8 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
             member = state.ask_until(
                 context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
             )
+            if is_new:  # an existing cluster fences a node that has crashed
+                _require_booting(context, node, member)
             known[node.name] = member.membership
             if member.failure and not any(membership.view for membership in known.values()):
                 last = Joined(": ", [node.name, member.failure])

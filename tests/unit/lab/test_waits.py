@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -103,14 +104,15 @@ class Panicked(FakeEngine):
         return PANIC
 
 
-def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown() -> None:
+@pytest.mark.parametrize("wait", [await_boot, partial(await_cluster, is_new=True)])
+def test_a_machine_that_panicked_is_not_waited_for_and_its_console_is_shown(wait) -> None:
     lab = load_lab("x", environment={}).with_mode("vm")
     lab = lab.model_copy(update={"nodes": lab.nodes[:1]})
     here: Any = SimpleNamespace(
         engine=Panicked(on=["node1"]), lab=lab, timeout_factor=9.0, deadline=lambda _: 5.0, say=print
     )
     with pytest.raises(ActionFailed) as told:
-        await_boot(here)
+        wait(here)
     assert told.value.code == "node.boot_failed"
     assert "Kernel panic - not syncing" in told.value.message
     assert PANIC.splitlines()[1] in told.value.details

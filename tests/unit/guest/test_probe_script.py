@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import socket
-import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -19,12 +18,11 @@ from tests.rig.markers import needs_root
 
 
 def test_programs_run_side_by_side_and_none_is_waited_for_in_vain() -> None:
-    python = sys.executable
     programs = {
-        "good": [python, "-ISc", "print('x' * 300_000)"],
-        "bad": [python, "-ISc", "import sys; sys.exit('no such thing')"],
+        "good": ["printf", r"%300000s\n", "x"],
+        "bad": ["sh", "-c", "echo no such thing >&2; exit 1"],
         "missing": ["/nonexistent/program"],
-        "slow": [python, "-ISc", "import time; time.sleep(600)"],
+        "slow": ["sleep", "600"],
     }
     found = script.run_all(programs, 3.0 / script.COMMAND_TIMEOUT)
     assert (found["good"]["rc"], len(found["good"]["out"])) == (0, 300_001)

@@ -47,7 +47,7 @@ def test_after_auto_it_gets_debian_if_the_kernel_or_the_boot_fails(debian, famil
     for name in broken:
         logs = proven.model_copy(update={"family": name}).logs
         assert (logs / "error.log").is_file()
-        assert str(logs) in said, "the student is told why the family has changed"
+        assert str(logs) in said, "the output explains why the family has changed"
     assert "Kernel panic" in (logs / "error.log").read_text(), "the broken boot is not awaited in full"
     assert labs() == [first.name, second.name]
     assert (first.json("status")["family"], second.json("status")["family"]) == ("no-kernel", "debian")

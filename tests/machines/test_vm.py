@@ -292,7 +292,7 @@ def test_a_killed_libvirtd_comes_back_and_the_machines_never_notice(vm: Driver) 
 
 
 def test_all_write_one_gfs2_and_a_fenced_node_stops_nobody(vm: Driver) -> None:
-    """A node is fenced while both write: the other goes on after recovery."""
+    """A node is fenced while both write: the other continues after recovery."""
     mount_gfs2(vm, disk(vm, "node1", "sdd"))
     write = f"while sleep 1; do date >>{SHARE}/$(hostname -s) && sync -f {SHARE}/$(hostname -s); done"
     outputs(vm, "systemd-run", "--quiet", "--unit=writer", "sh", "-c", write)

@@ -189,6 +189,15 @@ class AgentTestCluster:
             tolerated=ACTIONS,
         )
 
+    def forget_monitors(self) -> None:
+        """Delete the history of cancelled monitors, so that Pacemaker starts them again.
+
+        Pacemaker 2.1.5 keeps that of a degraded monitor, and its scheduler then takes it for a running one
+        (process_recurring() in lib/pengine/unpack.c).
+        """
+        xpath = f"//lrm_resource[starts-with(@id, '{ID}')]/lrm_rsc_op[@interval != '0']"
+        self.run("cibadmin", "--delete-all", "--force", "--xpath", xpath)
+
     def stop(self) -> AgentResourceState:
         """Stop the resource if it exists, whatever has failed, and wait for nodes that this fences."""
         now = self.observe()

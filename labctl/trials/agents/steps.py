@@ -261,6 +261,7 @@ class AgentTestSteps:
         self.cluster.set_meta("maintenance", "true")
         self.cluster.wait(Text("the cluster to pause the monitors"), lambda now: not now.is_monitored)
         yield
+        self.cluster.forget_monitors()
         self.cluster.set_meta("maintenance", "false")
 
     def _least_important(self) -> Resource:

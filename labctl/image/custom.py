@@ -99,7 +99,7 @@ def remove_unused(store: ImageStore, used: Container[str]) -> None:
             base = base or (details.get("Labels") or {}).get(BASE, "")
             with store.locked(lambda _: None, timeout=0):
                 # podman would also remove all parents, even those of nodes, which this podman cannot see.
-                # It refuses the id of an image with several tags (podman-rmi(1)).
+                # It refuses the id of an image with several tags (removeRecursive in libimage/image.go).
                 store.podman("rmi", "--no-prune", *(listed[unused] or [unused]), timeout=60, check=False)
             parent = str(details.get("Parent") or "")
             unused = "" if parent == base or listed.get(parent, [parent]) else parent

@@ -14,6 +14,11 @@ REPLACE_CONFIGURATION = ("cibadmin", "--replace", "--scope=configuration", "--xm
 FILTERED = 'set -o pipefail; "$@" | { grep -aF "$0" || [ $? = 1 ]; }'
 
 
+def deletion_command(xpath: str) -> list[str]:
+    """The command that deletes all matching elements of the CIB."""
+    return ["cibadmin", "--delete-all", "--force", "--xpath", xpath]
+
+
 def removal_command(*ids: str) -> list[str]:
     """The command that deletes these resources, their groups or clones, and the constraints that name them.
 
@@ -23,4 +28,4 @@ def removal_command(*ids: str) -> list[str]:
     named = " or ".join(f".='{name}'" for name in ids)
     sections = (f"constraints/*[.//@*[{named}]]", f"resources/*[.//@id[{named}]]")
     xpath = " | ".join(f"/cib/configuration/{section}" for section in sections)
-    return ["cibadmin", "--delete-all", "--force", "--xpath", xpath]
+    return deletion_command(xpath)

@@ -12,7 +12,7 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.pacemaker.commands import QUORUM_STATUS, removal_command
+from labctl.pacemaker.commands import QUORUM_STATUS, deletion_command, removal_command
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import ActionFailure
 from labctl.trials.agents.agent import AgentUnderTest
@@ -196,7 +196,7 @@ class AgentTestCluster:
         (process_recurring() in lib/pengine/unpack.c).
         """
         xpath = f"//lrm_resource[starts-with(@id, '{ID}')]/lrm_rsc_op[@interval != '0']"
-        self.run("cibadmin", "--delete-all", "--force", "--xpath", xpath)
+        self.run(*deletion_command(xpath))
 
     def stop(self) -> AgentResourceState:
         """Stop the resource if it exists, whatever has failed, and wait for nodes that this fences."""
@@ -246,7 +246,7 @@ class AgentTestCluster:
                 self.run("attrd_updater", "--delete", "--name", attribute.name, "--node", attribute.node)
         if not all(attribute.transient for attribute in ours):
             xpath = f"/cib/configuration/*[self::nodes or self::crm_config]//nvpair[contains(@name, '{ID}')]"
-            self.run("cibadmin", "--delete-all", "--force", "--xpath", xpath)
+            self.run(*deletion_command(xpath))
         if ours:
             self.wait(
                 Text("the resource's attributes to be removed"),

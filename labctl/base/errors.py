@@ -6,12 +6,13 @@ exceptions become one of these inside the module that calls the library.
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import errno
 import os
 import re
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from labctl.base.text import Joined, Text
@@ -55,6 +56,15 @@ class LabError(Exception):
         self.fix = fix or " && ".join(map(shlex.join, commands))
         self.code = code or self.code
         self._commands = [list(argv) for argv in commands]
+
+    @property
+    def fix(self) -> str:
+        return self._fix
+
+    @fix.setter
+    def fix(self, fix: str) -> None:
+        self._fix = fix
+        self._commands: list[list[str]] = []  # they belong to the replaced fix
 
     @property
     def commands(self) -> list[list[str]]:
@@ -147,6 +157,17 @@ def exit_code(error: BaseException) -> int:
     return BUG
 
 
+def add_details(error: LabError, *paragraphs: str) -> None:
+    """Append to an error's details, each paragraph on a new line. Empty ones are omitted."""
+    error.details = Joined("\n", filter(None, [error.details, *paragraphs]))
+
+
+def summary(error: LabError) -> Text:
+    """The message and the last line of the details, where a traceback or a program names the cause."""
+    last_line = [line for line in error.details.strip().splitlines()[-1:] if line not in error.message]
+    return Joined(" ", [error.message, *last_line])
+
+
 FREE_DISK_SPACE = Text("free up disk space, or set LABCTL_STATE to a directory on a larger disk")
 # The English texts of strerror(3); Go's syscall package has the same in lower case.
 _FULL_DISK_TEXTS = {errno.ENOSPC: "no space left on device", errno.EDQUOT: "disk quota exceeded"}
@@ -155,6 +176,16 @@ _FULL_DISK_TEXTS = {errno.ENOSPC: "no space left on device", errno.EDQUOT: "disk
 def is_full(error: BaseException) -> bool:
     """Whether a write failed because the disk or the quota is full."""
     return isinstance(error, OSError) and error.errno in _FULL_DISK_TEXTS
+
+
+@contextlib.contextmanager
+def suppress_full_disk() -> Iterator[None]:
+    """As contextlib.suppress(), for a write that fails because the disk or the quota is full."""
+    try:
+        yield
+    except OSError as error:
+        if not is_full(error):
+            raise
 
 
 def reported_full_disk(output: str, path: Path | None = None) -> OSError | None:

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import Self
 
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed, LabError, summary
 from labctl.base.result_model import Message, Result
-from labctl.base.text import Joined, Text
+from labctl.base.text import Text
 
 
 class NotJudged(Result):
@@ -22,9 +22,7 @@ class NotJudged(Result):
 
     @classmethod
     def of(cls, error: LabError) -> Self:
-        """The last line of the details is included: that is where a traceback names its exception."""
-        last_line = [line for line in error.details.strip().splitlines()[-1:] if line not in error.message]
-        return cls(code=error.code, message=Joined(" ", [error.message, *last_line]), fix=error.fix)
+        return cls(code=error.code, message=summary(error), fix=error.fix)
 
     @property
     def text(self) -> Text:

@@ -7,7 +7,7 @@ import hashlib
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from labctl.base.errors import BadFile, Busy, LabError, UsageError, is_full
+from labctl.base.errors import BadFile, Busy, LabError, UsageError, suppress_full_disk
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
@@ -172,11 +172,8 @@ def await_pcsd_everywhere(env: ExerciseEnv) -> None:
 
 def _deactivate(paths: LabPaths) -> None:
     """Record that no exercise is active. A full disk is tolerated, because the reset frees space."""
-    try:
+    with suppress_full_disk():
         progress.update(paths, active="", at="", rest="")
-    except OSError as error:
-        if not is_full(error):
-            raise
 
 
 def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:

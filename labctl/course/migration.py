@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from labctl.base.context import current
-from labctl.base.errors import LabError, is_full, raise_if_unreadable
+from labctl.base.errors import LabError, raise_if_unreadable, suppress_full_disk
 from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_paths, labs_root, students_root
 from labctl.base.text import Text
 from labctl.course import progress
@@ -63,12 +63,10 @@ def before_removal(paths: LabPaths, *, use_named: bool) -> Iterator[None]:
         yield
         return
     student = (use_named and students.named()) or _creator(paths)
-    try:
+    postponed = True
+    with suppress_full_disk():
         _adopt(paths.lab, old, student)
         postponed = False
-    except OSError as error:
-        if not (postponed := is_full(error)):
-            raise
     yield
     if postponed:
         _adopt(paths.lab, old, student)

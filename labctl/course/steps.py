@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed, LabError, add_details
 from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
@@ -68,7 +68,7 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
             advice = Text("If the host was busy, start the exercise again.")
         cause = Text("This is not your mistake: the nodes had just been reset. No attempt is recorded.")
         report = Text("`{command}` writes a report for the exercise's author.", command=REPORT)
-        error.details = Joined("\n", [error.details, cause, advice, report])
+        add_details(error, cause, advice, report)
         raise
 
 
@@ -91,7 +91,7 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
                 command=REPORT,
             )
         warning = Text("Starting again discards your work on the nodes.")
-        error.details = Joined("\n", [error.details, warning, advice])
+        add_details(error, warning, advice)
         error.fix = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
         raise
 

@@ -9,8 +9,8 @@ import shutil
 from pathlib import Path
 
 from labctl.base import paths
-from labctl.base.errors import HostLacks, LabError, UsageError
-from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.errors import HostLacks, LabError, UsageError, summary
+from labctl.base.text import ProgressCallback, Text
 from labctl.image import cloud, first_boot
 from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
 from labctl.image.cloud import Work
@@ -87,7 +87,7 @@ def _booted(
             first_boot.boot(kind, work, word=word(nonce), say=say)
         except HostLacks as error:
             _clear(work)
-            say(Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]]))
+            say(summary(error))
             failure = error
             continue
         except BaseException:

@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.base.errors import LabError
-from labctl.base.text import Joined, Measured, ProgressCallback, Text, without_colours
+from labctl.base.errors import LabError, add_details
+from labctl.base.text import Measured, ProgressCallback, Text, without_colours
 from labctl.image.store import ImageStore
 
 KEPT_LOGS = 10
@@ -39,7 +39,7 @@ def staged(store: ImageStore, say: ProgressCallback) -> Iterator[ProgressCallbac
         yield stages.line
     except LabError as error:
         if stages.log:
-            error.details = Joined("\n", filter(None, (error.details, _full_log(stages.log))))
+            add_details(error, _full_log(stages.log))
         raise
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Set
 
-from labctl.base.errors import LabError
+from labctl.base.errors import LabError, summary
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.host.needs import RequirementFinding
@@ -48,8 +48,7 @@ def _unreadable(store: ImageStore, error: LabError) -> RequirementFinding:
         " cannot start",
         path=store.root,
     )
-    message = Joined(" ", [error.message, *error.details.splitlines()[-1:]])
-    return RequirementFinding("image-store", False, message, fix)
+    return RequirementFinding("image-store", False, summary(error), fix)
 
 
 def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]:

@@ -15,10 +15,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from labctl.base.errors import ActionFailed, HostLacks, LabError
+from labctl.base.errors import ActionFailed, HostLacks, LabError, summary
 from labctl.base.paths import SOCKET_PATH_MAX, LabPaths
 from labctl.base.run import run
-from labctl.base.text import Joined, Text
+from labctl.base.text import Text
 from labctl.bubble import start as bubble
 from labctl.host import doctor, packages
 from labctl.host.containers_conf import programs
@@ -111,7 +111,7 @@ def finding(state: Path) -> RequirementFinding:
             node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
             return _judge(paths, node).finding()
         except LabError as error:
-            return _failed(Joined(" ", [error.message, *error.details.splitlines()[-1:]]), error.fix)
+            return _failed(summary(error), error.fix)
         finally:
             bubble.stop(paths)
 

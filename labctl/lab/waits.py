@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.errors import ActionFailed, LabError, TimedOut, add_details
 from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import ClusterMember, Roster, roster_of, rosters_from
@@ -97,7 +97,8 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
                 code="node.boot_timed_out",
             )
         except TimedOut as error:
-            raise _with_log(error, context, node.name) from None
+            _add_boot_log(error, context, node.name)
+            raise
 
     together(awaited, await_node)
 
@@ -110,17 +111,14 @@ def _require_booting(context: UpContext, node: NodeSpec, member: NodeFacts) -> N
 
 
 def _boot_failure(context: UpContext, name: str, message: str, member: NodeFacts) -> ActionFailed:
-    return _with_log(ActionFailed(message, details=member.failure, code="node.boot_failed"), context, name)
+    error = ActionFailed(message, details=member.failure, code="node.boot_failed")
+    _add_boot_log(error, context, name)
+    return error
 
 
-def _with_log(error: ActionFailed, context: UpContext, name: str) -> ActionFailed:
-    return _with(error, recent_log(context.engine, name), fix=f"labctl logs {name} --lab {context.lab.name}")
-
-
-def _with(error: ActionFailed, *more: str, fix: str) -> ActionFailed:
-    """A copy of the error with additional details and this fix."""
-    details = Joined("\n", filter(None, [error.details, *more]))
-    return type(error)(error.message, details=details, fix=fix, code=error.code)
+def _add_boot_log(error: ActionFailed, context: UpContext, name: str) -> None:
+    add_details(error, recent_log(context.engine, name))
+    error.fix = f"labctl logs {name} --lab {context.lab.name}"
 
 
 def gave_up(engine: Engine, name: str) -> bool:
@@ -144,6 +142,10 @@ def recent_log(engine: Engine, name: str) -> str:
     except LabError:
         text = engine.console(name)
     return "\n".join(f"  {line}" for line in text.strip().splitlines()[-15:])
+
+
+def _titled_log(engine: Engine, name: str) -> Text:
+    return Text("Last log lines of {node}:\n{lines}", node=name, lines=recent_log(engine, name))
 
 
 def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
@@ -216,15 +218,9 @@ def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
             code="cluster.not_formed",
         )
     except TimedOut as error:
-        words = [
-            Text(
-                "Last log lines of {node}:\n{lines}",
-                node=name,
-                lines=recent_log(context.engine, name),
-            )
-            for name in late
-        ]
-        raise _with(error, *words, fix=f"labctl validate --lab {context.lab.name}") from None
+        add_details(error, *(_titled_log(context.engine, name) for name in late))
+        error.fix = f"labctl validate --lab {context.lab.name}"
+        raise
 
 
 def has_settled(member: NodeFacts, fencing: bool) -> bool:
@@ -301,8 +297,9 @@ def with_target_diagnosis(context: UpContext) -> Iterator[None]:
         heading = Text(
             "{target}: {trouble}; last lines of its console output:", target=TARGET, trouble=trouble
         )
-        told = [heading, *(f"  {line}" for line in lines)]
-        raise _with(error, *told, fix=f"labctl logs {TARGET} --lab {context.lab.name}") from None
+        add_details(error, heading, *(f"  {line}" for line in lines))
+        error.fix = f"labctl logs {TARGET} --lab {context.lab.name}"
+        raise
 
 
 def await_storage(context: UpContext) -> None:
@@ -340,7 +337,8 @@ def await_storage(context: UpContext) -> None:
                 code="storage.disks_missing",
             )
         except TimedOut as error:
-            output = driver.recent_log(context.engine, node.name)
-            raise _with(error, output, fix=f"labctl validate --lab {context.lab.name}") from None
+            add_details(error, driver.recent_log(context.engine, node.name))
+            error.fix = f"labctl validate --lab {context.lab.name}"
+            raise
 
     together(context.lab.members, await_node)

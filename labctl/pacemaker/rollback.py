@@ -13,6 +13,7 @@ from labctl.base.text import Text
 from labctl.pacemaker.cib.configuration import META, CibConfiguration
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.status import node_records, ticket_states
+from labctl.pacemaker.commands import deletion_command
 from labctl.pacemaker.status import ClusterView
 
 STOPPED = {"target-role": "Stopped", "is-managed": "true", "maintenance": "false"}
@@ -137,7 +138,7 @@ class Rollback:
         ]
         if added:
             named = " or ".join(f"@id='{name}'" for name in added)
-            yield ["cibadmin", "--delete-all", "--force", f"--xpath=/cib/configuration/nodes/node/*[{named}]"]
+            yield deletion_command(f"/cib/configuration/nodes/node/*[{named}]")
 
     def commands(self) -> Iterator[list[str]]:
         """These follow the goal's configuration, and reset the status."""

@@ -11,7 +11,7 @@ from labctl.api.course.selection import load_record, require_active
 from labctl.api.exercise_env import connected
 from labctl.api.handle import LabHandle
 from labctl.base import internal_failures
-from labctl.base.errors import is_full
+from labctl.base.errors import suppress_full_disk
 from labctl.base.text import Text
 from labctl.course import preparation, progress, record
 from labctl.course.exercise import Exercise
@@ -77,11 +77,8 @@ def _without_preparation(lab: LabHandle, exercise: Exercise) -> Grade | None:
 
 
 def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointResult]) -> None:
-    try:
+    with suppress_full_disk():
         preparation.record_grade(lab.paths, exercise, checks)
-    except OSError as error:
-        if not is_full(error):
-            raise
 
 
 def _failing(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, record.Failure]:
@@ -98,10 +95,7 @@ def _record(lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], 
         require_active(lab, known, exercise)
         return known.with_record(exercise.id, **how(known.of(exercise.id)))
 
-    try:
+    with suppress_full_disk():
         progress.change(lab.paths, changed)
-    except OSError as error:
-        if not is_full(error):
-            raise
-        return False
-    return True
+        return True
+    return False

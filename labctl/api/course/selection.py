@@ -8,7 +8,7 @@ from pathlib import Path
 from labctl.api.course import other_labs
 from labctl.api.handle import LabHandle
 from labctl.base.context import Context
-from labctl.base.errors import LabError, UsageError, is_full
+from labctl.base.errors import LabError, UsageError, suppress_full_disk
 from labctl.base.text import Text
 from labctl.course import catalog, migration, progress, sizes
 from labctl.course.exercise import Exercise
@@ -17,11 +17,8 @@ from labctl.course.progress import CourseProgress
 
 def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
     """progress.load(), after migrating older formats. The lab need not exist. Raises UsageError, BadFile."""
-    try:
+    with suppress_full_disk():  # the old record is then read in place
         migration.migrate(lab.paths)
-    except OSError as error:
-        if not is_full(error):  # on a full disk the old record is read in place
-            raise
     return progress.load(lab.paths, student).model_copy(update={"lab": lab.name})
 
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from xml.etree import ElementTree as ET
 
-from labctl.base.errors import ActionFailed
+from labctl.base.errors import ActionFailed, summary
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.checks.obstacles import BUSY, PlacementReason, not_examined, stuck
 from labctl.diagnose.checks.resource_state import find, is_held, is_starting, is_up
@@ -55,8 +55,7 @@ def of_live(
     try:
         return Story(Inquiry.of(decide(runner, cib), runner, view, standby), name, is_live=True).account()
     except ActionFailed as error:
-        failure = Joined(" ", [error.message, *error.details.strip().splitlines()[-1:]])
-        return Story(Inquiry(cluster, scores, error=failure), name, is_live=True).account()
+        return Story(Inquiry(cluster, scores, error=summary(error)), name, is_live=True).account()
 
 
 class Story:

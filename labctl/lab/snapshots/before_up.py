@@ -6,9 +6,9 @@ import contextlib
 import re
 from collections.abc import Sequence
 
-from labctl.base.errors import LabError
+from labctl.base.errors import LabError, add_details
 from labctl.base.paths import LabPaths, lab_flag
-from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.text import ProgressCallback, Text
 from labctl.lab import resolved
 from labctl.lab.snapshots import capture, snapshot
 
@@ -26,7 +26,7 @@ def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
         capture.take(resolved.known(paths), paths, name, snapshot.BEFORE_UP, say, fast=False)
     except LabError as error:
         reason = Text("up has stopped, because {change} and the lab could not be saved first.", change=change)
-        error.details = Joined("\n", filter(None, (error.details, reason)))
+        add_details(error, reason)
         raise
 
 

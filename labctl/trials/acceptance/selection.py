@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 
 from labctl.base import crashes, internal_failures
-from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError
+from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError, add_details
 from labctl.base.paths import image_store
 from labctl.base.text import Joined, Text
 from labctl.image import auto_order
@@ -333,7 +333,7 @@ def _none_accepted(rejections: Sequence[Rejection]) -> LabError:
     main = next((rejection for rejection in rejections if rejection.check != IMAGE), rejections[-1])
     error = main.error
     others = [rejection.line for rejection in rejections if rejection is not main]
-    error.details = Joined("\n", filter(None, [error.details, *others]))
+    add_details(error, *others)
     if main.check == IMAGE or not isinstance(error, ActionFailed):
         return error
     # Its own fix refers to the temporary lab, which is gone.

@@ -163,6 +163,12 @@ def test_a_fix_is_available_as_argv_lists(fix, commands):
     assert ActionFailed("It failed.", fix=fix).commands == commands
 
 
+def test_a_replaced_fix_replaces_its_commands():
+    error = ActionFailed("It failed.", commands=[["labctl", "up"]])
+    error.fix = "labctl logs target"
+    assert error.commands == [["labctl", "logs", "target"]]
+
+
 def test_importing_the_package_loads_no_library():
     code = "import sys; from labctl import Lab; print(*sys.modules)"
     loaded = run.run([sys.executable, "-c", code], timeout=60).stdout.split()

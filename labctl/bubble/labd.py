@@ -181,4 +181,7 @@ def _allowed(starts: list[float]) -> bool:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    finally:
+        logging.disable()  # threads outlive a traceback, and init reports the log's last line as the cause

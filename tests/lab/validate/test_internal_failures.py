@@ -33,13 +33,15 @@ def make_breakable(owner, name, part):
     setattr(owner, name, lambda *arguments: fail_if_broken(part) or original(*arguments))
 
 if {"labctl.bubble.labd", "labctl.bubble.bmc.self_test"} & set(sys.orig_argv):
-    import asyncio
+    import asyncio, atexit, logging
     from pyghmi.ipmi.private.serversession import ServerSession
     from labctl.bubble.power import PowerSupply
 
     make_breakable(ServerSession, "_got_rakp3", "bmc")
     make_breakable(PowerSupply, "power_off", "power")
     make_breakable(asyncio, "Event", "start")
+if "labctl.bubble.labd" in sys.orig_argv:
+    atexit.register(logging.warning, "a thread logs after the traceback")
 """
 
 

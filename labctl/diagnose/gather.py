@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,7 @@ from typing import Any
 from labctl.base import internal_failures
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.base.threads import in_parallel
+from labctl.base.threads import ThreadPool, in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
@@ -25,6 +26,8 @@ UNITS = (
 ARBITERS = ("qnetd", "arbitrator")  # roles that must stay outside of every cluster
 HOST_DNS_TIMEOUT = 0.3
 MAX_PCSD_PEERS = 8  # per node, so that a large lab does not test every pair
+# A probe runs a dozen tools at once. All probes of a large lab together would make those time out.
+PROBES_PER_CPU = 2
 NOT_ON = {
     State.MISSING: Text("its container or VM does not exist"),
     State.OFF: Text("it is switched off"),
@@ -68,7 +71,9 @@ def gather(
         argument = {**request(lab, node, on, **options), "lab": version}
         return probe_node(engine.node(node.name), argument, timeout=timeout, fresh=fresh)
 
-    return dict(zip((node.name for node in wanted), in_parallel(probe, wanted), strict=True))
+    at_once = PROBES_PER_CPU * len(os.sched_getaffinity(0)) if lab.is_large else len(wanted)
+    with ThreadPool(at_once) as pool:
+        return dict(zip((node.name for node in wanted), pool.map(probe, wanted), strict=True))
 
 
 def request(

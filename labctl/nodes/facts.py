@@ -234,6 +234,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
     corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
+    if "quorum" in commands and commands["quorum"]["rc"] is None:
+        corosync = None  # the other tools' answers alone would read as a cluster without members or votes
     cib = good.get("cib", "")
     read = _configuration.__wrapped__ if "<date_expression" in cib else _configuration  # time decides those
     fencing, policy, clones = read(cib)

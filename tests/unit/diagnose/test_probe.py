@@ -50,6 +50,12 @@ def test_its_corosync() -> None:
     assert found.cluster_name == "ha_cluster_lab"
 
 
+def test_a_quorum_tool_that_timed_out_is_no_loss_of_members():
+    document = recorded.document("healthy", "node1")
+    document["commands"]["quorum"] = {"rc": None, "out": "", "err": "no answer within 5 s"}
+    assert parse_node(document).corosync is None
+
+
 def test_its_cluster_and_fencing() -> None:
     facts = parse_node(recorded.document("healthy", "node1"))
     view, cib = facts.cluster, facts.fencing

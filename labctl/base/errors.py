@@ -64,7 +64,7 @@ class LabError(Exception):
     @fix.setter
     def fix(self, fix: str) -> None:
         self._fix = fix
-        self._commands: list[list[str]] = []  # they belong to the replaced fix
+        self._commands = []  # they belong to the replaced fix
 
     @property
     def commands(self) -> list[list[str]]:

@@ -71,7 +71,9 @@ class SharedResults(Generic[T]):
             return self._values[key]
 
 
-def in_parallel(function: Callable[[Item], T], items: Collection[Item]) -> list[T]:
+def in_parallel(
+    function: Callable[[Item], T], items: Collection[Item], at_once: int = MAX_WORKERS
+) -> list[T]:
     """Call a function for each item in parallel. Raises the first error after all calls have ended."""
-    with ThreadPool(min(len(items), MAX_WORKERS)) as pool:
+    with ThreadPool(min(len(items), at_once)) as pool:
         return list(pool.map(function, items))

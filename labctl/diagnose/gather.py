@@ -11,7 +11,7 @@ from typing import Any
 from labctl.base import internal_failures
 from labctl.base.errors import LabError
 from labctl.base.text import Text
-from labctl.base.threads import ThreadPool, in_parallel
+from labctl.base.threads import in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
@@ -72,8 +72,7 @@ def gather(
         return probe_node(engine.node(node.name), argument, timeout=timeout, fresh=fresh)
 
     at_once = PROBES_PER_CPU * len(os.sched_getaffinity(0)) if lab.is_large else len(wanted)
-    with ThreadPool(at_once) as pool:
-        return dict(zip((node.name for node in wanted), pool.map(probe, wanted), strict=True))
+    return dict(zip((node.name for node in wanted), in_parallel(probe, wanted, at_once), strict=True))
 
 
 def request(

@@ -11,9 +11,9 @@ from typing import Any
 
 from labctl.api.course.links import other_names
 from labctl.api.handle import LabHandle
-from labctl.base.errors import ActionFailed, LabError, UsageError
+from labctl.base.errors import ActionFailed, LabError, UsageError, add_details
 from labctl.base.paths import lab_paths, labs_root
-from labctl.base.text import Joined, Text
+from labctl.base.text import Text
 from labctl.course import needs, progress
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
@@ -102,7 +102,7 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     except ActionFailed as error:
         first = home.description()
         if options["family"] == first.family and (proven := needs.proven_lab(exercise, first)):
-            raise _with_offer(error, exercise, proven) from error
+            _add_offer(error, exercise, proven)
         raise
     if options["family"] == AUTO:  # they say which family was chosen, and why
         for note in result.notes:
@@ -110,11 +110,11 @@ def create(home: LabHandle, exercise: Exercise, plan: needs.OtherLab, lock_timeo
     return result.summary.created
 
 
-def _with_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab) -> ActionFailed:
+def _add_offer(error: ActionFailed, exercise: Exercise, proven: needs.OtherLab) -> None:
     """A named family is never replaced, so the error offers a lab of a proven one."""
     offer = Text(
         "The command below runs the exercise with {proven} instead, on which the course has been tested.",
         proven=proven.family_title,
     )
-    details = Joined("\n", filter(None, [error.details, error.fix, offer]))
-    return ActionFailed(error.message, details=details, fix=proven.command(exercise), code=error.code)
+    add_details(error, error.fix, offer)
+    error.fix = proven.command(exercise)

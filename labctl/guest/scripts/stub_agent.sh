@@ -99,11 +99,16 @@ score() {
                 [ "$(fact rejoins)" != no ] || return 0
                 rm "$deposed"
                 if [ -n "$(fact restarted)" ]; then score restarted; return; fi
+                # With a replica's score it would be a tie, and could be promoted again.
+                if [ -n "$(fact failed)" ] && ! has_primary; then
+                    score_on "$node" reboot --update="$(fact failed)" || :
+                    return
+                fi
             fi
             current=$(score_on "$node" reboot --query || score_on "$node" forever --query)
             [ -z "$current" ] || [ "$1 $current" = "started $(fact stopped)" ] || return 0
             new=$(fact "${role:-started}") ;;
-        promoted) [ "$OCF_RESKEY_CRM_meta_promoted_max" != 1 ] || lower_others ;;
+        promoted) [ "$OCF_RESKEY_CRM_meta_promoted_max" != 1 ] || reset_former_primaries ;;
         failed)
             [ "$role" = promoted ] || return 0
             : >"$deposed" ;;
@@ -112,11 +117,20 @@ score() {
     [ "${new:-keep}" = keep ] || score_on "$node" reboot --update="$new" || :
 }
 
-lower_others() {
+# crm_resource appends the role to the node: "Master" in builds that are compatible with Pacemaker 2.0.
+has_primary() { crm_resource --resource="$resource" --locate 2>/dev/null | grep -Eq ' (Promoted|Master)$'; }
+
+# Gives a replica's score to the nodes that still have that of a primary, or of a failed one that may rejoin.
+reset_former_primaries() {
+    failed_score=$(fact failed)
+    [ "$(fact rejoins)" != no ] || failed_score=''
     for other in $(crm_node --list | cut -d ' ' -f 2); do
+        [ "$other" != "$node" ] || continue
         for lifetime in reboot forever; do
-            [ "$other" = "$node" ] || [ "$(score_on "$other" $lifetime --query)" != "$new" ] ||
-                score_on "$other" $lifetime --update="$(fact started)"
+            case $(score_on "$other" $lifetime --query) in
+                '') ;;
+                "$new" | "$failed_score") score_on "$other" $lifetime --update="$(fact started)" ;;
+            esac
         done
     done
 }

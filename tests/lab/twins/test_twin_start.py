@@ -92,6 +92,11 @@ def test_without_a_status_the_audits_predictions_hold(make_lab, tmp_path):
         moved = lab.wait_for_resource("hana", state="promoted", not_on=primary)
         assert [moved.node] == predicted[f"monitor:hana@{primary}", "hana-clone"].nodes
 
+        # Back again: whichever node a tie would favor has now failed once.
+        lab.wait_for_idle()
+        lab.node(moved.node).run("labctl-stub", "fail", "hana", "monitor", "7")
+        assert lab.wait_for_resource("hana", state="promoted", not_on=moved.node).node == primary
+
 
 def test_devices_real_agents_and_a_primary_without_scores_stay_in_place(make_lab, tmp_path):
     resources = PDU + promotable("disk", "ocf:linbit:drbd") + primitive("real", "ocf:pacemaker:Dummy")

@@ -1,36 +1,62 @@
 # A node leaves as soon as node1 has counted the loss before it.
 case $(uname -n) in {node4.hostname}) there=4 ;; {node3.hostname}) there=3 ;; *) there=2 ;; esac
-seen() {
-  sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
-    -o ConnectTimeout={pace.grace} root@{node1.hostname} corosync-quorumtool -s | sed -n "s/^$1: *//p"
+quorum_value() { corosync-quorumtool -s | sed -n "s/^$1: *//p"; }
+milliseconds() { date +%s%3N; }
+
+# Waits until a value has fallen by one. The change lies between the times `before` and `after`.
+await_fall() {
+  local end=$((SECONDS + {pace.operation})) asked
+  while [ $SECONDS -lt $end ]; do
+    asked=$(milliseconds)
+    case $(quorum_value "$1") in "$there") before=$asked ;; "$((there - 1))") break ;; esac
+    sleep 0.2
+  done
+  after=$(milliseconds)
 }
+
+# Prints a line when it is ready for the loss, then the shortest and the longest window that fit what it has seen.
+measure_window() {
+  before=$(milliseconds)
+  echo ready
+  await_fall Nodes
+  local before_loss=$before after_loss=$after
+  await_fall 'Expected votes'
+  echo $((before - after_loss)) $((after - before_loss))
+}
+
+on_node1() {
+  sshpass -p {password.root} ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
+    -o ConnectTimeout={pace.grace} root@{node1.hostname} \
+    "$(declare -f quorum_value milliseconds await_fall measure_window); there=$there; $1"
+}
+seen() { on_node1 "quorum_value '$1'"; }
 becomes() {
-  local end=$(($(date +%s) + {pace.operation}))
+  local end=$((SECONDS + {pace.operation}))
   until [ "$(seen "$1")" = "$2" ]; do
-    [ $(date +%s) -lt $end ] ||
+    [ $SECONDS -lt $end ] ||
       problem "$1 on node1 is $(seen "$1") and should be $2" "node1의 $1: $(seen "$1"), 올바른 값: $2"
     sleep 0.5
   done
 }
-milliseconds() { date +%s%3N; }
 becomes 'Expected votes' $there
 progress "stopping the cluster on $(uname -n)" "$(uname -n)에서 클러스터 중지 중"
 systemctl stop pacemaker
-before_loss=$(milliseconds)
-systemctl stop corosync
-becomes Nodes $((there - 1))
-[ $there -gt 2 ] || exit 0
+if [ $there = 2 ]; then
+  systemctl stop corosync
+  becomes Nodes 1
+  exit 0
+fi
 
 # The window is measured: a reload changes it in cmap, but not in the running corosync (votequorum_readconfig in
-# exec/votequorum.c). The loss lies between the two times, so slow answers cannot make a window of 5 s fail.
-after_loss=$(milliseconds)
-wrong_window() {
+# exec/votequorum.c). node1 does that, because a login for each answer takes seconds on a busy host.
+{
+  read -r _
+  systemctl stop corosync
+  read -r shortest longest
+} < <(on_node1 measure_window)
+becomes Nodes $((there - 1))
+if [ "$shortest" -gt 7500 ] || [ "$longest" -lt 4500 ]; then
   problem "the running corosync on node1 has another window; it reads this option only at its start, so stop the cluster on all nodes and start it again" \
     "node1에서 실행 중인 corosync의 window가 다릅니다. 이 옵션은 시작할 때만 읽으므로 모든 노드에서 클러스터를 멈췄다가 다시 시작하세요"
-}
-while asked=$(milliseconds) && [ "$(seen 'Expected votes')" = $there ]; do
-  [ $((asked - after_loss)) -lt 7500 ] || wrong_window
-  sleep 0.5
-done
+fi
 becomes 'Expected votes' $((there - 1))
-[ $(($(milliseconds) - before_loss)) -gt 4500 ] || wrong_window

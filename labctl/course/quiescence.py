@@ -137,9 +137,10 @@ def too_slow(observed: ExerciseFacts) -> list[str]:
 
 
 def still_booting(observed: ExerciseFacts) -> list[str]:
-    """The nodes that were powered on recently and still have systemd jobs."""
+    """The nodes that were powered on recently, and whose systemd has jobs or does not answer yet."""
     longest = scaled(NODE_STARTS, observed)
-    return [name for name, fact in observed.answered.items() if fact.uptime < longest and fact.jobs]
+    recent = {name: fact for name, fact in observed.answered.items() if fact.uptime < longest}
+    return [name for name, fact in recent.items() if fact.jobs or not fact.booted]
 
 
 def coming_back(observed: ExerciseFacts) -> list[str]:

@@ -83,6 +83,7 @@ def engine() -> FakeEngine:
 
 def probed(fake: FakeEngine, node: str, **changes: object) -> None:
     document = recorded.document("healthy", node) | changes
+    document["commands"] = {"boot": {"rc": 0, "out": "running", "err": ""}} | document["commands"]
     fake.script(["python3", "-I"], RunResult((), 0, json.dumps(document), ""), node=node)
 
 
@@ -247,20 +248,29 @@ def test_a_failed_engine_gives_no_grade(here: ExerciseEnv, engine: FakeEngine) -
     assert raised.value is failure
 
 
-@pytest.mark.parametrize(("left", "waits"), [(["ssh", "pcsd"], True), (["pcsd"], True), ([], False)])
+@pytest.mark.parametrize(
+    ("boot", "left", "waits"),
+    [
+        ("", [], True),  # systemd does not answer yet
+        ("offline", [], True),
+        ("starting", ["ssh", "pcsd"], True),
+        ("starting", ["pcsd"], True),
+        ("running", [], False),
+    ],
+)
 def test_a_node_that_boots_is_waited_for(
-    here: ExerciseEnv, engine: FakeEngine, left: list[str], waits: bool
+    here: ExerciseEnv, engine: FakeEngine, boot: str, left: list[str], waits: bool
 ) -> None:
     run = "say it"
     jobs = "".join(f"{number} {name}.service start running\n" for number, name in enumerate(left))
     commands = recorded.document("healthy", "node3")["commands"]
-    told = {"rc": 0, "out": jobs, "err": ""}
+    systemd = {"jobs": {"rc": 0, "out": jobs, "err": ""}, "boot": {"rc": 1, "out": boot, "err": ""}}
     looks = 0
 
     def probe(words: tuple[str, ...], _: str | None) -> RunResult:
         nonlocal looks
         looks += 1
-        first = {"hostname": "lost", "uptime": 3.0, "commands": commands | {"jobs": told}}
+        first = {"hostname": "lost", "uptime": 3.0, "commands": commands | systemd}
         document = recorded.document("healthy", "node3") | (first if looks == 1 else {})
         return RunResult(words, 0, json.dumps(document), "")
 

@@ -31,12 +31,15 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     """
     nodes = keys_at(data, "services")
     networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
+    # A class's gateway of 0.4.0 or older may import this module after an upgrade, beside its old ClusterSpec.
+    has_cluster = getattr(form.x_lab.cluster, "enabled", True)
+    least = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
     if "services" in keys_at(data):
         others = [name for name, service in form.services.items() if service.x_lab.role != "member"]
         members = [name for name in nodes if name not in others]
         counted = members if wanted is None or not nodes else None
-        yield from _count(counted, len(others), networks, least=form.x_lab.cluster.min_nodes)
-    yield from _clusters(form, nodes) if form.x_lab.cluster.enabled else _without_cluster(form)
+        yield from _count(counted, len(others), networks, least=least)
+    yield from _clusters(form, nodes) if has_cluster else _without_cluster(form)
     yield from _extensions(data, nodes)
     yield from _names(form)
     yield from identity_problems(form)

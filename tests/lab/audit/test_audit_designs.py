@@ -90,13 +90,14 @@ clone dbs db meta promotable=true
 location cli-ban-web-on-elm web role=Started -inf: elm
 property cib-bootstrap-options: stonith-enabled=false
 """
-# crmsh's log file is not writable in the sandbox.
+# In the sandbox, crmsh cannot write its log file, and from 4.5 on it refuses a user outside of haclient.
 ON_A_FILE = """
 cat >cib; export HOME=$PWD
 pcs() { command pcs -f cib "$@"; }
 crm() {
     CIB_file=$PWD/cib python3 -c 'import sys, crmsh.log as log; log.CRMSH_LOG_FILE = "log"
-log.setup_logging(only_help=True); from crmsh import main; sys.exit(main.run())' "$@"
+log.setup_logging(only_help=True)
+from crmsh import main, utils; utils.check_user_access = lambda level: None; sys.exit(main.run())' "$@"
 }
 """
 CHANGES = [

@@ -29,7 +29,7 @@ FORGOTTEN = ("boot", "http-port", "session") if SEED % 2 else ("cluster-ports", 
 # In the solution of a paper with a dependency and an ACL.
 MISREAD = {
     **{f"{{{node}.hostname}}": node for node in NODES},
-    "ipport=$3": "ipport=${3/{node3.bmc_port}/{node1.bmc_port}}",
+    "ipport={node3.bmc_port}": "ipport={node1.bmc_port}",
     "{exam.disk}": "/dev/disk/by-path/ip-{node4.storage}:3260-iscsi-{target.name}-lun-$((3-{exam.lun}))",
     "{exam.site}-": "my-",
     "pcs resource group add {exam.site} my-web": "",
@@ -122,11 +122,13 @@ def test_each_mistake_costs_one_part_and_a_repair_after_the_submission_does_not_
 def test_wrong_names_and_values_are_charged_once_and_named(lab):
     wanted = {"dependency", "acl"}
     seed = next(n for n in itertools.count(SEED) if wanted <= {task.id for task in built_in_paper(n).tasks})
-    exam(lab, "start", "--seed", str(seed))
     misread = read_exam().model_dump()
-    for step in (step for task in misread["tasks"] for step in task["solution"]):
-        for right, wrong in MISREAD.items():
+    steps = [step for task in misread["tasks"] for step in task["solution"]]
+    for right, wrong in MISREAD.items():
+        assert any(right in step["run"] for step in steps), f"the solution no longer has {right}"
+        for step in steps:
             step["run"] = step["run"].replace(right, wrong)
+    exam(lab, "start", "--seed", str(seed))
     solve(Lab(lab.name), Exam.model_validate(misread), seed)
     lab.disconnect()
     lab.on(

@@ -118,6 +118,14 @@ class ActionFailure:
         """The agent's exit reason, or else Pacemaker's name of the result."""
         return self.reason or self.status
 
+    @property
+    def is_of_running_resource(self) -> bool:
+        """True for a recurring monitor, and for `crm_resource --fail`.
+
+        The controller records the latter as the action asyncmon, without an interval (controld_execd.c).
+        """
+        return bool(self.interval) or self.task == "asyncmon"
+
 
 @dataclass(frozen=True)
 class FailCount:

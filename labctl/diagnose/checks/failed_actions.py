@@ -71,7 +71,7 @@ class FailedOperation:
     @property
     def needs_repair(self) -> bool:
         """False for a failed monitor from which the cluster has recovered."""
-        return self.is_down or not all(failure.interval for failure in self.failures)
+        return self.is_down or not all(failure.is_of_running_resource for failure in self.failures)
 
     @property
     def cleanup(self) -> tuple[str, ...]:

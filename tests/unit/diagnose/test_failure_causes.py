@@ -1,10 +1,11 @@
-"""Which line of a journal is the cause of a failed action."""
+"""Which failed actions have a cause to look for, and which line of a journal it is."""
 
 from xml.etree import ElementTree as ET
 
 import pytest
 
 from labctl.base.run import RunResult
+from labctl.diagnose.checks.failed_actions import FailedOperation
 from labctl.diagnose.failure_causes import logged_cause
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.status import ActionFailure
@@ -47,3 +48,22 @@ def test_the_error_of_another_resource_is_no_cause():
     assert cause(Journal(other), "ocf:heartbeat:pgsql").text == ""
     found = cause(Journal(other, (0.5, "pgsql(db)[4]: ERROR: no data directory")), "ocf:heartbeat:pgsql")
     assert ("no data directory" in found.text, found.argv) == (True, ("journalctl", "-t", "pgsql(db)"))
+
+
+@pytest.mark.parametrize(
+    ("task", "interval", "is_down", "needs_repair"),
+    [
+        ("monitor", 10, False, False),
+        ("asyncmon", 0, False, False),
+        ("asyncmon", 0, True, True),
+        ("monitor", 0, False, True),
+        ("start", 0, False, True),
+    ],
+    ids=["recovered", "simulated and recovered", "simulated and down", "probe", "started elsewhere"],
+)
+def test_only_a_recovered_failure_of_a_running_resource_needs_no_repair(
+    task, interval, is_down, needs_repair
+):
+    failure = ActionFailure("db", task, "node1", "error", "", AT, interval=interval)
+    operation = FailedOperation((failure,), is_down, of_fence_device=False, cause=None)
+    assert operation.needs_repair is needs_repair

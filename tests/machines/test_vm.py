@@ -131,6 +131,20 @@ def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
     assert not [name for name, log in logs.items() if "guest-exec" in log]
 
 
+def test_a_guest_agent_that_does_not_end_is_killed_before_the_default_timeout(vm: Driver) -> None:
+    """Otherwise it delays a reboot. A process in its unit that ignores SIGTERM stands in for its deadlock."""
+    script = """
+        trap '' TERM
+        sleep infinity </dev/null >/dev/null 2>&1 &
+        echo $! >/sys/fs/cgroup/system.slice/qemu-guest-agent.service/cgroup.procs &&
+        timeout 200 systemctl restart qemu-guest-agent
+    """
+    vm.on("node1", "sh", "-c", script)
+    assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
+    node1 = vm.engine.node("node1")
+    wait_until("the new guest agent", lambda: quietly(lambda: node1.run(["true"]).ok), timeout=UP_SECONDS)
+
+
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
     asked = "import pcs.settings as found; print(found.default_request_timeout)"
     timeout = f"{60 * vm.engine.timeout_factor:.0f}" if vm.engine.timeout_factor > EMULATED else "60"

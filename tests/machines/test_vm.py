@@ -142,7 +142,9 @@ def test_a_guest_agent_that_does_not_end_is_killed_before_the_default_timeout(vm
     vm.on("node1", "sh", "-c", script)
     assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
     node1 = vm.engine.node("node1")
-    wait_until("the new guest agent", lambda: quietly(lambda: node1.run(["true"]).ok), timeout=UP_SECONDS)
+    wait_until(
+        "the new guest agent", lambda: quietly(lambda: node1.run(["true"], timeout=10).ok), timeout=UP_SECONDS
+    )
 
 
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:

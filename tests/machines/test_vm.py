@@ -141,10 +141,7 @@ def test_a_guest_agent_that_does_not_end_is_killed_before_the_default_timeout(vm
     """
     vm.on("node1", "sh", "-c", script)
     assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
-    node1 = vm.engine.node("node1")
-    wait_until(
-        "the new guest agent", lambda: quietly(lambda: node1.run(["true"], timeout=10).ok), timeout=UP_SECONDS
-    )
+    await_guest_agent(vm, "node1")
 
 
 def test_pcs_waits_for_other_nodes_as_long_as_they_need(vm: Driver) -> None:
@@ -324,13 +321,7 @@ def test_all_write_one_gfs2_and_a_fenced_node_stops_nobody(vm: Driver) -> None:
 @pytest.mark.builds_on("test_all_write_one_gfs2_and_a_fenced_node_stops_nobody")
 def test_the_fenced_node_comes_back_to_its_disks_and_to_gfs2(vm: Driver) -> None:
     then = lines(vm, "node1")
-    node2 = vm.engine.node("node2")
-    wait_until(
-        "node2 to run again",
-        lambda: quietly(lambda: node2.run(["true"], timeout=10, check=False).ok),
-        timeout=UP_SECONDS,
-        every=2.0,
-    )
+    await_guest_agent(vm, "node2")
     vm("up", *MACHINES)
     assert_whole(vm)
     outputs(vm, *MOUNTED)
@@ -389,6 +380,15 @@ def await_lines(vm: Driver, node: str, wanted: Mapping[str, int]) -> None:
         timeout=UP_SECONDS,
         every=2.0,
         last_seen=lambda: str(seen),
+    )
+
+
+def await_guest_agent(vm: Driver, node: str) -> None:
+    wait_until(
+        f"the guest agent of {node}",
+        lambda: quietly(lambda: vm.engine.node(node).run(["true"], timeout=10, check=False).ok),
+        timeout=UP_SECONDS,
+        every=2.0,
     )
 
 

@@ -14,7 +14,8 @@ import shlex
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from labctl.base import files, packaged
@@ -31,6 +32,15 @@ from labctl.host.needs import Cgroups, RequirementFinding
 TRIAL_SECONDS = 15.0
 RETIRED = ("iptables", "program-iptables")  # released ids stay: docs/reference/stability.md
 TEST_GROUPS = ("test", "browser")  # `./lab test` installs these
+# The program without which a trial says nothing about the kernel.
+TRIAL_PROGRAMS = {
+    "namespaces": "unshare",
+    "bridge": "ip",
+    "tun": "ip",
+    "nftables": "nft",
+    "network-faults": "nft",
+    "node-firewall": "nft",
+}
 
 _OVERLAY = (
     'cd -- "$1" && mkdir lower upper work merged && '
@@ -58,11 +68,10 @@ def examine(state: Path, *, nodes: int = 4) -> list[RequirementFinding]:
 
     Problems are returned, not raised. Without root, checks that require it are omitted.
     """
-    findings = [_root(), _python()]
-    findings += _programs()
-    findings += _podman()
+    programs = {finding.id: finding for finding in _programs()}
+    findings = [_root(), _python(), *programs.values(), *_podman()]
     if os.geteuid() == 0:
-        findings += _kernel(state)
+        findings += [_blame_missing_program(trial, programs) for trial in _kernel(state)]
     findings += _resources(state, nodes)
     findings += _surroundings()
     findings.append(filesystems.finding())
@@ -252,6 +261,18 @@ def _kernel(state: Path) -> Iterator[RequirementFinding]:
     yield needs.judge_trial(
         "tun", Text("TAP device for the nodes' external network access"), tun, _load("tun"), required=False
     )
+
+
+def _blame_missing_program(
+    trial: RequirementFinding, programs: Mapping[str, RequirementFinding]
+) -> RequirementFinding:
+    """The trial's finding; if its program is missing, a warning with that program's fix instead."""
+    name = TRIAL_PROGRAMS.get(trial.id)
+    program = programs.get(f"program-{name}")
+    if trial.ok or program is None or program.ok:
+        return trial
+    message = Text("not tested, because the program {program} is missing", program=name)
+    return replace(program, id=trial.id, ok=None, message=message, required=trial.required)
 
 
 def _state_file_system(state: Path) -> Iterator[RequirementFinding]:

@@ -101,7 +101,7 @@ def _fix(finding: RequirementFinding) -> str:
             "WSL gets half of the computer's memory by default. Use --nodes 2, or {setting}",
             setting=_setting("memory=6GB"),
         )
-    if finding.id in OF_KERNEL:
+    if finding.id in OF_KERNEL and not finding.packages:
         return Text(
             "remove a custom kernel from .wslconfig, and run in PowerShell: wsl --update; wsl --shutdown"
         )

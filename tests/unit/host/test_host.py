@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 from labctl.base.errors import HostLacks
 from labctl.host import doctor, limits, needs, packages
 from labctl.host.needs import GIB, MIB, Cgroups, RequirementFinding
+from tests.rig.markers import needs_root
 
 
 @pytest.mark.parametrize(
@@ -251,6 +252,28 @@ def test_a_trial_tells_why_it_failed(tmp_path: Path) -> None:
         pytest.skip("a trial makes namespaces: needs root (./lab test becomes root)")
     assert doctor.try_out(["sh", "-c", "echo because >&2; exit 3"]) == "because"
     assert doctor.try_out(["sh", "-c", "exit 3"]) == "exit code 3"
+
+
+@needs_root
+@pytest.mark.needs("up")
+@pytest.mark.parametrize(
+    ("program", "untested"),
+    [
+        ("unshare", {"namespaces"}),
+        ("ip", {"bridge", "tun"}),
+        ("nft", {"nftables", "network-faults", "node-firewall"}),
+    ],
+)
+def test_a_missing_program_is_not_blamed_on_the_kernel(tmp_path, monkeypatch, program, untested):
+    directory = tmp_path / "bin"
+    directory.mkdir()
+    for name in {"unshare", "ip", "nft", "setpriv", "sh", "true", "cat", "mount", "mkdir"} - {program}:
+        (directory / name).symlink_to(packages.find_program(name))
+    monkeypatch.setattr(packages, "search_path", lambda: str(directory))
+    findings = {finding.id: finding for finding in doctor.examine(tmp_path)}
+    missing = findings[f"program-{program}"]
+    assert missing.blocks
+    assert {(findings[name].ok, findings[name].fix) for name in untested} == {(None, missing.fix)}
 
 
 def test_fix_runs_each_command_once_and_reports_failure() -> None:

@@ -83,6 +83,11 @@ def test_fixes_name_the_settings_of_wsl(distribution, tmp_path):
     assert findings[files.id] == files
 
 
+def test_a_trial_that_lacks_a_package_keeps_its_fix(distribution, tmp_path):
+    untested = needs.RequirementFinding("bridge", None, "not tested", "install ip", packages=("iproute2",))
+    assert advice(tmp_path, general=[untested])["bridge"] == untested
+
+
 def test_the_browser_is_that_of_windows_unless_the_user_names_one(distribution):
     opener = [str(distribution.programs / "rundll32.exe"), "url.dll,FileProtocolHandler", "URL"]
     assert host_user.browser_command("URL", {"DISPLAY": ":0"}) == opener

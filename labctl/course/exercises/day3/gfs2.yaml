@@ -328,6 +328,7 @@ checks:
     task: 4
     on: node4
     script: scripts/gfs2-proof-fenced.sh
+    timeout: 300  # the fencing, a whole boot, and the start of four resources
     checks: [mounted, files]
     requires: [policy, volume, lock-table, group, ordered, fstab, boot, intact]
     point:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import resource
 from pathlib import Path
 
@@ -12,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from labctl.base.errors import HostLacks
-from labctl.host import doctor, limits, needs, packages
+from labctl.host import doctor, limits, namespaces, needs, packages
 from labctl.host.needs import GIB, MIB, Cgroups, RequirementFinding
 from tests.rig.markers import needs_root
 
@@ -247,9 +246,8 @@ def test_examine_here(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
+@needs_root
 def test_a_trial_tells_why_it_failed(tmp_path: Path) -> None:
-    if os.geteuid() != 0:
-        pytest.skip("a trial makes namespaces: needs root (./lab test becomes root)")
     assert doctor.try_out(["sh", "-c", "echo because >&2; exit 3"]) == "because"
     assert doctor.try_out(["sh", "-c", "exit 3"]) == "exit code 3"
 
@@ -259,7 +257,11 @@ def test_a_trial_tells_why_it_failed(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("program", "untested"),
     [
-        ("unshare", {"namespaces"}),
+        pytest.param(
+            "unshare",
+            {"namespaces"},
+            marks=pytest.mark.skipif(namespaces.disarmed(), reason="labctl does not use unshare(1) here"),
+        ),
         ("ip", {"bridge", "tun"}),
         ("nft", {"nftables", "network-faults", "node-firewall"}),
     ],

@@ -12,8 +12,10 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from labctl.base.errors import UsageError, exit_code
+from labctl.base.errors import LabError, UsageError, exit_code
 from labctl.cli import console
+from labctl.cli.options import cli_context
+from labctl.host import packages
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -44,7 +46,9 @@ def pytest_arguments(words: Sequence[str]) -> list[str]:
 def main(words: Sequence[str]) -> int:
     try:
         arguments = ["--install-packages", *pytest_arguments(words)]
-    except UsageError as error:
+        with cli_context().active():
+            packages.install_missing({"git"})  # pytest's start and the collection already need it
+    except LabError as error:
         console.error(error)
         return exit_code(error)
     console.note(shlex.join(["pytest", *arguments]))

@@ -13,7 +13,7 @@ import pytest
 
 import labctl
 from ci.testing import run_tests
-from labctl.base.errors import USAGE
+from labctl.base.errors import HOST_LACKS, USAGE
 from labctl.base.run import run
 from tests.rig.record import Record
 from tests.rig.releases import PREVIOUS
@@ -211,6 +211,13 @@ def test_leading_words_name_runs_and_areas():
     assert run_tests.pytest_arguments(["release", "--resume"]) == ["--release", "--resume"]
     assert run_tests.pytest_arguments(["tests"]) == ["tests"]
     assert run_tests.main(["storrage"]) == USAGE
+
+
+def test_a_run_without_git_names_its_package(tmp_path):
+    env = {"PATH": str(tmp_path), "LABCTL_NO_INSTALL": "1", "PYTHONPATH": str(ROOT)}
+    result = run([sys.executable, run_tests.__file__, "--version"], timeout=60, check=False, env=env)
+    assert result.rc == HOST_LACKS
+    assert re.search(r"\bgit\b", result.stderr)
 
 
 def test_each_slow_test_is_in_a_documented_area():

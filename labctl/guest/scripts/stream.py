@@ -143,7 +143,9 @@ def main(request: Mapping[str, Any]) -> None:
         stream.send_state()
         # The host drops the lines that it gets twice.
         argv, quiet = (*probe.JOURNAL, "--follow", "--lines=all", f"--since=@{began:.0f}"), subprocess.DEVNULL
-        with subprocess.Popen(argv, stdin=quiet, stdout=subprocess.PIPE, stderr=quiet, cwd="/") as journal:
+        with subprocess.Popen(
+            argv, stdin=quiet, stdout=subprocess.PIPE, stderr=quiet, env=probe.ENVIRONMENT, cwd="/"
+        ) as journal:
             try:
                 stream.follow(journal.stdout.fileno() if journal.stdout else -1)
             finally:

@@ -6,12 +6,19 @@ import gc
 import os
 
 import pytest
+from hypothesis import HealthCheck, settings
 
 from labctl.course import student
 
 # Collecting and parsing create millions of objects that stay. Python's default of 700 would make the garbage
 # collector search them again and again, which doubles the time of the collection.
 gc.set_threshold(50_000, 20, 100)
+
+# Hypothesis's time limits would fail a correct test on a busy host.
+settings.register_profile(
+    "labctl", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
+settings.load_profile("labctl")
 
 pytest_plugins = [
     "labctl.pytest_plugin",

@@ -82,6 +82,7 @@ def test_preset_enables_what_every_node_runs_and_no_cluster(family: str, merged:
     assert {loaded.units[name] for name in ("ssh", "chrony", "pcsd")} <= enabled
     assert "labctl-hostkeys.service" in enabled
     assert not {loaded.units[name] for name in ("corosync", "pacemaker", "sbd", "web", "firewalld")} & enabled
+    assert "dnf-makecache.timer" not in enabled
     assert preset[-2:] == ["disable", "*"]
 
 

@@ -33,6 +33,7 @@ STOP_SECONDS = 5.0
 GRACE_SECONDS = 0.2
 STILL = frozenset("DTtZX")  # states of proc_pid_stat(5) in which a thread runs no code of its own
 TRAPPED = frozenset({"do_freezer_trap", "get_signal"})  # the former is mostly inlined in the latter
+PF_KTHREAD = 0x00200000  # in the field `flags` of proc_pid_stat(5); include/linux/sched.h
 
 
 def cgroup(paths: LabPaths) -> Path | None:
@@ -173,13 +174,21 @@ def moving(top: Path) -> list[str]:
 
 
 def _threads(pid: str) -> list[str]:
+    """The running threads of a process.
+
+    Kernel threads never freeze, and run none of the lab's code. KVM adds one to QEMU's cgroup in kernels
+    without Linux commit d96c77bd4eeb.
+    """
     found = []
     with contextlib.suppress(OSError):
         for task in Path("/proc", pid, "task").iterdir():
             with contextlib.suppress(OSError):
                 name, _, rest = (task / "stat").read_text().partition("(")[2].rpartition(")")
-                state = rest.split()[0]
-                if state not in STILL and (task / "wchan").read_text() not in TRAPPED:
+                fields = rest.split()
+                state, flags = fields[0], int(fields[6])
+                if state in STILL or flags & PF_KTHREAD:
+                    continue
+                if (task / "wchan").read_text() not in TRAPPED:
                     found.append(f"{name} ({task.name})")
     return found
 

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 import uuid
 from typing import TYPE_CHECKING
 
 from labctl.base.deadline import scaled
 from labctl.base.resolver import RESOLVER
-from labctl.nodes.engine.base import UNITS, WANTS, Appliance, File, at_boot
+from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.container import mac
-from labctl.nodes.engine.domain import APPLIANCE_TARGET
 from labctl.nodes.engine.timeout_factor import EMULATED
 
 if TYPE_CHECKING:
@@ -89,37 +87,8 @@ ExecStart=-/usr/bin/timeout {seconds} sh -c 'while keys=$$(corosync-cmapctl) && 
 [ $$(echo "$$keys" | grep -c "^runtime.members.*= joined") -lt \
 $$(echo "$$keys" | grep -c "^nodelist.node.*nodeid ") ]; do sleep 0.5; done'
 """
-# The program binds the machine's address. $$ is systemd's way to write $.
-AWAIT_ADDRESS = (
-    'n=0; until ip -4 -o address | grep -qF " {address}/"; do '
-    "n=$$((n+1)); [ $$n -lt 600 ] || exit 1; sleep 0.1; done"
-)
 SYSTEMD_SECONDS = 90  # systemd's own default
 IMAGE_SECONDS = 300  # the VM image's, in system.conf.d/vm.conf
-# An appliance runs only its program, without cluster or time services.
-APPLIANCE_UNITS = {
-    APPLIANCE_TARGET: """\
-[Unit]
-Description=The one program of this machine
-Requires=basic.target labctl-appliance.service
-Wants=NetworkManager.service qemu-guest-agent.service
-After=basic.target
-AllowIsolate=yes
-""",
-    "labctl-appliance.service": """\
-[Unit]
-Description={name}
-Wants=NetworkManager.service
-After=NetworkManager.service sys-kernel-config.mount
-[Service]
-ExecStartPre=/bin/sh -c '{wait}'
-ExecStart={program}
-Restart=on-failure
-RestartSec=1
-StandardOutput=journal+console
-StandardError=journal+console
-""",
-}  # fmt: skip
 
 
 def network_files(lab: LabSpec, node: NodeSpec) -> list[File]:
@@ -216,24 +185,6 @@ def pcs_timeout_files(timeout_factor: float) -> list[File]:
     setup = PCS_SETUP_SCRIPT.format(seconds=seconds, wrapper=PCS_CRM_RESOURCE)
     wrapper = PCS_CRM_RESOURCE_SCRIPT.format(factor=round(timeout_factor))
     return [File(PCS_SETUP, setup.encode(), mode=0o755), File(PCS_CRM_RESOURCE, wrapper.encode(), mode=0o755)]
-
-
-def appliance_files(appliance: Appliance) -> list[File]:
-    """The appliance's name, address, and the unit that runs its program."""
-    values = {
-        "name": appliance.name,
-        "wait": AWAIT_ADDRESS.format(address=appliance.address),
-        "program": shlex.join(appliance.argv),
-    }
-    text = profile("eth0", mac(appliance.name, "eth0"), f"{appliance.address}/{appliance.prefix}", "")
-    return [
-        File("/etc/hostname", f"{appliance.hostname}\n".encode()),
-        File(f"{PROFILES}/eth0.nmconnection", text.encode(), mode=0o600),
-        *(
-            File(f"{UNITS}/{unit}", (content.format(**values) if "{" in content else content).encode())
-            for unit, content in APPLIANCE_UNITS.items()
-        ),
-    ]
 
 
 def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:

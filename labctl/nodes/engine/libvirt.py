@@ -19,12 +19,12 @@ from labctl.base.run import run
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.host.libvirt_binding import agent_binding, binding
-from labctl.nodes.engine import agent, domain, pending
+from labctl.nodes.engine import agent, domain, pending, preloaded_pcs
+from labctl.nodes.engine.appliance_boot import appliance_files
 from labctl.nodes.engine.archive import pack
 from labctl.nodes.engine.base import Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.guest_files import (
-    appliance_files,
     cluster_timeout_files,
     identity_files,
     network_files,
@@ -84,6 +84,8 @@ class LibvirtEngine(LibvirtConnection):
         tuning = timeout_files(self.timeout_factor)
         if lab.cluster.enabled:
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
+            if self._hardware and preloaded_pcs.is_needed(self._hardware):
+                tuning += preloaded_pcs.files()
         self._create(machine, [*identity_files(), *network_files(lab, node), *tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:

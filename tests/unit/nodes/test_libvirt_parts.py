@@ -12,7 +12,7 @@ import pytest
 
 from labctl.labfile.family import sources
 from labctl.labfile.load import load_lab
-from labctl.nodes.engine import domain, guest_files, pending
+from labctl.nodes.engine import appliance_boot, domain, guest_files, pending
 from labctl.nodes.engine.base import Appliance, File
 from labctl.nodes.engine.container import mac
 from labctl.nodes.storage import saveconfig
@@ -130,12 +130,12 @@ def test_an_emulated_machines_units_name_what_is_there() -> None:
     assert guest_files.timeout_files(1) == guest_files.cluster_timeout_files(1) == []
 
 
-def test_an_appliances_program_is_quoted_for_systemd_and_waits_for_its_address() -> None:
-    files = {file.path: file.content.decode() for file in guest_files.appliance_files(TARGET)}
+def test_an_appliances_program_is_quoted_for_systemd_and_has_its_address() -> None:
+    files = {file.path: file.content.decode() for file in appliance_boot.appliance_files(TARGET)}
     unit = files["/etc/systemd/system/labctl-appliance.service"]
     assert "ExecStart=/bin/serve 'a b'" in unit
     assert "192.168.100.100/" in unit
-    assert "$((" not in unit.replace("$$((", "")
+    assert "$" not in "".join(files.values()).replace("$$", "")
 
 
 def test_files_for_a_machine_that_is_off_add_up_and_the_newest_counts(tmp_path: Path) -> None:

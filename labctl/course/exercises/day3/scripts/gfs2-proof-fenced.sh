@@ -1,6 +1,6 @@
 log=/gfs2-share/.labctl
 victim() { sshpass -p {password.root} ssh -n -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@{node3.internal} "$@"; }
-loop="while sleep 1; do date >>$log.\$(hostname); sync -f $log.\$(hostname); done"
+loop="file=$log.\$(hostname); while sleep 1; do echo written >>\$file; sync -f \$file; done"
 progress "writing to the file system from node3 and node4" "node3, node4에서 파일 시스템에 쓰는 중"
 victim "setsid sh -c '$loop' >/dev/null 2>&1 &"
 sh -c "$loop" & writer=$!
@@ -12,4 +12,6 @@ progress "waiting until node4 writes again" "node4에서 쓰기가 재개되기�
 lines=$(wc -l <$log.{node4.hostname})
 until [ $(wc -l <$log.{node4.hostname}) -ge $((lines + 3)) ]; do sleep 1; done
 progress "waiting until node3 has booted and mounted the file system" "node3 노드가 부팅해 파일 시스템을 마운트하기를 기다리는 중"
-until victim mountpoint -q /gfs2-share 2>/dev/null; do sleep 2; done
+# A node joins the file system's lockspace when it mounts. Logins would slow its boot down.
+until members=(/sys/kernel/config/dlm/cluster/spaces/gfs2disk/nodes/*); [ ${#members[@]} -ge {cluster.size} ]; do sleep 2; done
+crm_resource --wait

@@ -4,6 +4,7 @@
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
     ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--parts PART,…] [--json FILE]
     ci/bench.py first --commit COMMIT --family FAMILY [--rounds N] [--parts PART,…] [--json FILE]
+    ci/bench.py gfs2 --commit COMMIT [--rounds N] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
@@ -41,6 +42,7 @@ from ci.benchmarks import (
     bench_course,
     bench_failover,
     bench_first,
+    bench_gfs2,
     bench_image,
     bench_plain,
     bench_report,
@@ -62,6 +64,7 @@ BENCHES = (
     "up",
     "compare",
     "first",
+    "gfs2",
     "scale",
     "audit",
     "start",
@@ -90,6 +93,7 @@ def main() -> int:
             "up": _bench_up,
             "compare": _bench_compare,
             "first": _bench_first,
+            "gfs2": _bench_gfs2,
             "scale": _bench_scale,
             "audit": _bench_audit,
             "start": _bench_start,
@@ -117,7 +121,7 @@ def _save(arguments: argparse.Namespace, document: dict[str, Any]) -> None:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("what", choices=BENCHES)
-    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image 1)")
+    parser.add_argument("--rounds", type=int, help="how often each (default: 5; for image and gfs2 1)")
     parser.add_argument("--nodes", type=int, default=4, help="how many nodes (default: 4)")
     parser.add_argument("--family", default="auto", help="(default: auto)")
     parser.add_argument("--scale", action="store_true", help="then 2, 4, 8 and 16 nodes, without plain")
@@ -126,7 +130,7 @@ def _arguments() -> argparse.Namespace:
     choices = "; ".join(f"for {bench}: {','.join(parts)}" for bench, parts in PARTS.items())
     parser.add_argument("--parts", metavar="PART,…", help=f"measure only these; {choices}")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write every figure there")
-    parser.add_argument("--commit", help="for compare, first and audit: the commit to measure against")
+    parser.add_argument("--commit", help="for compare, first, gfs2 and audit: the commit to compare with")
     parser.add_argument(
         "--idle", type=float, default=bench_compare.IDLE_SECONDS, metavar="SECONDS",
         help="for compare: how long to watch the idle lab (default: %(default).0f)",
@@ -136,13 +140,15 @@ def _arguments() -> argparse.Namespace:
         parser.error("compare needs --commit, and --idle above 0")
     if arguments.what == "first" and (not arguments.commit or arguments.family == "auto"):
         parser.error("first needs --commit and --family")
+    if arguments.what == "gfs2" and not arguments.commit:
+        parser.error("gfs2 needs --commit")
     known = PARTS.get(arguments.what, ())
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
     if unknown := set(arguments.parts) - set(known):
         parser.error(f"{arguments.what} has no part {min(unknown)}; parts {choices}")
     if arguments.what == "compare" and "check" in arguments.parts and arguments.nodes != 4:
         parser.error("the part check needs four nodes; select the others with --parts")
-    arguments.rounds = arguments.rounds or (1 if arguments.what == "image" else 5)
+    arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "gfs2") else 5)
     return arguments
 
 
@@ -277,6 +283,31 @@ def _bench_first(arguments: argparse.Namespace) -> dict[str, Any]:
     print(bench_table.caption(host, arguments.rounds), end="\n\n")
     print(bench_first.table(parts, arguments.commit))
     return {"host": host, "other": arguments.commit, "parts": parts}
+
+
+def _bench_gfs2(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=UP)
+    family = _prepared(this, arguments.family)
+    loads: list[float] = []
+    rounds: list[dict[str, Any]] = []
+    host = {**_host(), "family": family, "nodes": 3, "loads": loads}
+    document = {"host": host, "other": arguments.commit, "rounds": rounds}
+    with bench_subject.checked_out(arguments.commit) as other:
+        other.install()
+        sides = [("this", this), ("other", other)]
+        for _, subject in sides:
+            subject.labctl("build", "--family", family, "--mode", "vm")
+        for _ in range(arguments.rounds):
+            rounds.append({})
+            for side, subject in sides:
+                loads.append(bench_table.busy())
+                rounds[-1][side] = bench_gfs2.measure(subject, family)
+                _save(arguments, document)
+                _note(f"{side}: {rounds[-1][side]['total']}")
+            sides.reverse()
+    print(bench_table.caption(host, len(rounds)), end="\n\n")
+    print(bench_gfs2.tables(rounds, arguments.commit))
+    return document
 
 
 def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -56,10 +56,14 @@ PROGRAMS = {
 
 @dataclass(frozen=True)
 class Bed:
-    """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid."""
+    """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid.
+
+    kernel: which of system.KERNELS it boots.
+    """
 
     folder: Path
     say: ProgressCallback
+    kernel: str = "debian13"
 
     def make(self, families: Sequence[str] = FAMILIES, *, rebuild: bool = False) -> None:
         """Build the disks: the system with this clone, the node images, and the base disk of Debian's VMs.
@@ -123,6 +127,7 @@ class Bed:
         console = self.folder / "console.log"
         console.unlink(missing_ok=True)
         (self.folder / "port").write_text(str(port))
+        kernel, initramfs = system.boot_files(self.folder / "tree", self.kernel)
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
@@ -130,7 +135,7 @@ class Bed:
              "-m", str(memory_mib), "-display", "none", "-nodefaults", "-no-reboot",
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
-             "-kernel", self.folder / "tree/vmlinuz", "-initrd", self.folder / "tree/initrd.img",
+             "-kernel", kernel, "-initrd", initramfs,
              "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()} {SELINUX_ARGUMENTS if selinux else ''}",
              *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",

@@ -24,6 +24,7 @@ import proof_fencing
 import proof_hosts
 import proof_kernel
 import proof_kvm
+import proof_kvm_life
 import proof_night
 import proof_user
 from ground import (
@@ -232,7 +233,10 @@ def step_kill() -> str:
     return step_down()
 
 
-MODULES = (proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_night, proof_user)
+MODULES = (
+    proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_kvm_life, proof_night,
+    proof_user,
+)  # fmt: skip
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
     for names in (globals(), *map(vars, MODULES))
@@ -252,6 +256,7 @@ APPARMOR_PARTS = {
     "course": f"host nodes:lio {EXERCISES} apache down",
     "kernel": "modules host one_node refusals sysrq down",
     "kvm": "host kvm_up kvm_used kvm_fence kvm_snapshot down kvm_released",
+    "kvm_life": "host life_up kvm_used life_snapshot life_acceptance life_cycle life_night down kvm_released",
     "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION}",
 }
 SELINUX_PARTS = {"fedora": f"like_fedora host up:userspace {FIRST_SESSION} denials"}

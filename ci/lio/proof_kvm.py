@@ -26,18 +26,26 @@ CLOCK_TOLERANCE_SECONDS = 30
 
 def step_kvm_up() -> str:
     """One call of a user finds KVM and brings up a cluster of two VMs."""
-    run(["modprobe", "kvm_amd"], timeout=60)
-    options = ("--mode", "vm", "--nodes", "2", "--family", "debian", "--override", f"{ROOT}/ci/lio/kvm.yaml")
-    labctl("up", "--lab", LAB, *options, timeout=NESTED_SECONDS, timeout_factor=FACTOR_MAX)
+    accelerator = create_with_kvm("--nodes", "2", "--override", f"{ROOT}/ci/lio/kvm.yaml")
+    show(_online() == set(NODES), f"online: {_online()}")
+    return f"two nodes online, {accelerator}"
+
+
+def create_with_kvm(*options: str) -> str:
+    """Create the lab on a host that has not loaded KVM's module, and describe its accelerator."""
+    run(["modprobe", "--remove", "kvm_amd"], timeout=60)
+    show(not Path("/sys/module/kvm").exists(), "KVM is still loaded")
+    Path("/dev/kvm").unlink(missing_ok=True)  # systemd creates it in advance, but WSL's init does not
+    words = ("up", "--lab", LAB, "--mode", "vm", "--family", "debian", *options)
+    labctl(*words, timeout=NESTED_SECONDS, timeout_factor=FACTOR_MAX)
     hardware = resolved.known(lab_paths(LAB)).machines
     show(hardware and hardware.kind == "kvm", f"labctl chose {hardware}")
-    show(_online() == set(NODES), f"online: {_online()}")
-    return f"two nodes online, timeout factor {hardware and hardware.pace}. {hardware and hardware.reason}"
+    return f"timeout factor {hardware and hardware.pace}. {hardware and hardware.reason}"
 
 
 def step_kvm_used() -> str:
     """libvirt, QEMU and the nodes' kernels all report KVM."""
-    for name in NODES:
+    for name in (machine.name for machine in resolved.known(lab_paths(LAB)).lab.nodes):
         kind = ET.fromstring(_virsh("dumpxml", name)).get("type")  # noqa: S314 (libvirt's own)
         show(kind == "kvm", f"the domain {name} has the type {kind}")
         answer = json.loads(_virsh("qemu-monitor-command", name, '{"execute": "query-kvm"}'))

@@ -16,6 +16,8 @@ from labctl.host.namespaces import PRIVATE, unshare
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 SUITE = "trixie"
+# The kernels with which it can boot, by Debian's release: the beginning of their versions.
+KERNELS = {"debian13": "6.12.", "debian12": "6.1."}
 USER, UID = "student", 1000
 CLONE = f"/home/{USER}/labctl"
 IMAGES = "/var/lib/labctl/images/storage"
@@ -57,6 +59,13 @@ FILES = {
 # Runs in the tree, at this machine's speed and with its network: the VM has neither.
 SET_UP = f"""\
 mount -t proc proc /proc
+if ! ls /boot/vmlinuz-{KERNELS["debian12"]}*; then
+    sed -n '1s/ {SUITE} / bookworm /p' /etc/apt/sources.list >/etc/apt/sources.list.d/bookworm.list
+    apt-get update
+    apt-get install --yes --no-install-recommends \\
+        "$(apt-cache depends linux-image-amd64/bookworm | awk '/Depends/ {{print $2; exit}}')"
+    rm /etc/apt/sources.list.d/bookworm.list
+fi
 id {USER} || useradd --uid {UID} --shell /bin/bash {USER}
 chown {USER}: /home/{USER}
 systemctl enable systemd-networkd.service
@@ -91,6 +100,12 @@ def make(folder: Path, say: ProgressCallback, *, rebuild: bool) -> Path:
     say("labelling the files for SELinux")
     run.run(["chroot", tree, *LABEL_FILES], timeout=BUILD_SECONDS, env=environment)
     return tree
+
+
+def boot_files(tree: Path, kernel: str) -> tuple[Path, Path]:
+    """The kernel of one of KERNELS, and its initramfs."""
+    image = max((tree / "boot").glob(f"vmlinuz-{KERNELS[kernel]}*"))
+    return image, image.with_name(image.name.replace("vmlinuz", "initrd.img"))
 
 
 def copy_clone(destination: str, *options: str) -> None:

@@ -19,6 +19,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 from bed import CLONE, FAMILIES, Bed, LabError
+from system import KERNELS
 
 PROOF_SECONDS = 6 * 3600.0
 
@@ -33,14 +34,15 @@ def main() -> int:
     parser.add_argument("--rebuild", action="store_true", help="build the disks again")
     parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
     parser.add_argument("--selinux", action="store_true", help="boot with SELinux in place of AppArmor")
+    parser.add_argument("--kernel", choices=KERNELS, default=Bed.kernel, help="boot this release's kernel")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
         if arguments.folder is None and arguments.what == "all":
             with tempfile.TemporaryDirectory(prefix="labctl-lio-") as passing:
-                return _whole(Bed(Path(passing), _say), arguments)
+                return _whole(Bed(Path(passing), _say, arguments.kernel), arguments)
         folder = (arguments.folder or Path(tempfile.gettempdir()) / "labctl-lio").resolve()
-        return _one(Bed(folder, _say), arguments)
+        return _one(Bed(folder, _say, arguments.kernel), arguments)
     except LabError as error:
         _say(f"error: {error}")
         return error.exit_code

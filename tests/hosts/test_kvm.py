@@ -1,0 +1,37 @@
+"""A lab's whole life with KVM, in the host VM (docs/development/host-vm.md)."""
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from labctl.base.run import run
+
+HOST_VM = Path(__file__).parents[2] / "ci" / "lio" / "vm.py"
+SECONDS = 2 * 3600
+
+pytestmark = [pytest.mark.needs("vm", "debian", "rsync"), pytest.mark.alone, pytest.mark.minutes(60)]
+
+
+@pytest.fixture(scope="module")
+def host_vm(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("kvm")
+
+    def call(*arguments):
+        argv = [sys.executable, HOST_VM, "--folder", folder, "--family", "debian", *arguments]
+        result = run(argv, timeout=SECONDS, check=False)
+        if not result.ok:
+            pytest.fail(result.stdout + result.stderr, pytrace=False)
+        return result.stderr
+
+    call("make")
+    return call
+
+
+@pytest.mark.parametrize(("kernel", "version"), [("debian12", "6.1."), ("debian13", "6.12.")])
+def test_a_machine_is_saved_restored_power_cycled_and_kept_overnight(host_vm, kernel, version):
+    try:
+        host_vm("--kernel", kernel, "boot")
+        assert f"on Linux {version}" in host_vm("proof", "kvm_life")
+    finally:
+        host_vm("stop")

@@ -62,6 +62,7 @@ VARIABLES = {
     "LABCTL_NO_INSTALL": "Any value: install no host packages, only name those that are missing. "
     "`doctor --fix` installs them all the same.",
     "LABCTL_AGENTS": "Files or directories that [describe your agents](agents.md), separated by colons.",
+    "LABCTL_NO_KVM": "Any value: emulate the virtual machines of new labs, even if the host has KVM.",
     "LABCTL_NO_SERVER": "Any value: neither start nor use the "
     "[command server](../architecture.md#the-command-server), which speeds up `status`, `why`, `wait` and "
     "`check --quick`.",

@@ -107,6 +107,8 @@ def build(
     from labctl.host import vm_needs
     from labctl.image.vm import build_vm_image
 
+    if mode == "vm":
+        vm_needs.require_supported()
     packages.install_missing(packages.lab_groups(mode))
     if mode == "vm":
         vm_needs.require()

@@ -102,7 +102,9 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
         _clean_up_drill(lab, dry_run=dry_run)  # its resources would be checked as the lab's own
         outcome = bring_up(request, progress)
         _clean_up_drill(lab, dry_run=dry_run)  # on the nodes that were off
-    except (LabError, Interrupted):
+    except (LabError, Interrupted) as error:
+        if progress.fresh and isinstance(error, ActionFailed) and machines.uses_kvm(lab.paths):
+            machines.suggest_emulation(error)
         if progress.fresh and not options.keep_on_error and not dry_run:
             down.take_down(lab.name, say=lab.context.say)
         raise
@@ -204,6 +206,10 @@ def _clean_up_drill(lab: LabHandle, *, dry_run: bool) -> None:
 
 def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
     wsl_needs.require_usable(state_root())
+    if request.options.mode == "vm":
+        from labctl.host import vm_needs  # labs of containers need none of its imports
+
+        vm_needs.require_supported()
     groups = packages.lab_groups(request.options.mode)
     if not request.dry_run and packages.missing(groups):
         # A mistake in the options or the lab file must not cost an installation.

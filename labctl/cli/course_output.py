@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from labctl.base import events
@@ -112,12 +112,23 @@ def _question(question: str, choices: Sequence[str], flag: str) -> None:
     )
 
 
-def needing_another_lab(skipped: Sequence[results.Unavailable], command: str) -> Text:
-    return Text(
-        "These exercises need a second lab, which `{command}` offers after the others: {names}",
-        command=command,
-        names=", ".join(check.id for check in skipped),
-    )
+def left_out(skipped: Sequence[results.Unavailable], command: str) -> Iterator[Text]:
+    """The remarks on the exercises of a day that this lab cannot run."""
+    if later := [exercise.id for exercise in skipped if not exercise.unsupported]:
+        yield Text(
+            "These exercises need a second lab, which `{command}` offers after the others: {names}",
+            command=command,
+            names=", ".join(later),
+        )
+    yield from _beyond_host(skipped)
+
+
+def _beyond_host(skipped: Sequence[results.Unavailable]) -> Iterator[Text]:
+    if names := [exercise.id for exercise in skipped if exercise.unsupported]:
+        yield Text(
+            "These exercises need virtual machines, which this host cannot run: {names}",
+            names=", ".join(names),
+        )
 
 
 def day_complete(day: str, lab: str, skipped: Sequence[results.Unavailable]) -> None:
@@ -128,15 +139,18 @@ def day_complete(day: str, lab: str, skipped: Sequence[results.Unavailable]) -> 
     console.prose(
         Text("All exercises of course day {day} that lab {lab} can run are done.", day=day, lab=lab)
     )
-    console.prose(
-        Text(
-            "{count} more need a second lab. `{command}` continues there with {id}, which needs {what}.",
-            count=len(skipped),
-            command=f"labctl exercise {day}{consent}{lab_flag(lab)}",
-            id=skipped[0].id,
-            what=skipped[0].needs,
+    if later := [exercise for exercise in skipped if not exercise.unsupported]:
+        console.prose(
+            Text(
+                "{count} more need a second lab. `{command}` continues there with {id}, which needs {what}.",
+                count=len(later),
+                command=f"labctl exercise {day}{consent}{lab_flag(lab)}",
+                id=later[0].id,
+                what=later[0].needs,
+            )
         )
-    )
+    for remark in _beyond_host(skipped):
+        console.prose(remark)
 
 
 def grade(result: results.Grade) -> None:

@@ -125,8 +125,12 @@ def _print_days(result: ExerciseList) -> None:
     for day in result.days:
         console.heading(Joined("  ", [day.id, day.title, _count_done(day.exercises)]))
         for exercise in day.exercises:
-            remarks = [Text("  (in a second lab: {what})", what=exercise.needs)] if exercise.needs else []
-            if exercise.machines and result.vm_note and not exercise.needs:
+            remarks = []
+            if exercise.unsupported:
+                remarks.append(Text("  (not on this host: needs virtual machines)"))
+            elif exercise.needs:
+                remarks.append(Text("  (in a second lab: {what})", what=exercise.needs))
+            elif exercise.machines and result.vm_note:
                 remarks.append(Text("  (needs virtual machines)"))
             if exercise.solved and exercise.state == "done":
                 remarks.append(Text("  (used the solution)"))
@@ -228,8 +232,7 @@ def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Te
             status=f"labctl status{flag}",
             home=lab,
         )
-    if result.skipped:
-        yield course_output.needing_another_lab(result.skipped, f"labctl exercise {name}{flag}")
+    yield from course_output.left_out(result.skipped, f"labctl exercise {name}{flag}")
     if result.cleared:
         yield Text("Your progress in the exercises of course day {day} was cleared.", day=result.cleared)
     if result.backup:

@@ -70,6 +70,16 @@ def needs_vms(exercise: Exercise) -> bool:
     return not NEED_VM.isdisjoint(exercise.needs)
 
 
+def beyond_host(exercise: Exercise) -> str:
+    """Why no lab on this host can run the exercise, as a sentence; "" if one can."""
+    if not needs_vms(exercise):
+        return ""
+    from labctl.host import vm_needs
+
+    error = vm_needs.unsupported()
+    return error.message if error else ""
+
+
 @dataclass(frozen=True)
 class OtherLab:
     """A lab that can run an exercise. options: those of `up` that create it; none if it exists."""

@@ -1,7 +1,7 @@
 """Chooses between KVM and software emulation (TCG), and the kernel's format, by booting a test VM.
 
 Under nested virtualization /dev/kvm may open although every guest hangs. The result is cached until the host
-reboots, or QEMU, the image or the timeout changes.
+reboots, or QEMU, the image, the timeout or the availability of KVM changes.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from labctl.base import files
 from labctl.base.deadline import scaled
 from labctl.base.errors import Busy, HostLacks, TimedOut
 from labctl.base.paths import vm_images
+from labctl.base.run import succeeds
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.host.boot import boot_id
 from labctl.host.trial_guest import BootFiles, Kind, Trial, attempt, emulator, version
@@ -25,6 +26,10 @@ from labctl.host.trial_guest import BootFiles, Kind, Trial, attempt, emulator, v
 # The test VM's timeouts in seconds. Under emulation on a small, busy host, it needs 13.
 LIMITS: Mapping[Kind, float] = {"kvm": 15.0, "tcg": 120.0}
 KVM = Path("/dev/kvm")
+NO_KVM = "LABCTL_NO_KVM"
+CPU_INFO = Path("/proc/cpuinfo")
+# By the CPU's flag, as udev matches them (MODULE_DEVICE_TABLE in arch/x86/kvm/vmx/vmx.c and svm/svm.c).
+MODULES = {"vmx": "kvm_intel", "svm": "kvm_amd"}
 
 
 @dataclass(frozen=True)
@@ -107,7 +112,8 @@ def detect(
     """
     by = by or QemuRunner(device)
     limits = {kind: scaled(seconds, factor) for kind, seconds in limits.items()}
-    key = _key(image, by.version, factor)
+    without_kvm = switched_off() or by.unusable
+    key = f"{boot_id()} {image.id} {by.version} {factor:g} {_candidates(without_kvm)}"
     known = _entries(cache).get(key)
     if known is not None:
         return known
@@ -115,18 +121,36 @@ def detect(
         known = _entries(cache).get(key)  # the previous holder of the lock may have stored it
         if known is not None:
             return known
-        found = _try(by, image, device, limits, say)
+        found = _try(by, image, device, limits, say, without_kvm=without_kvm)
         _keep(cache, key, found)
     return found
 
 
-def remembered(cache: Path) -> Acceleration | None:
-    """The latest cached result since the host booted, or None."""
-    return next(reversed(list(_entries(cache).values())), None)
+def remembered(cache: Path, device: Path = KVM) -> Acceleration | None:
+    """The latest cached result since the host booted; None if KVM has appeared or disappeared since."""
+    ending = f" {_candidates(excluded(device))}"
+    results = [result for key, result in _entries(cache).items() if key.endswith(ending)]
+    return results[-1] if results else None
+
+
+def excluded(device: Path = KVM) -> str:
+    """The reason why new machines on this host cannot use KVM; empty if it is worth testing."""
+    return switched_off() or unusable(device)
+
+
+def switched_off() -> str:
+    """The reason if the user has asked for emulation; otherwise empty."""
+    return Text("{variable} is set", variable=NO_KVM) if os.environ.get(NO_KVM) else ""
 
 
 def unusable(device: Path = KVM) -> str:
-    """The reason why KVM cannot work; empty if it is worth testing."""
+    """The reason why KVM cannot work; empty if it is worth testing.
+
+    This loads KVM's module if necessary, because a host without udev, such as WSL without systemd, does not.
+    """
+    module = "" if device.exists() else _module()
+    if module and not succeeds(["modprobe", module], timeout=20):
+        return Text("{device} does not exist, and modprobe {module} failed", device=device, module=module)
     try:
         os.close(os.open(device, os.O_RDWR | os.O_CLOEXEC))
     except FileNotFoundError:
@@ -136,10 +160,23 @@ def unusable(device: Path = KVM) -> str:
     return ""
 
 
+def _module() -> str:
+    """KVM's module for this host's CPU; empty if the CPU has no virtualization extensions."""
+    words = files.read(CPU_INFO).split()
+    return next((module for flag, module in MODULES.items() if flag in words), "")
+
+
 def _try(
-    by: TrialVmRunner, image: Bootable, device: Path, limits: Mapping[Kind, float], say: ProgressCallback
+    by: TrialVmRunner,
+    image: Bootable,
+    device: Path,
+    limits: Mapping[Kind, float],
+    say: ProgressCallback,
+    *,
+    without_kvm: str,
 ) -> Acceleration:
-    why = by.unusable
+    """Test KVM, and then emulation. without_kvm: the reason to skip the first test, if there is one."""
+    why = without_kvm
     if not why:
         say(
             Text(
@@ -199,8 +236,9 @@ def _boot(by: TrialVmRunner, kind: Kind, image: Bootable, limit: float) -> tuple
     return by.attempt(kind, BootFiles(image.kernel, image.initramfs), limit), False
 
 
-def _key(image: Bootable, qemu: str, factor: float) -> str:
-    return f"{boot_id()} {image.id} {qemu} {factor:g}"
+def _candidates(without_kvm: str) -> str:
+    """The accelerators among which a test chooses, as the last word of its cache key."""
+    return "tcg" if without_kvm else "kvm,tcg"
 
 
 def _entries(cache: Path) -> dict[str, Acceleration]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from labctl.base.errors import HostLacks
 from labctl.base.text import Joined, Text
 from labctl.host import packages
-from labctl.host.acceleration import KVM, cache_file, remembered, unusable
+from labctl.host.acceleration import KVM, cache_file, excluded, remembered
 from labctl.host.capacity import Guest, fit, read_host
 from labctl.host.libvirt_binding import agent_binding
 from labctl.host.needs import RequirementFinding
@@ -18,17 +18,29 @@ from labctl.host.needs import RequirementFinding
 ARCHITECTURE = "x86_64"  # the node image has a kernel for machines of no other
 
 
+def unsupported() -> HostLacks | None:
+    """Why no installation would let this host run virtual machines; None if one would."""
+    if platform.machine() == ARCHITECTURE:
+        return None
+    return HostLacks(
+        Text(
+            "Virtual machines require an x86_64 host, but this host is {machine}.", machine=platform.machine()
+        ),
+        fix="labctl up --mode container",
+        code="vm.unsupported",
+    )
+
+
+def require_supported() -> None:
+    """Raise HostLacks if it is useless to install QEMU and libvirt."""
+    if error := unsupported():
+        raise error
+
+
 def lacks() -> HostLacks | None:
     """Why this host runs no virtual machines, with the command that fixes it; None when it does."""
-    if platform.machine() != ARCHITECTURE:
-        return HostLacks(
-            Text(
-                "Virtual machines require an x86_64 host, but this host is {machine}.",
-                machine=platform.machine(),
-            ),
-            fix="labctl up --mode container",
-            code="vm.unsupported",
-        )
+    if error := unsupported():
+        return error
     # A binding that pip built counts, too.
     unbound = _unbound()
     missing = [need for need in packages.missing(["vm"]) if unbound or "libvirt.py" not in need.name]
@@ -70,12 +82,12 @@ def findings(
         yield note("vm-programs", None, error.message, error.fix)
     else:
         yield note("vm-programs", True, Text("virtual machines (--mode vm): QEMU and libvirt are installed"))
-    if platform.machine() != ARCHITECTURE:
+    if unsupported():
         return
-    known = remembered(cache or cache_file())
+    known = remembered(cache or cache_file(), device)
     if known:
         yield note("vm-kvm", True, known.reason)
-    elif why := unusable(device):
+    elif why := excluded(device):
         yield note(
             "vm-kvm", True, Text("{emulated}, so virtual machines use software emulation", emulated=why)
         )

@@ -16,7 +16,7 @@ from labctl.base.errors import ActionFailed, BadFile, CommandFailed, HostLacks, 
 from labctl.base.run import kill_group, spawn
 from labctl.base.text import ProgressCallback, Text, without_colours
 from labctl.base.wait import wait_until
-from labctl.host.acceleration import cache_file, remembered, unusable
+from labctl.host.acceleration import cache_file, excluded, remembered
 from labctl.host.trial_guest import (
     KILL_SECONDS,
     MACHINE_TYPE,
@@ -99,7 +99,7 @@ def kinds() -> Iterator[Kind]:
     """The accelerators to try, in order. KVM is included only if it opens and is not known to fail."""
     tested = remembered(cache_file())
     known = tested.kind if tested else None
-    if known != "tcg" and not unusable():
+    if known != "tcg" and not excluded():
         yield "kvm"
     if known != "kvm":
         yield "tcg"

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from labctl.base.advice import or_recreate
-from labctl.base.errors import HostLacks
+from labctl.base.errors import HostLacks, LabError, add_details
 from labctl.base.text import ProgressCallback, Text
 from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec, NodeSpec
@@ -20,6 +20,7 @@ from labctl.nodes.storage.base import NONE, TARGET
 from labctl.pacemaker.cib.elements import DEFAULT_TIMEOUT
 
 if TYPE_CHECKING:
+    from labctl.base.paths import LabPaths
     from labctl.host.capacity import Guest
     from labctl.image.build import BuiltImage
     from labctl.image.store import ImageStore
@@ -27,9 +28,13 @@ if TYPE_CHECKING:
     from labctl.nodes.engine.hypervisor import Hypervisor
 
 FENCE_MONITOR_SECONDS = 60
-# QEMU translates a program's code again for each address at which it is loaded. Without address randomization
-# (kernel-parameters.txt), a second start reuses the translation.
-EMULATED_KERNEL_ARGUMENTS = "norandmaps"
+# See kernel-parameters.txt. QEMU translates a program's code again for each address at which it is loaded, so
+# addresses are not randomized. The next four end hardening and accounting that cost time in each allocation
+# or system call. The machine has no mouse to probe, and nothing to resume from.
+EMULATED_KERNEL_ARGUMENTS = (
+    "norandmaps init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off cgroup.memory=nokmem"
+    " i8042.noaux noresume"
+)
 
 
 def nodes(lab: LabSpec) -> list[NodeSpec]:
@@ -44,11 +49,12 @@ def names(lab: LabSpec) -> list[str]:
 
 def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
     """Raise HostLacks for the problems of choose() that can be detected before anything is built."""
-    from labctl.host import capacity, vm_needs
+    from labctl.host import acceleration, capacity, vm_needs
 
     vm_needs.require()
     guests, disks = guests_of(lab)
-    least = "kvm" if hypervisor.may_have_kvm() else "tcg"  # under KVM, machines need less memory
+    may_use_kvm = hypervisor.may_have_kvm() and not acceleration.switched_off()
+    least = "kvm" if may_use_kvm else "tcg"  # under KVM, machines need less memory
     capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
 
 
@@ -173,6 +179,29 @@ def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) ->
             ),
             code="vm.kvm_missing",
         )
+
+
+def uses_kvm(paths: LabPaths) -> bool:
+    """Whether the lab has virtual machines with KVM; False if its record is missing or damaged."""
+    from labctl.lab import resolved
+
+    try:
+        hardware = resolved.known(paths).machines
+    except LabError:
+        return False
+    return hardware is not None and hardware.kind == "kvm"
+
+
+def suggest_emulation(error: LabError) -> None:
+    """Add the way around KVM to a new lab's error. KVM can pass its test, and fail with a whole node."""
+    from labctl.host.acceleration import NO_KVM
+
+    hint = Text(
+        "The virtual machines used KVM. To emulate them instead, create the lab again with {setting} in the"
+        " environment.",
+        setting=f"{NO_KVM}=1",
+    )
+    add_details(error, hint)
 
 
 def require_memory(

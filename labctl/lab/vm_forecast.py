@@ -21,9 +21,12 @@ SLOW_HOST = 3
 
 @dataclass(frozen=True)
 class VmForecast:
-    """kvm: None if /dev/kvm opens, but no machine has tested it.  minutes: the least and the most."""
+    """machines: with the sizes that they would get.  memory_mib: of them all, with QEMU's own.
 
-    machines: int
+    kvm: None if /dev/kvm opens, but no machine has tested it.  minutes: the least and the most.
+    """
+
+    machines: tuple[capacity.Guest, ...]
     memory_mib: int
     available_mib: int
     kvm: bool | None
@@ -31,17 +34,29 @@ class VmForecast:
 
     @property
     def text(self) -> str:
+        nodes = [machine for machine in self.machines if machine.node]
+        sizes = [
+            Text(
+                "The lab gets {count} nodes with {memory} MiB each.",
+                count=len(nodes),
+                memory=max(node.memory_mib for node in nodes),
+            )
+        ]
+        sizes += [
+            Text("One more machine with {memory} MiB serves the shared disks.", memory=machine.memory_mib)
+            for machine in self.machines
+            if not machine.node
+        ]
         memory = Text(
-            "The {count} virtual machines take up to {memory:.1f} GiB of the {available:.1f} GiB of"
-            " available memory.",
-            count=self.machines,
+            "Together with QEMU's own memory, they take up to {memory:.1f} GiB of the {available:.1f} GiB"
+            " that are available.",
             memory=self.memory_mib / 1024,
             available=self.available_mib / 1024,
         )
         kvm = {
             True: Text("KVM works on this host."),
             False: Text(
-                "KVM does not work on this host, so the machines are emulated and every command is slow."
+                "KVM does not work on this host, so the machines are emulated, and commands take seconds."
             ),
             None: Text(
                 "KVM is present, but untested; if its test fails, the machines are emulated and slow."
@@ -54,7 +69,7 @@ class VmForecast:
             least=least,
             most=most,
         )
-        return Joined(" ", [memory, kvm, duration])
+        return Joined(" ", [*sizes, memory, kvm, duration])
 
 
 def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
@@ -65,7 +80,7 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
     host, (guests, disks_mib) = capacity.read_host(directory).with_freed(freed_mib), guests_of(lab)
     emulated = acceleration.Acceleration("tcg", "", EMULATED_BOOT_SECONDS)
     known = acceleration.remembered(acceleration.cache_file()) or (
-        emulated if acceleration.unusable() else None
+        emulated if acceleration.excluded() else None
     )
     best = known or acceleration.Acceleration("kvm", "", REFERENCE_BOOT_SECONDS)
     fit = capacity.fit(guests, host, best.kind, disk=directory, disks_mib=disks_mib)
@@ -76,7 +91,7 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
         return (BASE_SECONDS + scaled(SECONDS_PER_FACTOR, factor)) / 60
 
     return VmForecast(
-        machines=len(guests),
+        machines=fit.guests,
         memory_mib=sum(guest.memory_mib + overhead for guest in fit.guests),
         available_mib=host.available_mib,
         kvm=known.kind == "kvm" if known else None,

@@ -17,6 +17,7 @@ from labctl.course.exercise import Exercise, ExplainedStep
 from labctl.course.progress import CourseProgress
 from labctl.course.variables import fill
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
+from labctl.host import vm_needs
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.family import fallback_family
 from labctl.labfile.kernel_features import all_limits, vm_command
@@ -40,6 +41,7 @@ def exercise_list(
             hints=history.hints,
             solved=history.solved,
             needs=needs.unmet(exercise, description) if description else "",
+            unsupported=needs.beyond_host(exercise),
             machines=needs.needs_vms(exercise),
             path=exercise.path,
             stage=exercise.stage if exercise.path else None,
@@ -76,6 +78,8 @@ def exercise_list(
 def _vm_note(lab: str, description: LabSpec | None) -> str:
     if description and not description.has_containers:
         return ""
+    if error := vm_needs.unsupported():
+        return Joined(" ", [all_limits(), error.message])
     command = vm_command(lab, description.family) if description else vm_command(lab)
     offer = Text("Their exercises offer to create a second lab, as `{command}` does.", command=command)
     return Joined(" ", [all_limits(), offer])
@@ -165,7 +169,13 @@ def unavailable(
     def entry(exercise: Exercise) -> results.Unavailable:
         other = needs.other_lab(exercise, home.lab, existing, course=course, is_auto=home.is_family_auto)
         lacking, command = needs.unmet(exercise, home.lab), other.command(exercise)
-        return results.Unavailable(id=exercise.id, needs=lacking, lab=other.name, command=command)
+        return results.Unavailable(
+            id=exercise.id,
+            needs=lacking,
+            lab=other.name,
+            command=command,
+            unsupported=needs.beyond_host(exercise),
+        )
 
     return [entry(exercise) for exercise in exercises]
 

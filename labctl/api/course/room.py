@@ -40,7 +40,18 @@ class Room:
 
 
 def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.OtherLab) -> Room:
-    """What it takes to create or start a lab. Raises HostLacks if its VMs cannot fit in any way."""
+    """What it takes to create or start a lab. Raises HostLacks if its VMs cannot run or fit in any way."""
+    if reason := needs.beyond_host(exercise):
+        raise HostLacks(
+            Text("Exercise {id} needs virtual machines, which this host cannot run.", id=exercise.id),
+            details=reason,
+            fix=Text(
+                "choose another exercise from `{exercises}`, or read this one with `{show}`",
+                exercises=f"labctl exercise{home.flag}",
+                show=f"labctl exercise show {exercise.id}",
+            ),
+            code="vm.unsupported",
+        )
     lab = LabHandle(plan.name, home.context)
     if lab.running or lab.paths.libvirt_uri_file.exists():  # another libvirt may be on another host
         return Room()

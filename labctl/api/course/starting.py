@@ -40,7 +40,8 @@ class Choice:
     @property
     def elsewhere(self) -> Exercise | None:
         """The exercise that comes next, if it needs another lab."""
-        exercise = self.exercise or next(iter(self.skipped), None)
+        possible = (exercise for exercise in self.skipped if not needs.beyond_host(exercise))
+        exercise = self.exercise or next(possible, None)
         return exercise if exercise and needs.unmet(exercise, self.lab.description()) else None
 
     @cached_property

@@ -9,14 +9,14 @@ from itertools import takewhile
 
 from labctl.base import crashes, internal_failures
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut, UsageError, add_details
-from labctl.base.paths import image_store
+from labctl.base.paths import image_store, lab_paths
 from labctl.base.text import Joined, Text
 from labctl.image import auto_order
 from labctl.image.build import BuiltImage, attempt_notice, find_image
 from labctl.image.custom import required_family
 from labctl.image.store import ImageStore
 from labctl.image.vm import find_vm_image, has_layer
-from labctl.lab import storage, verdicts
+from labctl.lab import machines, storage, verdicts
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, mode_of
@@ -267,7 +267,9 @@ class Selection:
         if error.code == crashes.CODE:  # it says nothing about this image, and no other would help
             error.fix = "labctl doctor"
             raise error
-        if not transient:
+        if machines.uses_kvm(lab_paths(temporary_lab.NAME)):  # KVM may be the cause, and not the image
+            machines.suggest_emulation(error)
+        elif not transient:
             for driver in self._drivers if rejection.of_family else [candidate.driver]:
                 failed = candidate.model_copy(update={"driver": driver})
                 verdicts.save(

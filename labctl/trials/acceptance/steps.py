@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -38,7 +38,7 @@ from labctl.nodes.storage.saveconfig import stable_path
 from labctl.trials.acceptance import units
 from labctl.trials.acceptance.temporary_lab import NAME
 
-CONTENTS, UNITS = "image.contents", "node.units"
+CONTENTS, TIMERS, UNITS = "image.contents", "image.timers", "node.units"
 # These describe the host at the moment, and no other image or driver would change them.
 IGNORED_CHECKS = frozenset({"disk.room", "network.outside", "time.agree", "time.source"})
 COMMAND_SECONDS = 60.0
@@ -76,11 +76,12 @@ class AcceptanceTest:
         self._has_disk = combination.driver != NONE
         self.tolerated_units: set[str] = set()
 
-    def run(self) -> AcceptanceFailure | None:
-        """The first failure, None if every step passes."""
+    def run(self, omit: Collection[str] = ()) -> AcceptanceFailure | None:
+        """The first failure, None if every step passes. omit: the ids of steps to leave out."""
         steps: Sequence[tuple[str, str, Callable[[], AcceptanceFailure | None]]] = (
             ("boot", Text("starting a temporary lab of two nodes"), self._boot),
             (CONTENTS, Text("checking the image's units, paths, programs and agents"), self._contents),
+            (TIMERS, Text("starting the services of the image's timers, without a network"), self._timers),
             ("validate", Text("validating the lab and logging in"), self._validate),
             ("storage.shared", Text("writing on one node and reading on the other"), self._share_disk),
             ("snapshot.create", Text("creating a snapshot"), self._snapshot),
@@ -88,7 +89,7 @@ class AcceptanceTest:
             ("snapshot.restore", Text("restoring the snapshot"), self._restore),
         )
         for check, description, step in steps:
-            if check == "storage.shared" and not self._has_disk:
+            if check in omit or (check == "storage.shared" and not self._has_disk):
                 continue
             self._say(description)
             try:
@@ -136,6 +137,10 @@ class AcceptanceTest:
                     missing=", ".join(missing),
                 )
             )
+
+    def _timers(self) -> None:
+        """Run now what would run hours later. The next step judges the units that have failed."""
+        self._run(FIRST, "sh", "-ec", units.START_TIMER_SERVICES)
 
     def _validate(self) -> AcceptanceFailure | None:
         running = bubble.find(self._paths)

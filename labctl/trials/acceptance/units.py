@@ -1,4 +1,4 @@
-"""Tells the failed systemd units that a lab needs from those that it can do without."""
+"""Provokes the failures of systemd units that would come late, and tells which units a lab needs."""
 
 from __future__ import annotations
 
@@ -11,6 +11,19 @@ ALWAYS_NEEDED = frozenset({
     "dbus", "pcsd-ruby", "qemu-guest-agent", "systemd-journald", "systemd-tmpfiles-setup", "systemd-udevd",
     "systemd-user-sessions",
 })  # fmt: skip
+# Starts the service of each timer, except labctl's, in an empty network namespace (systemd.exec(5)).
+# A service that needs a mirror thus fails on every host, as it does on one that is offline.
+START_TIMER_SERVICES = r"""
+timers=$(systemctl list-units -t timer --state=active --plain --no-legend | awk '!/^labctl-/ {print $1}')
+[ -n "$timers" ] || exit 0
+services=$(systemctl show --property=Unit --value $timers)
+for service in $services; do
+    mkdir -p "/run/systemd/system/$service.d"
+    printf '[Service]\nPrivateNetwork=yes\n' >"/run/systemd/system/$service.d/labctl-offline.conf"
+done
+systemctl daemon-reload
+systemctl start $services || :
+"""
 
 
 def is_needed(unit: str, family: Family) -> bool:

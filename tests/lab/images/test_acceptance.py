@@ -30,6 +30,13 @@ FAILING_UNIT = """
 printf '[Service]\\nType=oneshot\\nExecStart=/bin/false\\n' >/etc/systemd/system/{0}.service
 ln -s ../{0}.service /etc/systemd/system/multi-user.target.wants/
 """
+# It succeeds only while the node has a route to the outside, as a download would.
+TIMER_THAT_NEEDS_A_NETWORK = """
+cd /etc/systemd/system
+printf '[Service]\\nType=oneshot\\nExecStart=sh -c "ip route | grep ^default"\\n' >refresh.service
+printf '[Timer]\\nOnBootSec=1h\\n' >refresh.timer
+ln -s ../refresh.timer timers.target.wants/
+"""
 
 
 def test_auto_falls_back_at_every_stage_and_remembers(family, tmp_path):
@@ -111,6 +118,17 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
     assert [(check["id"], check["node"]) for check in checks if check["status"] == "failed"] == [
         ("node.units", "node1")
     ]
+
+
+def test_a_timer_that_fails_offline_is_found_and_leaves_the_lab_healthy(family):
+    family("timed", TIMER_THAT_NEEDS_A_NETWORK)
+    (note,) = up("t-timed")["notes"]
+    assert "refresh.service" in note
+    assert [verdict.tolerated_units for verdict in verdicts.load_all()] == [("refresh.service",)]
+    lab = Driver("t-timed")
+    lab("exec", "node1", "--", "sh", "-c", "ip route del default; ! systemctl start refresh.service")
+    units = [check for check in lab.json("validate", check=False)["checks"] if check["id"] == "node.units"]
+    assert {check["status"] for check in units} == {"passed"}
 
 
 @pytest.mark.parametrize(("sent", "code"), [(signal.SIGINT, INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)])

@@ -54,6 +54,16 @@ def removed(monkeypatch):
     return names
 
 
+def test_a_host_of_another_architecture_installs_nothing_for_machines(monkeypatch, requests):
+    installed = []
+    monkeypatch.setattr("platform.machine", lambda: "aarch64")
+    monkeypatch.setattr(packages, "missing", lambda _: ["qemu"])
+    monkeypatch.setattr(packages, "install_missing", installed.append)
+    with raises_code("vm.unsupported"):
+        Lab("x").up(mode="vm")
+    assert (installed, requests) == ([], [])
+
+
 @pytest.mark.parametrize("created_by_another", [True, False])
 def test_clear_on_error_removes_only_a_lab_that_this_call_created(monkeypatch, removed, created_by_another):
     @contextmanager

@@ -54,7 +54,7 @@ def host(tmp_path, monkeypatch):
     monkeypatch.setattr(
         capacity, "read_host", lambda _: capacity.HostCapacity(8000, fake.available, 99_000, 4)
     )
-    monkeypatch.setattr(acceleration, "unusable", lambda: "")
+    monkeypatch.setattr(acceleration, "unusable", lambda *_: "")
     monkeypatch.setattr(memory_use, "held_mib", lambda _: 1200)
     monkeypatch.setattr(LabHandle, "running", property(lambda lab: lab.name in fake.running))
     monkeypatch.setattr(console, "can_ask", lambda: fake.answer is not None)
@@ -121,7 +121,7 @@ def test_one_question_covers_the_power_off_which_a_failure_undoes(host, capsys):
 
 def test_a_failed_test_of_kvm_leads_to_the_power_off_that_emulation_needs(host, capsys, monkeypatch):
     def emulate(_lab, **_options):
-        monkeypatch.setattr(acceleration, "unusable", lambda: "no KVM")
+        monkeypatch.setattr(acceleration, "unusable", lambda *_: "no KVM")
         raise HostLacks("Not enough memory.", code="host.not_enough_memory")
 
     host.add_lab("default")
@@ -129,6 +129,20 @@ def test_a_failed_test_of_kvm_leads_to_the_power_off_that_emulation_needs(host, 
     monkeypatch.setattr(up, "up", emulate)
     assert run([*GFS2, "--yes"]) == HOST_LACKS
     assert "--power-off" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("answer", [True, None])
+def test_a_host_of_another_architecture_gets_no_offer(host, capsys, monkeypatch, answer):
+    host.add_lab("default")
+    host.answer, host.available = answer, 3000
+    monkeypatch.setattr("platform.machine", lambda: "aarch64")
+    for consent in ([], ["--yes"], ["--power-off"], ["--other-lab", "mine"]):
+        refuses(capsys, [*GFS2, *consent], HOST_LACKS, "vm.unsupported")
+    assert host.events == []
+    listed = Lab().course().exercises().exercises
+    assert (
+        {entry.id for entry in listed if entry.unsupported} == {e.id for e in listed if e.machines} != set()
+    )
 
 
 def test_the_launcher_has_one_code_for_machines_that_do_not_start(host, capsys, monkeypatch):

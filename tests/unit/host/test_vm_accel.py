@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from labctl.base import files
 from labctl.base.errors import Busy, HostLacks
 from labctl.host import acceleration, packages, trial_guest
 from labctl.host.acceleration import Acceleration, detect, remembered
@@ -93,6 +94,7 @@ def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
     made.device.touch()
     made.behave(kvm="boots")
     monkeypatch.setattr(trial_guest, "EMULATORS", (str(program),))
+    monkeypatch.setattr(acceleration, "CPU_INFO", tmp_path / "cpuinfo")
     return made
 
 
@@ -206,7 +208,37 @@ def test_it_is_tried_once(bench: Bench) -> None:
     assert bench.ask() == first
     assert bench.said == []
     assert bench.tried() == ["kvm", "tcg"]
-    assert remembered(bench.cache) == first
+    assert remembered(bench.cache, bench.device) == first
+
+
+def test_kvm_is_tested_as_soon_as_its_device_appears(bench: Bench) -> None:
+    bench.device.unlink()
+    assert bench.ask().kind == "tcg"
+    bench.device.touch()
+    assert remembered(bench.cache, bench.device) is None
+    assert bench.ask().kind == "kvm"
+
+
+@pytest.mark.parametrize(("flag", "module"), [("vmx", "kvm_intel"), ("svm", "kvm_amd"), ("svm_lock", "")])
+def test_the_module_for_the_cpu_is_loaded(bench: Bench, monkeypatch, flag, module) -> None:
+    modprobe = bench.base / "modprobe"
+    modprobe.write_text(f'#!/bin/sh\necho "$1" >{bench.device}\n')
+    modprobe.chmod(0o755)
+    monkeypatch.setenv("PATH", str(bench.base), prepend=":")
+    acceleration.CPU_INFO.write_text(f"flags\t: fpu {flag} sse\n")
+    bench.device.unlink()
+    assert bench.ask().kind == ("kvm" if module else "tcg")
+    assert files.read(bench.device) == module
+
+
+def test_the_user_can_ask_for_emulation_although_kvm_has_passed(bench: Bench, monkeypatch) -> None:
+    assert bench.ask().kind == "kvm"
+    monkeypatch.setenv("LABCTL_NO_KVM", "1")
+    assert remembered(bench.cache, bench.device) is None
+    assert bench.ask().kind == "tcg"
+    monkeypatch.delenv("LABCTL_NO_KVM")
+    assert bench.ask().kind == "kvm"
+    assert bench.tried() == ["kvm", "tcg"]
 
 
 def test_a_cached_result_needs_no_lock(bench: Bench) -> None:
@@ -231,11 +263,11 @@ def test_a_host_that_booted_is_tried_anew(bench: Bench, monkeypatch: pytest.Monk
     bench.ask()
     (bench.base / "boot").write_text("another\n")
     monkeypatch.setattr("labctl.host.boot.BOOT_ID", bench.base / "boot")
-    assert remembered(bench.cache) is None
+    assert remembered(bench.cache, bench.device) is None
     bench.behave(kvm="dies")
     found = bench.ask()
     assert found.kind == "tcg"
-    assert remembered(bench.cache) == found
+    assert remembered(bench.cache, bench.device) == found
     assert len(json.loads(bench.cache.read_text())) == 1
 
 
@@ -248,10 +280,10 @@ def test_a_damaged_file_is_as_good_as_none(bench: Bench, content: str) -> None:
     found = bench.ask()
     (key,) = json.loads(bench.cache.read_text())
     bench.cache.write_text(content.replace("KEY", key))
-    assert remembered(bench.cache) is None
+    assert remembered(bench.cache, bench.device) is None
     assert bench.ask().kind == found.kind
     assert len(bench.tried()) == 2
-    assert remembered(bench.cache) is not None
+    assert remembered(bench.cache, bench.device) is not None
 
 
 def test_two_at_once_try_once(bench: Bench) -> None:

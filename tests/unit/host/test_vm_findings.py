@@ -95,5 +95,5 @@ def test_kvm_is_told_as_tried(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     (tmp_path / "kvm").touch()
     assert "will be tested" in noted(tmp_path)["vm-kvm"].message
     known = {"kind": "tcg", "reason": "Guests are emulated, because I say so.", "boot_seconds": 9.0}
-    (tmp_path / "cache").write_text(json.dumps({boot_id() + " x": known}))
+    (tmp_path / "cache").write_text(json.dumps({boot_id() + " x kvm,tcg": known}))
     assert noted(tmp_path)["vm-kvm"].message == known["reason"]

@@ -41,7 +41,7 @@ def test_a_host_without_room_is_told_before_anything_is_built(
 ) -> None:
     """By what the faster kind takes, while a trial may still find that; there is no lab then."""
     monkeypatch.setattr(vm_needs, "require", lambda: None)
-    monkeypatch.setattr(acceleration, "unusable", lambda: "" if kvm else "there is no /dev/kvm")
+    monkeypatch.setattr(acceleration, "unusable", lambda *_: "" if kvm else "there is no /dev/kvm")
     lab = load_lab("x", nodes=2).with_mode("vm")
     a_host(monkeypatch, 1638 + 2 * 768 + 512 + 3 * capacity.OVERHEAD_MIB["kvm"])
     if kvm:
@@ -138,9 +138,9 @@ def test_vms_created_for_kvm_do_not_start_without_it(
         resolve.resolve(lab, request, hypervisor, None, UpProgress(lambda _: None))
 
     monkeypatch.setattr(resolve, "node_image", lambda *_: SimpleNamespace(id="node", family="debian"))
-    monkeypatch.setattr(acceleration, "unusable", lambda: "")
+    monkeypatch.setattr(acceleration, "unusable", lambda *_: "")
     start("kvm")
-    monkeypatch.setattr(acceleration, "unusable", lambda: "/dev/kvm does not exist")
+    monkeypatch.setattr(acceleration, "unusable", lambda *_: "/dev/kvm does not exist")
     start("tcg")
     with raises_code("vm.kvm_missing", HostLacks, naming="/dev/kvm"):
         start("kvm")

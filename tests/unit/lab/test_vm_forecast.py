@@ -13,7 +13,7 @@ def on_host(monkeypatch, tmp_path):
         host = capacity.HostCapacity(available, available, 99_000, 2)
         monkeypatch.setattr(capacity, "read_host", lambda _: host)
         monkeypatch.setattr(acceleration, "remembered", lambda _: tested)
-        monkeypatch.setattr(acceleration, "unusable", lambda: unusable)
+        monkeypatch.setattr(acceleration, "unusable", lambda *_: unusable)
         return forecast(LabOptions(mode="vm", nodes=nodes).describe("vm"), tmp_path)
 
     return expected
@@ -31,3 +31,11 @@ def test_kvm_is_said_to_work_only_after_its_test(on_host):
 def test_the_memory_is_what_the_machines_would_get(on_host):
     assert on_host(nodes=2).memory_mib < on_host().memory_mib
     assert on_host(available=6500).memory_mib < 6500 < on_host().memory_mib
+
+
+def test_the_text_has_the_number_and_the_size_of_the_nodes(on_host):
+    expected = on_host(nodes=3, available=5000)
+    sizes = [machine.memory_mib for machine in expected.machines]
+    assert sizes == [sizes[0]] * 3 + [512]
+    assert {"3", str(sizes[0]), "512"} <= set(expected.text.split())
+    assert "4" not in expected.text.partition(".")[0].split()

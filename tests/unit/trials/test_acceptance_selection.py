@@ -6,17 +6,17 @@ import os
 import pytest
 
 from labctl.api import doctor
-from labctl.base.errors import HostLacks
+from labctl.base.errors import ActionFailed, HostLacks
 from labctl.image import auto_order, build
 from labctl.image.build import BuiltImage
 from labctl.image.store import ImageStore
-from labctl.lab import storage, verdicts
+from labctl.lab import machines, storage, verdicts
 from labctl.lab.options import LabOptions
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import families, load_family
-from labctl.trials.acceptance import selection, units
+from labctl.trials.acceptance import selection, steps, units
 
 
 @pytest.fixture
@@ -168,6 +168,21 @@ def test_machines_need_a_test_lab_unless_their_image_passed_and_nothing_else_is_
         verdicts.save(AcceptanceVerdict(combination=combination, passed=result))
     select(mode="vm", **options)
     assert bool(tested) == has_test_lab
+
+
+@pytest.mark.parametrize("uses_kvm", [True, False])
+def test_a_failure_under_kvm_is_not_remembered_and_names_emulation(monkeypatch, uses_kvm):
+    monkeypatch.delenv("LABCTL_ACCEPTANCE")
+    monkeypatch.setattr(os, "getloadavg", lambda: (0, 0, 0))
+    monkeypatch.setattr(selection.temporary_lab, "reserved", lambda _: contextlib.nullcontext())
+    monkeypatch.setattr(machines, "uses_kvm", lambda _: uses_kvm)
+    failure = steps.AcceptanceFailure("snapshot.create", ActionFailed("It fails."))
+    monkeypatch.setattr(steps.AcceptanceTest, "run", lambda _: failure)
+    with pytest.raises(ActionFailed) as caught:
+        select("debian", mode="vm")
+    assert caught.value.code == "acceptance.failed"
+    assert ("LABCTL_NO_KVM=1" in caught.value.details) is uses_kvm
+    assert bool(verdicts.load_all()) is not uses_kvm
 
 
 def test_a_family_that_was_never_tried_is_not_mentioned():

@@ -135,6 +135,11 @@ function Group({ id, title, exercises, open }) {
   `;
 }
 
+function labBadge(exercise) {
+  if (exercise.unsupported) return t("not on this host");
+  return exercise.machines ? t("VM lab") : t("other lab");
+}
+
 function Entry({ exercise }) {
   const active = exercise.id === state.course?.active;
   const mark =
@@ -156,7 +161,7 @@ function Entry({ exercise }) {
       data-exercise=${exercise.id}
       data-state=${exercise.state}
       aria-current=${active ? "step" : undefined}
-      disabled=${!active && !canStart()}
+      disabled=${!active && (!canStart() || Boolean(exercise.unsupported))}
       onClick=${() => startExercise(exercise)}
     >
       <${Icon} ...${mark} />
@@ -167,7 +172,7 @@ function Entry({ exercise }) {
       </span>
       ${exercise.needs &&
       html`
-        <${Badge} title=${exercise.needs}>${exercise.machines ? t("VM lab") : t("other lab")}<//>
+        <${Badge} title=${exercise.unsupported || exercise.needs}>${labBadge(exercise)}<//>
       `}
     </button>
   `;

@@ -58,12 +58,13 @@ PROGRAMS = {
 class Bed:
     """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid.
 
-    kernel: which of system.KERNELS it boots.
+    kernel: which of system.KERNELS it boots.  processors: its number of CPUs.
     """
 
     folder: Path
     say: ProgressCallback
     kernel: str = "debian13"
+    processors: int = 2
 
     def make(self, families: Sequence[str] = FAMILIES, *, rebuild: bool = False) -> None:
         """Build the disks: the system with this clone, the node images, and the base disk of Debian's VMs.
@@ -104,9 +105,7 @@ class Bed:
         )
         self.boot(selinux=selinux, keep_writes=True)
 
-    def boot(
-        self, *, selinux: bool = False, memory_mib: int = 6144, processors: int = 2, keep_writes: bool = False
-    ) -> None:
+    def boot(self, *, selinux: bool = False, memory_mib: int = 6144, keep_writes: bool = False) -> None:
         """Start the machine and wait for its ssh. Its disks stay as they are: all writes go to overlays."""
         if self._pid():
             return
@@ -131,7 +130,7 @@ class Bed:
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
-            [*self._emulator(), "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(processors),
+            [*self._emulator(), "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(self.processors),
              "-m", str(memory_mib), "-display", "none", "-nodefaults", "-no-reboot",
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",

@@ -35,14 +35,15 @@ def main() -> int:
     parser.add_argument("--family", action="append", choices=FAMILIES, help="build only this node image")
     parser.add_argument("--selinux", action="store_true", help="boot with SELinux in place of AppArmor")
     parser.add_argument("--kernel", choices=KERNELS, default=Bed.kernel, help="boot this release's kernel")
+    parser.add_argument("--cpus", type=int, default=Bed.processors, help="boot with this number of CPUs")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
     try:
         if arguments.folder is None and arguments.what == "all":
             with tempfile.TemporaryDirectory(prefix="labctl-lio-") as passing:
-                return _whole(Bed(Path(passing), _say, arguments.kernel), arguments)
+                return _whole(Bed(Path(passing), _say, arguments.kernel, arguments.cpus), arguments)
         folder = (arguments.folder or Path(tempfile.gettempdir()) / "labctl-lio").resolve()
-        return _one(Bed(folder, _say, arguments.kernel), arguments)
+        return _one(Bed(folder, _say, arguments.kernel, arguments.cpus), arguments)
     except LabError as error:
         _say(f"error: {error}")
         return error.exit_code

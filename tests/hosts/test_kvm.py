@@ -31,7 +31,7 @@ def host_vm(tmp_path_factory):
 @pytest.mark.parametrize(("kernel", "version"), [("debian12", "6.1."), ("debian13", "6.12.")])
 def test_a_machine_is_saved_restored_power_cycled_and_kept_overnight(host_vm, kernel, version):
     try:
-        host_vm("--kernel", kernel, "boot")
+        host_vm("--kernel", kernel, "--cpus", "1", "boot")  # see the manual's page for the reason
         assert f"on Linux {version}" in host_vm("proof", "kvm_life")
     finally:
         host_vm("stop")

@@ -4,7 +4,7 @@ Python runs main() from a .pth file, before the script /usr/sbin/pcs. If main() 
 """
 
 # Importing `signal` and `socket` would take an emulated machine as long as starting Python.
-import _signal
+import _signal  # type: ignore[import-not-found]
 import _socket
 import marshal
 import os

@@ -129,7 +129,7 @@ def _imitate(caller: int) -> None:
 def _await_exit(worker: int, client: socket.socket) -> int:
     """The worker's exit code, or its signal as a negative number. It is killed if the caller ends first."""
     worker_end = os.pidfd_open(worker)
-    if worker_end not in select.select([worker_end, client], [], [])[0]:
+    if worker_end not in select.select([worker_end, client.fileno()], [], [])[0]:
         os.kill(worker, signal.SIGKILL)
         with contextlib.suppress(ProcessLookupError):
             os.killpg(worker, signal.SIGKILL)

@@ -86,11 +86,17 @@ def step_kvm_snapshot() -> str:
     show(marks == ["kept"] * 3, f"disk, memory and CIB have {marks}")
     show([node(name, BOOT_ID).stdout for name in NODES] == boots, "a node has rebooted")
     for name in NODES:
-        late = time.time() - int(node(name, "date +%s").stdout)
-        show(abs(late) < CLOCK_TOLERANCE_SECONDS, f"the clock of {name} is {late:.0f} s late")
+        require_current_time(name)
     show(_online() == set(NODES), f"online: {_online()}")
     labctl("snapshot", "delete", "proof", "--lab", LAB)
     return f"created in {created:.0f} s, restored in {restored:.0f} s: disk, memory and CIB, without a boot"
+
+
+def require_current_time(name: str) -> None:
+    before = time.time()
+    late = before - int(node(name, "date +%s").stdout)
+    tolerance = CLOCK_TOLERANCE_SECONDS + time.time() - before
+    show(abs(late) < tolerance, f"the clock of {name} is {late:.0f} s late")
 
 
 def step_kvm_released() -> str:

@@ -6,7 +6,7 @@ import json
 import os
 
 from ground import LAB, ROOT, labctl, node, show
-from proof_kvm import BOOT_ID, NESTED_SECONDS, create_with_kvm
+from proof_kvm import BOOT_ID, NESTED_SECONDS, create_with_kvm, require_current_time
 
 from labctl.base.paths import lab_paths
 from labctl.base.wait import wait_until
@@ -30,7 +30,7 @@ def step_life_up() -> str:
 
 
 def step_life_snapshot() -> str:
-    """A restore brings back the disk and the memory, without a boot."""
+    """A restore brings back the disk and the memory, without a boot, and sets the clock."""
     boot = _boot_id()
     _mark("kept")
     labctl("snapshot", "create", "proof", "--lab", LAB)
@@ -39,6 +39,7 @@ def step_life_snapshot() -> str:
     marks = node(NODE, f"cat {ON_DISK} {IN_MEMORY}").stdout.split()
     show(marks == ["kept", "kept"], f"disk and memory have {marks}")
     show(_boot_id() == boot, "the node has rebooted")
+    require_current_time(NODE)
     return "disk and memory are as in the snapshot, and the kernel has continued"
 
 

@@ -13,10 +13,12 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.base.errors import LabError
+from labctl.base.deadline import Deadline
+from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
+from labctl.base.wait import wait_until
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
 from labctl.nodes.engine.base import Engine, State
@@ -96,14 +98,35 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
         in_parallel(engine.power_off, names)
         return
     in_parallel(engine.thaw, names)
+    in_parallel(lambda name: _set_clock(engine, name, say), names)
 
-    def set_clock(name: str) -> None:
+
+def _set_clock(engine: Engine, name: str, say: ProgressCallback) -> None:
+    """Wait for the guest agent, because a machine is slow just after it has resumed.
+
+    libvirt gives the agent's first answer five seconds, whatever the command's timeout is
+    (QEMU_AGENT_WAIT_TIME in src/qemu/qemu_agent.c).
+    """
+    reason = ""
+
+    def is_set() -> bool:
+        nonlocal reason
         try:
             engine.node(name).run(["date", "--set", f"@{time.time():.3f}"], timeout=CLOCK_SECONDS)
-        except LabError as error:
-            say(Text("{node}: could not set the clock: {refused}", node=name, refused=error.message))
+        except ActionFailed as error:
+            reason = error.message
+            return False
+        return True
 
-    in_parallel(set_clock, names)
+    try:
+        wait_until(
+            Text("{program} to exit", program="date"),
+            is_set,
+            timeout=Deadline(CLOCK_SECONDS, engine),
+            every=1,
+        )
+    except TimedOut:
+        say(Text("{node}: could not set the clock: {refused}", node=name, refused=reason))
 
 
 def size(folder: Path) -> int:

@@ -11,8 +11,8 @@ from contextlib import closing, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, Protocol, Self, TypeVar
 
-from labctl.base.context import Context, cancellation, current
-from labctl.base.errors import ActionFailed, NotPermitted, UsageError
+from labctl.base.context import ACTIVE, Context, cancellation, current
+from labctl.base.errors import ActionFailed, LabError, NotPermitted, UsageError
 from labctl.base.paths import DEFAULT_LAB, LabPaths, lab_flag, lab_paths
 from labctl.base.text import Text
 
@@ -46,9 +46,25 @@ def operation(function: Callable[Concatenate[Subject, P], T]) -> Callable[Concat
     @functools.wraps(function)
     def run(subject: Subject, /, *args: P.args, **kwargs: P.kwargs) -> T:
         require_root()
-        return unchecked(subject, *args, **kwargs)
+        try:
+            return unchecked(subject, *args, **kwargs)
+        except (LabError, OSError) as error:
+            if ACTIVE.get() is None and (better := _for_full_disk(error, subject)):  # the outermost one
+                raise better from None
+            raise
 
     return run
+
+
+def _for_full_disk(error: LabError | OSError, subject: object) -> LabError | None:
+    """subject: of an operation; a course and an exam have their lab as `.lab`."""
+    lab = getattr(subject, "lab", subject)
+    if not isinstance(lab, LabHandle) or isinstance(error, UsageError):
+        return None
+    from labctl.api import full_disk
+
+    with lab.context.active():
+        return full_disk.explained(error, lab.paths)
 
 
 def unprivileged_operation(

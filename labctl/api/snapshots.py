@@ -9,8 +9,7 @@ from pydantic import Field
 
 from labctl.api.exam_rules import in_exam, refuse_after_submission, require_own_work
 from labctl.api.handle import LabHandle, operation
-from labctl.api.result import Message, Result, Stage, internal, stages
-from labctl.api.up import active_exercise, continue_course
+from labctl.api.result import Message, Result, Stage, internal, optional, stages
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
 from labctl.lab import record
@@ -88,6 +87,7 @@ class SnapshotRestored(Result):
     seconds: float
     stages: list[Stage]
     quorate: bool
+    saved: str | None = optional(description="The snapshot with the unfinished work that was replaced.")
 
 
 class SnapshotsDeleted(Result):
@@ -126,25 +126,35 @@ def list_snapshots(lab: LabHandle) -> SnapshotList:
 
 
 @operation
-def restore(lab: LabHandle, name: str, *, lock_timeout: float = 0) -> SnapshotRestored:
-    """Discard the lab's state and start it from a snapshot. Raises UsageError, BadFile, Busy, HostLacks."""
+def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float = 0) -> SnapshotRestored:
+    """Replace the lab's state with a snapshot, and start it. Raises UsageError, BadFile, Busy, HostLacks.
+
+    An unfinished exercise or exam is saved first, and a snapshot of such work reopens its exercise.
+    save: False saves nothing, and deletes the current state first if the disk cannot hold both.
+    """
     if in_exam(lab):
         require_own_work(
             lab, snapshot.load(lab.paths, name).created if name in snapshot.names(lab.paths) else None
         )
     progress = UpProgress(lab.context.say, lab.context.stage)
-    in_course = in_exam(lab) or bool(active_exercise(lab))
-    restored = restore_lab(
-        lab.require_exists(), name, progress, boot_only=in_course, lock_timeout=lock_timeout
-    )
-    if in_course:
-        continue_course(lab)
+    paths, saved = lab.require_exists(), None
+    if paths.course.exists() or in_exam(lab):
+        from labctl.api.course import saving  # loads the course
+
+        with saving.locked(lab, f"labctl snapshot restore {name} --lab {lab.name}", lock_timeout):
+            # Without discard_first, the restore itself is refused if there is no space to save.
+            restored, saved = saving.restore_in_course(
+                lab, name, progress, save=None if save else False, discard_first=not save
+            )
+    else:
+        restored = restore_lab(paths, name, progress, discard_first=not save, lock_timeout=lock_timeout)
     return SnapshotRestored(
         lab=lab.name,
         snapshot=name,
         seconds=round(restored.seconds, 3),
         stages=stages(restored.stages),
         quorate=restored.quorate,
+        saved=saved,
     )
 
 

@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from labctl.api.exam_rules import refuse_after_submission
+from labctl.api.full_disk import disk_full_error, is_disk_full
 from labctl.api.handle import LabHandle, operation
 from labctl.base import run
 from labctl.base.callers import caller_account
@@ -68,6 +69,7 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
 
 
 def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str], *, terminal: bool) -> int:
+    _require_free_space(lab)
     if not terminal:
         command = lingering(command)
     with run.cleanup_on_exit(in_container(lab.paths, name, kill, stdin=False)) as cleanup:
@@ -75,6 +77,12 @@ def _in_container(lab: LabHandle, name: str, command: list[str], kill: list[str]
     if code == PODMAN_FAILED:
         _report_stopped(lab, [name])
     return code
+
+
+def _require_free_space(lab: LabHandle) -> None:
+    """podman writes to the lab's directory for each command. Raises HostLacks."""
+    if is_disk_full(lab.paths.root):
+        raise disk_full_error(lab.paths)
 
 
 def _through_guest_agent(lab: LabHandle, name: str, command: list[str], kill: list[str]) -> int:
@@ -109,6 +117,8 @@ def execute_all(lab: LabHandle, argv: Sequence[str], on_line: OnLine) -> int:
         )
     command, kill = marked(argv)
     nodes = transport.lab.nodes
+    if transport.lab.has_containers:
+        _require_free_space(lab)
     with run.cleanup_on_exit(*(transport.command(node, kill, stdin=False) for node in nodes)) as cleanup:
         code = _in_parallel(
             {node.name: transport.command(node, command, stdin=False) for node in nodes}, on_line

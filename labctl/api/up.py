@@ -8,6 +8,7 @@ from typing import Unpack
 
 from pydantic import Field
 
+from labctl.api import recovery
 from labctl.api.exam_rules import in_exam, refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Check, ForwardedPort, Message, Result, Stage, internal, stages
@@ -78,6 +79,8 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
     because the missing or broken part may be the student's task.
     """
     options = UpOptions.checked(**keywords)
+    if not dry_run:
+        recovery.recover(lab, lock_timeout=options.lock_timeout)
     exercise = active_exercise(lab)
     if exam := in_exam(lab):
         until = lab.resolved().until

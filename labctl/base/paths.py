@@ -87,6 +87,9 @@ class LabPaths:
     exam = _Child("log/exam.json")  # exists while an exam is open
     boot = _Child("log/boot.json")  # labctl.lab.power_cycle
     prepared = _Child("log/prepared")  # labctl.course.preparation
+    attempt_notes = _Child("log/attempt.json")  # labctl.course.attempt_notes
+    restored = _Child("restored.json")  # the last restore
+    undo = _Child(".undo")  # exists while work is being replaced (labctl.lab.snapshots.undo)
     power_off = _Child("power-off.json")
     preparation = _Child("preparation.json")  # labctl.course.preparation
     drill = _Child("drill.json")  # what a drill has put into the lab (labctl.trials.drills)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import json
+import shlex
 import signal
 import time
 from contextlib import suppress
@@ -14,14 +15,15 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from labctl.base import output_file
-from labctl.base.errors import UsageError
-from labctl.base.paths import DEFAULT_CLASS
+from labctl.base.errors import FAILED, UsageError
+from labctl.base.paths import DEFAULT_CLASS, class_flag
 from labctl.base.text import Joined, Text
 from labctl.cli import class_material, class_output, console, fault
 from labctl.cli.course_options import LangOption
 from labctl.cli.exam import ExamFile, MinutesOption
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, cli_context, showing_progress
+from labctl.cli.work_questions import YesOption, may_remove
 
 if TYPE_CHECKING:
     from labctl.classroom.labs import Action
@@ -345,15 +347,23 @@ def down(
     keep: Annotated[
         bool, typer.Option("--keep", help="Only power the labs off, and keep their content and the links.")
     ] = False,
+    yes: YesOption = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> int:
     """Remove the labs, revoke the links and stop the gateway. The grades are kept.
 
-    With STUDENT, the other students and the gateway continue.
+    With STUDENT, the other students and the gateway continue. On a terminal, it asks first if an exercise or
+    exam is unfinished, and proceeds after a minute.
     """
     from labctl.classroom import lifecycle
+    from labctl.classroom.unfinished import unfinished_work
 
+    if not (keep or yes or dry_run or as_json) and console.can_ask():
+        unfinished = unfinished_work(cli_context(), name, students or ())
+        command = shlex.join(["labctl", "class", "down", "--keep", *(students or ())]) + class_flag(name)
+        if not may_remove(unfinished, command):
+            return FAILED
     with showing_progress("labctl class down", quiet=as_json) as context:
         result = lifecycle.down(context, name, students or (), keep=keep, dry_run=dry_run)
     return class_output.outcomes(result, as_json=as_json)

@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
+import select
 import sys
 import threading
 import time
@@ -163,13 +165,36 @@ def _script(stream: Console, label: str, commands: str) -> str:
 
 
 def can_ask() -> bool:
-    return all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
+    """A background job cannot: reading from its terminal would stop it."""
+    if not all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
+        return False
+    try:
+        return os.tcgetpgrp(sys.stdin.fileno()) == os.getpgrp()
+    except OSError:  # it is not the controlling terminal, so there is no job control
+        return True
 
 
 def confirm(question: str, *, default: bool = True) -> bool:
     """Ask on the terminal. Enter means the default; the end of the input means no."""
+    _prompt(question, default=default)
+    return _read_answer(default=default)
+
+
+def confirm_within(question: str, seconds: float, *, default: bool) -> bool | None:
+    """As confirm(), but None if there is no answer in time."""
+    _prompt(question, default=default)
+    if select.select([sys.stdin], [], [], seconds)[0]:
+        return _read_answer(default=default)
+    _err().print()
+    return None
+
+
+def _prompt(question: str, *, default: bool) -> None:
     keys = "[Y/n]" if default else "[y/N]"
     _err().print(_styled((_beside(_err(), "", Joined(" ", [question, keys])) + " ", "bold")), end="")
+
+
+def _read_answer(*, default: bool) -> bool:
     answer = sys.stdin.buffer.readline().decode(errors="replace")
     return bool(answer if default else answer.strip()) and answer.strip().lower() in YES
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -14,6 +14,10 @@ from labctl.cli.course_options import CourseOption, LangOption, mention_other_la
 from labctl.cli.course_output import RESULTS
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, cli_context, showing_progress
+from labctl.cli.work_questions import NoSaveOption, replacing_work
+
+if TYPE_CHECKING:
+    from labctl.api.course.results import Finished
 
 
 def register(app: typer.Typer) -> None:
@@ -122,16 +126,19 @@ def finish(
     lang: LangOption = None,
     course: CourseOption = None,
     wait: WaitOption = 0,
+    no_save: NoSaveOption = False,
 ) -> None:
-    """End the active exercise and discard its changes to the lab. Your progress is kept."""
-    with showing_progress("labctl finish", quiet=as_json) as context:
-        result = open_course(lab, course, lang, context).finish(lock_timeout=wait)
+    """End the active exercise and reset the lab. Your progress is kept, and unfinished work is saved."""
+
+    def finish_exercise(save: bool | None) -> Finished:
+        with showing_progress("labctl finish", quiet=as_json) as context:
+            return open_course(lab, course, lang, context).finish(save=save, lock_timeout=wait)
+
+    result = replacing_work(finish_exercise, no_save=no_save, can_ask=console.can_ask() and not as_json)
     if as_json:
         course_output.document(result)
         return
-    console.prose(
-        Text("Exercise {id} has ended, and its changes to the lab are discarded.", id=result.exercise)
-    )
+    console.prose(Text("Exercise {id} has ended, and the lab is reset.", id=result.exercise))
     if result.lab != lab:
         command = f"labctl down --lab {result.lab}"
         console.prose(Text("Lab {lab} is still running. `{down}` removes it.", lab=result.lab, down=command))

@@ -11,9 +11,9 @@ from labctl.base.errors import FAILED, OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli import console
-from labctl.cli.exam_question import YesOption, may_discard_exams
 from labctl.cli.help import add
 from labctl.cli.options import JsonOption, LabOption, WaitOption, cli_context, open_lab, showing_progress
+from labctl.cli.work_questions import YesOption, may_remove, unfinished_in
 
 
 def register(app: typer.Typer) -> None:
@@ -33,11 +33,16 @@ def down(
     wait: WaitOption = 0,
     as_json: JsonOption = False,
 ) -> int:
-    """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept."""
+    """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept.
+
+    On a terminal, it asks first if an exercise or exam is unfinished, and proceeds after a minute.
+    """
     from labctl.api.down import down_all
 
-    if not (keep or yes or as_json) and not may_discard_exams(_all_labs() if every else [lab]):
-        return FAILED
+    if not (keep or yes or as_json) and console.can_ask():
+        unfinished = unfinished_in(_all_labs() if every else [lab])
+        if not may_remove(unfinished, f"labctl down --keep{' --all' if every else lab_flag(lab)}"):
+            return FAILED
     with showing_progress("labctl down", quiet=as_json) as context:
         if every:
             result = down_all(context, keep=keep, lock_timeout=wait)

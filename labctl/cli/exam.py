@@ -13,7 +13,6 @@ from labctl.base.paths import DEFAULT_LAB
 from labctl.base.text import Text
 from labctl.cli import console, course_output, exam_output
 from labctl.cli.course_options import CourseOption, LangOption, open_course
-from labctl.cli.exam_question import YesOption, may_discard_exams
 from labctl.cli.help import add, add_group
 from labctl.cli.options import (
     FamilyOption,
@@ -23,6 +22,7 @@ from labctl.cli.options import (
     mention_power_off,
     showing_progress,
 )
+from labctl.cli.work_questions import YesOption, may_restart_exam
 
 if TYPE_CHECKING:
     from labctl.api.exam.results import ExamStatus
@@ -58,7 +58,10 @@ def start(
     ] = None,
     minutes: MinutesOption = None,
     reset: Annotated[
-        bool, typer.Option("--reset", help="Discard your work on the open exam. The clock keeps running.")
+        bool,
+        typer.Option(
+            "--reset", help="Save your work on the open exam, and start again. The clock keeps running."
+        ),
     ] = False,
     yes: YesOption = False,
     lab: LabOption = DEFAULT_LAB,
@@ -68,7 +71,7 @@ def start(
     course: CourseOption = None,
 ) -> int:
     """Reset the lab to bare nodes, start the clock, and show the tasks. An open exam continues."""
-    if reset and not (yes or as_json) and not may_discard_exams([lab]):
+    if reset and not (yes or as_json) and not may_restart_exam(lab):
         return FAILED
     with showing_progress("labctl exam start", quiet=as_json) as context:
         exam = _open(lab, lang, context, course)

@@ -24,6 +24,7 @@ from labctl.cli.options import (
     open_lab,
     showing_progress,
 )
+from labctl.cli.work_questions import NoSaveOption, replacing_work, wants_to_continue
 
 if TYPE_CHECKING:
     from labctl.api.course.results import ExerciseInfo, ExerciseList, Started
@@ -33,13 +34,16 @@ ResetOption = Annotated[
     bool,
     typer.Option(
         "--reset",
-        help="Restart the exercise and discard changes to the lab. With a day, also clear its progress.",
+        help="Start the exercise from the beginning. With a day, also clear its progress.",
     ),
+]
+ContinueOption = Annotated[
+    bool, typer.Option("--continue", help="Continue your saved work on the exercise, if there is any.")
 ]
 YesOption = Annotated[
     bool,
     typer.Option(
-        "--yes", "-y", help="If the exercise needs a second lab, create or reuse one without asking."
+        "--yes", "-y", help="Ask no questions. If the exercise needs a second lab, create or reuse one."
     ),
 ]
 OtherLabOption = Annotated[
@@ -172,6 +176,8 @@ def start(
     ] = None,
     lab: LabOption = DEFAULT_LAB,
     reset: ResetOption = False,
+    resume: ContinueOption = False,
+    no_save: NoSaveOption = False,
     as_json: JsonOption = False,
     lang: LangOption = None,
     course: CourseOption = None,
@@ -185,6 +191,8 @@ def start(
     If the exercise is already active, the tasks are printed and the lab is not changed. If it needs virtual
     machines or another scenario, labctl offers a second lab, where the other course commands then find it.
     On a terminal, labctl also offers to create the lab, or to start it if it is powered off.
+
+    Unfinished work on another exercise is saved first. When you return to it, a terminal offers to continue.
     """
     session = open_course(lab, course, lang)
     agreed = yes or power_off or bool(other_lab)
@@ -203,15 +211,25 @@ def start(
         power_off = bool(offer.power_off)
     elif offer and offer.forecast and not as_json:
         console.note(offer.forecast)
-    try:
+    second = offer.lab if offer else None
+    if can_ask and not (agreed or reset or resume):
+        work = session.with_context(on_event=None).saved_work(name, other_lab=second)
+        resume = work is not None and wants_to_continue(work)
+
+    def start_exercise(save: bool | None) -> Started:
         with showing_progress(f"labctl exercise {name or ''}", quiet=as_json) as context:
-            result = session.with_context(on_event=context.on_event).start(
+            return session.with_context(on_event=context.on_event).start(
                 name,
                 reset=reset,
-                other_lab=offer.lab if offer else None,
+                other_lab=second,
                 power_off=power_off,
+                resume=resume,
+                save=save,
                 lock_timeout=wait,
             )
+
+    try:
+        result = replacing_work(start_exercise, no_save=no_save, can_ask=can_ask and not agreed)
     except LabError as error:
         raise second_lab.reported(error, offer) from None
     if as_json:
@@ -238,6 +256,11 @@ def _remarks(result: Started, exercise: str, name: str, lab: str) -> Iterator[Te
     if result.backup:
         restore = f"labctl snapshot restore {result.backup}{flag}"
         yield Text("The previous state of the lab was saved. To return to it: `{restore}`", restore=restore)
+    if result.continued:
+        yield Text(
+            "Your saved work is back. To start from the beginning instead: `{reset}`",
+            reset=f"labctl exercise {exercise} --reset{lab_flag(lab)}",
+        )
     if result.resumed:
         yield Text(
             "This exercise is already active, so it was not reset. To restart it: `{reset}`",

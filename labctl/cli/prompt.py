@@ -30,6 +30,7 @@ from labctl.cli import console
 from labctl.cli.app import app
 from labctl.cli.language import select_language
 from labctl.cli.usage import explained
+from labctl.cli.work_questions import unfinished_in
 
 COMMON = "lab as_json wait lang"
 # The parameters that each command may be given, besides the common ones.
@@ -57,18 +58,18 @@ ALLOWED = {
     "drill random": "resource seed minutes",
     "snapshot create": "name note",
     "snapshot list": "",
-    "snapshot restore": "name",
+    "snapshot restore": "name no_save",
     "snapshot delete": "name",
     "guide": "day pager",
     "exercise list": "",
-    "exercise start": "name reset yes",
+    "exercise start": "name reset resume no_save yes",
     "exercise show": "name family",  # hints and solutions go through `hint` and `solve`, which record them
     "exercise predict": "choice",
     "check": "watch every quick",
     "hint": "",
     "solve": "show",
     "debrief": "name",
-    "finish": "",
+    "finish": "no_save",
     "exam start": "seed minutes reset yes",
     "exam status": "",
     "exam submit": "yes",
@@ -172,13 +173,17 @@ def execute(arguments: list[str], labs: Collection[str], *, in_class: bool) -> i
         if message := error.format_message():
             console.error(UsageError(explained(message), fix=f"labctl {arguments[0]} --help"))
         return USAGE
-    if arguments[0] == "down" and "--keep" not in arguments and not _agrees_to_removal():
-        return FAILED
+    if arguments[0] == "down" and "--keep" not in arguments:
+        if not _agrees_to_removal(_parsed(arguments)[1].params["lab"]):
+            return FAILED
+        arguments = ["down", "--yes", *arguments[1:]]
     return run.attach(run.python_module("labctl", *arguments))
 
 
-def _agrees_to_removal() -> bool:
-    """The page asks before everything that discards work."""
+def _agrees_to_removal(lab: str) -> bool:
+    """The page asks before everything that discards work. It runs no scripts, so it waits for the answer."""
+    for sentence in unfinished_in([lab]):
+        console.warning(sentence)
     return console.confirm(Text("Remove the lab with its disks and snapshots?"), default=False)
 
 

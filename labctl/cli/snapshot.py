@@ -13,12 +13,16 @@ from labctl.base.text import Text
 from labctl.cli import console
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, LabOption, WaitOption, open_lab, showing_progress
+from labctl.cli.work_questions import replacing_work
 
 if TYPE_CHECKING:
-    from labctl.api.snapshots import SnapshotInfo
+    from labctl.api.snapshots import SnapshotInfo, SnapshotRestored
 
 NEW_NAME = typer.Argument(metavar="NAME", help="Name of the new snapshot (default: the date and time).")
 NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `snapshot list`.")
+NO_SAVE = typer.Option(
+    "--no-save", help="Save no unfinished work, and delete the current state first if the disk is full."
+)
 
 
 def register(app: typer.Typer) -> None:
@@ -84,10 +88,18 @@ def restore(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
     wait: WaitOption = 0,
+    no_save: Annotated[bool, NO_SAVE] = False,
 ) -> None:
-    """Restore a snapshot and start the lab. The current state is discarded."""
-    with _progress("restore", lab, quiet=as_json) as context:
-        result = open_lab(lab, context).restore_snapshot(name, lock_timeout=wait)
+    """Restore a snapshot and start the lab.
+
+    The current state is discarded, unless an exercise or exam is unfinished; that is saved as a snapshot.
+    """
+
+    def restore_lab(save: bool | None) -> SnapshotRestored:
+        with _progress("restore", lab, quiet=as_json) as context:
+            return open_lab(lab, context).restore_snapshot(name, save=save is not False, lock_timeout=wait)
+
+    result = replacing_work(restore_lab, no_save=no_save, can_ask=console.can_ask() and not as_json)
     values = {"lab": lab, "name": name, "seconds": result.seconds}
     if as_json:
         console.document(result.document())

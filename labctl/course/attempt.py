@@ -7,13 +7,13 @@ import hashlib
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from labctl.base.errors import BadFile, Busy, LabError, UsageError, suppress_full_disk
+from labctl.base.errors import BadFile, LabError, UsageError, suppress_full_disk
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.course import attempt_notes, intact, journal, preparation, progress, record, shell_history, shop
 from labctl.course.environment import ExerciseEnv
-from labctl.course.exercise import Exercise
+from labctl.course.exercise import HOST, Exercise
 from labctl.course.fingerprint import digest
 from labctl.course.needs import require
 from labctl.course.observe import gather_facts
@@ -50,7 +50,7 @@ def start(
 ) -> str:
     """Bring the lab from any state to the start of the exercise, and record it as active. Raises LabError.
 
-    previous: the active exercise, which is cleaned up first.
+    The caller must hold the lab's lock.  previous: the active exercise, if it is to be cleaned up first.
     reset: restore the start state even if the lab seems to be in it.
     folders: the teacher's course directories.
     is_new: the lab was just created in the exercise's start state. Any other is saved as a snapshot before
@@ -95,16 +95,16 @@ def reset_for(
     if previous is not None:
         run_steps(env, previous, previous.cleanup, keep_going=True)
     snapshot = prepared_snapshot(exercise) if exercise.keep else ""
-    try:
-        prepared = bool(snapshot) and _try_restore(env, snapshot)
-        clean = state.at == exercise.start and not state.active and not reset
-        if not prepared and not is_new and not (clean and is_unchanged(env, state.rest)):
-            # A preparation that waits for an idle cluster also waits for the fence devices.
-            env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
-            env.disconnect()
-    except Busy:  # another labctl has the lock, so nothing was changed
-        progress.update(paths, active=state.active, at=state.at, rest=state.rest)
-        raise
+    prepared = bool(snapshot) and _try_restore(env, snapshot)
+    clean = state.at == exercise.start and not state.active and not reset
+    if not prepared and not is_new and not (clean and is_unchanged(env, state.rest)):
+        # A preparation that waits for an idle cluster also waits for the fence devices.
+        env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
+        env.disconnect()
+    if progress.of_lab(paths).active:  # the disk was full until now
+        _deactivate(paths)
+    if progress.load(paths).of(exercise.id).started:  # an attempt that was saved has not been cleaned up
+        run_steps(env, exercise, [step for step in exercise.cleanup if step.on == (HOST,)], keep_going=True)
     attempt_notes.discard(paths)
     intent.save(paths, Intent())
     _conceal(paths, exercise.conceal)  # the preparation would show the answer, too
@@ -210,9 +210,10 @@ def record_solution_seen(paths: LabPaths, exercise: Exercise) -> None:
     )
 
 
-def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise) -> None:
+def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: bool = True) -> None:
     """Run the exercise's cleanup and restore its start state. Raises LabError; it can be called again."""
-    run_steps(env, exercise, exercise.cleanup, keep_going=True)
+    if clean_up:
+        run_steps(env, exercise, exercise.cleanup, keep_going=True)
     env.host.go_to(exercise.start)
     env.disconnect()
     state = _digest(env)

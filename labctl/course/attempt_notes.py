@@ -5,16 +5,18 @@ It is a file of its own, so that the formats of the progress and of the students
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Final, Literal, NamedTuple
 
+from pydantic import Field
+
 from labctl.base.paths import LabPaths
+from labctl.course import progress
 from labctl.course import student as students
 from labctl.course.experiment import LessonObservation
 from labctl.course.record import Count
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 1
+FORMAT: Final = 2  # notes without `began` keep format 1, which older versions read
 
 
 class Guarantee(NamedTuple):
@@ -29,9 +31,11 @@ class AttemptNotes(Frozen):
     """hints: the indexes of those that were revealed, in that order.
 
     guarantees: at the start.  prediction: in a lesson, from the moment at which its experiment begins.
+    began: when the nodes were prepared, if the attempt has been reopened since (labctl.course.saved_attempt).
     """
 
-    format: Literal[1] = FORMAT
+    format: Literal[1, 2] = 1
+    began: str = Field(default="", exclude_if=lambda began: not began)
     hints: tuple[Count, ...] = ()
     guarantees: tuple[Guarantee, ...] = ()
     prediction: Count | None = None
@@ -41,19 +45,25 @@ class AttemptNotes(Frozen):
 def load(paths: LabPaths) -> AttemptNotes:
     """Empty if there are none, or they are damaged. Raises BadFile for a newer format."""
     try:
-        return students.read(_file(paths), AttemptNotes, FORMAT) or AttemptNotes()
+        return students.read(paths.attempt_notes, AttemptNotes, FORMAT) or AttemptNotes()
     except students.DAMAGE:
         return AttemptNotes()
 
 
 def update(paths: LabPaths, **fields: object) -> None:
-    with students.locked(_file(paths)):
-        students.write(_file(paths), load(paths).model_copy(update=fields))
+    with students.locked(paths.attempt_notes):
+        students.write(paths.attempt_notes, load(paths).model_copy(update=fields))
+
+
+def save(paths: LabPaths, notes: AttemptNotes) -> None:
+    with students.locked(paths.attempt_notes):
+        students.write(paths.attempt_notes, notes)
+
+
+def beginning(paths: LabPaths) -> str:
+    """When the nodes were prepared for the lab's last attempt. This time identifies the attempt."""
+    return load(paths).began or progress.of_lab(paths).attempt.started
 
 
 def discard(paths: LabPaths) -> None:
-    _file(paths).unlink(missing_ok=True)
-
-
-def _file(paths: LabPaths) -> Path:
-    return paths.logs / "attempt.json"
+    paths.attempt_notes.unlink(missing_ok=True)

@@ -15,7 +15,7 @@ from labctl.base import files
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import Text
-from labctl.course import progress
+from labctl.course import attempt_notes
 from labctl.course import student as students
 from labctl.course.exercise import HOST, Exercise, PrepareStep
 from labctl.course.fact_checks import PointResult
@@ -72,7 +72,7 @@ def is_volatile(exercise: Exercise) -> bool:
 
 def record_start(paths: LabPaths) -> None:
     """Note the attempt among the lab's content, and among its logs, which no restore replaces."""
-    attempt = _attempt(paths)
+    attempt = attempt_notes.beginning(paths)
     save(paths, PreparationState(attempt=attempt))
     files.write(paths.prepared, attempt)
 
@@ -82,13 +82,13 @@ def is_replaced(paths: LabPaths, exercise: Exercise) -> bool:
     about_snapshots = any(step.on == (HOST,) for step in (*exercise.prepare, *exercise.solution))
     if not exercise.prepare or about_snapshots or exercise.experiment:
         return False
-    attempt = _attempt(paths)
+    attempt = attempt_notes.beginning(paths)
     return files.read(paths.prepared) == attempt and _stored(paths, attempt) is None
 
 
 def load(paths: LabPaths) -> PreparationState:
     """The state of the current attempt. Raises BadFile for a newer format."""
-    attempt = _attempt(paths)
+    attempt = attempt_notes.beginning(paths)
     return _stored(paths, attempt) or PreparationState(attempt=attempt)
 
 
@@ -102,10 +102,6 @@ def _stored(paths: LabPaths, attempt: str) -> PreparationState | None:
     except students.DAMAGE:
         return None
     return state if state and state.attempt == attempt else None
-
-
-def _attempt(paths: LabPaths) -> str:
-    return progress.of_lab(paths).attempt.started
 
 
 def solved_checks(exercise: Exercise, results: Sequence[PointResult], before: Collection[str]) -> set[str]:
@@ -146,7 +142,7 @@ def loss(paths: LabPaths, exercise: Exercise) -> NotJudged | None:
         code="exercise.preparation_lost",
         message=Text(
             "The nodes have lost a part of the exercise's preparation, e.g. in a reboot, so this attempt"
-            " cannot pass. Starting again discards your work on the nodes."
+            " cannot pass. Starting again resets the nodes, and saves your work as a snapshot."
         ),
         fix=f"labctl exercise {exercise.word} --reset{lab_flag(paths.lab)}",
     )

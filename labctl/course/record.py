@@ -58,6 +58,13 @@ def started(record: ExerciseRecord) -> dict[str, object]:
     return again if record.passed else again | {"hints": 0, "solved": False}
 
 
+def reopened(record: ExerciseRecord, *, shown: int, used_solution: bool) -> dict[str, object]:
+    """The fields that change when an attempt with this help continues. The last one's help counts, too."""
+    shown, used_solution = max(shown, record.shown), used_solution or record.helped
+    again = started(record) | {"shown": shown, "helped": used_solution}
+    return again if record.passed else again | {"hints": shown, "solved": used_solution}
+
+
 def helped(
     record: ExerciseRecord, *, hints: int | None = None, solved: bool | None = None
 ) -> dict[str, object]:

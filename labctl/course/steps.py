@@ -90,7 +90,7 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
                 " writes a report for the exercise's author.",
                 command=REPORT,
             )
-        warning = Text("Starting again discards your work on the nodes.")
+        warning = Text("Starting again resets the nodes, and saves your work as a snapshot.")
         add_details(error, warning, advice)
         error.fix = f"labctl exercise {exercise.id} --reset{lab_flag(env.lab.name)}"
         raise

@@ -33,7 +33,9 @@ def image_users() -> dict[str, set[str]]:
     """The ids in the records of each lab (LAB) and snapshot (LAB/SNAPSHOT)."""
     users = {}
     for lab in _directories(labs_root()):
-        users[lab.name] = _ids(lab) | _ids(lab / ".restore/tree")  # of an interrupted restore
+        users[lab.name] = _ids(lab)
+        for pending in (".restore/tree", ".undo/tree", ".undo/returning"):  # of an interrupted restore
+            users[lab.name] |= _ids(lab / pending)
         for snapshot in _directories(lab / "snapshots"):
             users[f"{lab.name}/{snapshot.name}"] = _ids(snapshot) | _ids(snapshot / "tree")
     return users

@@ -8,6 +8,7 @@ import os
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 from typing import NamedTuple
 
@@ -25,16 +26,28 @@ class Holder(NamedTuple):
     since: int
 
 
+_REENTRANT: ContextVar[frozenset[Path]] = ContextVar("labctl.reentrant_locks", default=frozenset())
+
+
 @contextmanager
 def held(
-    lab: str, what: str, *, lock_timeout: float = 0.0, on_wait: ProgressCallback = lambda _: None
+    lab: str,
+    what: str,
+    *,
+    lock_timeout: float = 0.0,
+    on_wait: ProgressCallback = lambda _: None,
+    reentrant: bool = False,
 ) -> Iterator[None]:
     """Hold the lab's lock while the block runs.
 
     what: the command, shown to other callers.  lock_timeout: seconds to wait for it.
+    reentrant: the block consists of steps that take the lock themselves, and they share this one.
     Raises Busy, naming the holder, when the time is over.
     """
     path = lock_file(lab)
+    if path in _REENTRANT.get():
+        yield
+        return
     path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
 
     def waits() -> None:
@@ -57,6 +70,8 @@ def held(
         with contextlib.suppress(OSError):  # a full disk: the lock holds without its holder's name
             os.truncate(file, 0)
             os.pwrite(file, json.dumps(Holder(os.getpid(), what, int(time.time()))._asdict()).encode(), 0)
+        if reentrant:
+            stack.callback(_REENTRANT.reset, _REENTRANT.set(_REENTRANT.get() | {path}))
         yield
 
 

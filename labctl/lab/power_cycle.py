@@ -38,10 +38,6 @@ class BootRecord(Frozen):
 Record = TypeVar("Record", PowerOffRecord, BootRecord)
 
 
-def record_power_off(paths: LabPaths, *, saved: Sequence[str], unsaved: Sequence[str]) -> None:
-    files.write(paths.power_off, PowerOffRecord(saved=tuple(saved), unsaved=tuple(unsaved)).model_dump_json())
-
-
 def record_boot(paths: LabPaths, lab: LabSpec) -> None:
     """Call it before the lab starts, so that no interruption hides the boot from the course."""
     power_off = _read(paths.power_off, PowerOffRecord)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from contextlib import closing
 
+from labctl.base import files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import ProgressCallback, Text
@@ -12,9 +13,10 @@ from labctl.base.threads import in_parallel
 from labctl.bubble import start as bubble
 from labctl.guest import scripts
 from labctl.guest.scripts import volatile_state
-from labctl.lab import lock, power_cycle, resolved
+from labctl.lab import lock, resolved
 from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
+from labctl.lab.power_cycle import PowerOffRecord
 from labctl.lab.snapshots import capture, copying
 from labctl.lab.snapshots.live_copy import flush_caches
 from labctl.labfile.model import NodeSpec
@@ -37,7 +39,7 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
     with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
         if bubble.find(paths):
             try:
-                _save_lab(paths, say, warn)
+                files.write(paths.power_off, save_volatile_state(paths, say, warn).model_dump_json())
             except (LabError, OSError) as error:
                 reason = error.message if isinstance(error, LabError) else str(error)
                 warn(Text("Lab {lab} keeps only its disks: {reason}", lab=name, reason=reason))
@@ -47,7 +49,8 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
         return ran
 
 
-def _save_lab(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) -> None:
+def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) -> PowerOffRecord:
+    """Prepare a running lab for its power-off. The saved state is ignored unless the record is stored."""
     capture.resume_if_frozen(paths, say)
     known = resolved.known(paths)
     with closing(engine_of(paths, known)) as engine:
@@ -58,7 +61,7 @@ def _save_lab(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) ->
         flush_caches(engine, known.lab, say)
     saved = [node.name for node, is_saved in zip(running, results, strict=True) if is_saved]
     powered = [name for name, state in states.items() if state in (State.ON, State.FROZEN)]
-    power_cycle.record_power_off(paths, saved=saved, unsaved=[name for name in powered if name not in saved])
+    return PowerOffRecord(saved=tuple(saved), unsaved=tuple(name for name in powered if name not in saved))
 
 
 def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:

@@ -33,7 +33,7 @@ from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.resolve import hypervisor_for, kept_image, resolve, with_own_images
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
-from labctl.lab.snapshots import before_up, capture, swap
+from labctl.lab.snapshots import before_up, capture, undo
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.hypervisor import Hypervisor
@@ -248,8 +248,8 @@ def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress
 def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
     """Clean up after an interrupted snapshot or restore, or a lost connection to the VM host."""
     capture.resume_if_frozen(paths, progress.say)
-    if paths.root.is_dir() and swap.finish_interrupted(paths):
-        progress.say(Text("completed an interrupted snapshot restore"))
+    if paths.root.is_dir():
+        undo.recover(paths, progress.say)
     if bubble.find(paths) and hypervisor_of(paths).is_lost():
         progress.say(
             Text(

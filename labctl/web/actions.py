@@ -160,16 +160,26 @@ class CreateSnapshot(PageAction):
         return lab.create_snapshot(self.name or None, note=self.note or "")
 
 
-class UseSnapshot(PageAction):
-    action: Literal["snapshot.restore", "snapshot.delete"]
+class RestoreSnapshot(PageAction):
+    action: Literal["snapshot.restore"]
+    name: Word
+    save: bool = True
+
+    def words(self) -> list[str]:
+        return [*super().words(), self.name, *_options(no_save=not self.save)]
+
+    def run(self, lab: Lab, _: Course) -> Result:
+        return lab.restore_snapshot(self.name, save=self.save)
+
+
+class DeleteSnapshot(PageAction):
+    action: Literal["snapshot.delete"]
     name: Word
 
     def words(self) -> list[str]:
         return [*super().words(), self.name]
 
     def run(self, lab: Lab, _: Course) -> Result:
-        if self.action == "snapshot.restore":
-            return lab.restore_snapshot(self.name)
         return lab.delete_snapshot(self.name)
 
 
@@ -223,18 +233,23 @@ def _require_in_lab(url: str, lab: Lab) -> None:
 
 
 class ExerciseAction(PageAction):
+    """save: if there is no space for that, the action fails, and the page asks."""
+
     name: Word | None = None
     reset: bool = False
+    resume: bool = False
+    save: bool = True
 
     def words(self) -> list[str]:
-        return ["exercise", *filter(None, [self.name]), *_options(reset=self.reset)]
+        options = _options(reset=self.reset, continue_=self.resume, no_save=not self.save)
+        return ["exercise", *filter(None, [self.name]), *options]
 
 
 class StartRequest(ExerciseAction):
     action: Literal["course.start"]
 
     def run(self, _: Lab, course: Course) -> Result:
-        return course.start(self.name, reset=self.reset)
+        return course.start(self.name, reset=self.reset, resume=self.resume, save=self.save)
 
 
 class ContinueElsewhere(ExerciseAction):
@@ -247,7 +262,9 @@ class ContinueElsewhere(ExerciseAction):
         return [*super().words(), "--yes", *_options(power_off=self.power_off)]
 
     def run(self, _: Lab, course: Course) -> Result:
-        return start_anywhere(course, self.name, reset=self.reset, power_off=self.power_off)
+        return start_anywhere(
+            course, self.name, reset=self.reset, power_off=self.power_off, resume=self.resume, save=self.save
+        )
 
 
 class SolveExercise(PageAction):
@@ -277,15 +294,24 @@ class PredictRequest(PageAction):
 
 
 class OnExercise(PageAction):
-    action: Literal["course.check", "course.hint", "course.finish"]
+    action: Literal["course.check", "course.hint"]
 
     def words(self) -> list[str]:
         return [self.action.removeprefix("course.")]
 
     def run(self, _: Lab, course: Course) -> Result:
-        if self.action == "course.check":
-            return course.check().required()
-        return course.hint() if self.action == "course.hint" else course.finish()
+        return course.check().required() if self.action == "course.check" else course.hint()
+
+
+class FinishExercise(PageAction):
+    action: Literal["course.finish"]
+    save: bool = True
+
+    def words(self) -> list[str]:
+        return ["finish", *_options(no_save=not self.save)]
+
+    def run(self, _: Lab, course: Course) -> Result:
+        return course.finish(save=self.save)
 
 
 class StartExam(PageAction):
@@ -312,9 +338,9 @@ class SubmitExam(PageAction):
 
 ACTION: TypeAdapter[PageAction] = TypeAdapter(
     Annotated[
-        Up | Validate | PowerRequest | InjectFault | HealFaults | CreateSnapshot | UseSnapshot | DrillRequest
-        | StartRequest | ContinueElsewhere | SolveExercise | OnExercise | StartExam | SubmitExam
-        | AuditRequest | PredictRequest,
+        Up | Validate | PowerRequest | InjectFault | HealFaults | CreateSnapshot | RestoreSnapshot
+        | DeleteSnapshot | DrillRequest | StartRequest | ContinueElsewhere | SolveExercise | OnExercise
+        | FinishExercise | StartExam | SubmitExam | AuditRequest | PredictRequest,
         Field(discriminator="action"),
     ]
 )  # fmt: skip

@@ -46,6 +46,7 @@ QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
     "course/example": lambda _, course, __: course.example(),
     "course/offer": lambda _, course, query: course.offer(query.name or None),
     "course/lab-change": lambda _, course, query: lab_change(course, query.name or None),
+    "course/saved-work": lambda _, course, query: course.saved_work(query.name or None),
     "course/hints": lambda _, course, __: course.hints(),
     "course/debrief": lambda _, course, query: course.debrief(query.name or None),
     "course/next": lambda _, course, query: course.next_steps(query.name or None),

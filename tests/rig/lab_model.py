@@ -6,6 +6,14 @@ Each command is a function from one state to the next. If it is killed, any of i
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+SAVED, KEPT_SAVES, PROTECTED_SAVES = "unfinished-", 5, 3
+
+
+class Attempt(NamedTuple):
+    exercise: str
+    number: int
 
 
 @dataclass(frozen=True)
@@ -24,7 +32,7 @@ class Content:
     temporary: str = ""
     fault: bool = False
     repaired: bool = False
-    attempt: int = 0
+    attempt: Attempt | None = None
     unsaved: bool = False
 
     def without_memory(self) -> Content:
@@ -33,13 +41,18 @@ class Content:
 
 @dataclass(frozen=True)
 class State:
-    """attempt: the number of the open attempt; 0 without one.  rescued: what `up` must have saved."""
+    """attempt: the open one.  finished: it has earned its exercise's first pass.
+
+    outdated: the saves whose exercise has been passed since.  rescued: what `up` must have saved.
+    """
 
     content: Content = Content()
     running: bool = True
     snapshots: tuple[tuple[str, Content], ...] = ()
-    attempt: int = 0
-    passed: bool = False
+    attempt: Attempt | None = None
+    finished: bool = False
+    passed: frozenset[str] = frozenset()
+    outdated: frozenset[str] = frozenset()
     rescued: Content | None = None
 
     def with_content(self, **changes) -> State:
@@ -47,6 +60,18 @@ class State:
 
     def with_snapshot(self, name, content) -> State:
         return replace(self, snapshots=(*self.snapshots, (name, content)))
+
+    @property
+    def saves(self) -> list[tuple[str, str]]:
+        """The name and the exercise of each snapshot of unfinished work, oldest first."""
+        return [
+            (name, content.attempt.exercise) for name, content in self.snapshots if name.startswith(SAVED)
+        ]
+
+    def offer(self, exercise) -> str | None:
+        """The save from which this exercise continues."""
+        names = [name for name, saved in self.saves if saved == exercise and name not in self.outdated]
+        return names[-1] if names else None
 
     @property
     def copy(self) -> Content:
@@ -62,8 +87,12 @@ def graded(state):
 
 def check(state):
     yield graded(state)
-    yield replace(state, passed=state.passed or not state.content.fault)
-    yield replace(graded(state), passed=state.passed or not state.content.fault)
+    exercise = state.attempt.exercise
+    if not state.content.fault and exercise not in state.passed:
+        outdated = state.outdated | {name for name, saved in state.saves if saved == exercise}
+        state = replace(state, passed=state.passed | {exercise}, finished=True, outdated=outdated)
+    yield state
+    yield graded(state)
 
 
 def power_off(state):
@@ -100,21 +129,64 @@ def create_snapshot(state, name):
 
 
 def delete_snapshot(state, name):
-    yield replace(state, snapshots=tuple(entry for entry in state.snapshots if entry[0] != name))
+    snapshots = tuple(entry for entry in state.snapshots if entry[0] != name)
+    yield replace(state, snapshots=snapshots, outdated=state.outdated - {name})
+
+
+def returned(state):
+    """What an interrupted replacement leaves of an open exercise: the lab as it was, or powered off."""
+    if state.finished:
+        yield from crash(state)
+    elif state.attempt:
+        yield from power_off(state)
+
+
+def with_work_saved(state):
+    """Unfinished work becomes a snapshot, as after an orderly power-off."""
+    if not state.attempt or state.finished:
+        return state
+    number = int(state.saves[-1][0].removeprefix(SAVED)) + 1 if state.saves else 1
+    return state.with_snapshot(f"{SAVED}{number}", graded(state).content)
+
+
+def pruned(before, state):
+    """The stages of a command that has led from `before` to `state`, and then deletes the surplus saves."""
+    yield state
+    while len(state.saves) > KEPT_SAVES and with_work_saved(before) != before:
+        names, exercises = zip(*state.saves, strict=True)
+        repeated = [name for index, name in enumerate(names) if exercises[index] in exercises[index + 1 :]]
+        older = [name for name in repeated if name not in names[-PROTECTED_SAVES:]]
+        [state] = delete_snapshot(state, (older or names)[0])
+        yield state
 
 
 def restore_snapshot(state, name):
-    state = replace(state, content=dict(state.snapshots)[name], running=False)
-    yield state
-    yield boot(state)
+    yield from returned(state)
+    content = dict(state.snapshots)[name]
+    restored = replace(with_work_saved(state), content=content, running=False)
+    if name.startswith(SAVED):
+        restored = replace(restored, attempt=content.attempt, finished=False)
+    yield from pruned(state, restored)
+    yield from pruned(state, boot(restored))
+
+
+def reset(state, content, attempt):
+    """Without an open exercise, there is nothing to return to."""
+    yield from returned(state)
+    if not state.attempt:
+        yield replace(state, content=Content(content.edition), running=True)
+        yield replace(state, content=replace(content, attempt=None), running=True)
+        yield replace(state, content=content, running=True)
+    done = replace(with_work_saved(state), content=content, attempt=attempt, finished=False, running=True)
+    yield from pruned(state, done)
 
 
 def start_exercise(state, attempt):
-    yield replace(state, attempt=0)
-    state = replace(state, content=Content(state.content.edition), attempt=0, running=True)
-    yield state
-    yield state.with_content(fault=True)
-    yield replace(state.with_content(fault=True, attempt=attempt), attempt=attempt)
+    yield from reset(state, Content(state.content.edition, fault=True, attempt=attempt), attempt)
+
+
+def finish(state):
+    yield from reset(state, Content(state.content.edition), None)
 
 
 def unchanged(state):

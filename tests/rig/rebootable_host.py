@@ -23,6 +23,7 @@ from labctl.image.store import ImageStore
 from tests.rig import namespaces
 from tests.rig.driver import LABCTL, ROOT
 from tests.rig.linked_store import link_store
+from tests.rig.terminal import on_terminal
 
 SECONDS = 600
 STUDENT = "tester"
@@ -70,6 +71,9 @@ class RebootableHost:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(after)
             process.kill()
+
+    def on_terminal(self, *words):
+        return on_terminal(self._argv(words), env=self._variables)
 
     def boot(self):
         argv = ["unshare", "--mount", "--propagation=private", "sh", "-ec", BOOT, str(uuid.uuid4())]

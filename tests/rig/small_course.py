@@ -13,8 +13,9 @@ def text(words):
 
 
 def write_course(
-    directory, *, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, repair=UNBLOCK, needs=(), **step_keys
-):
+    directory, *, exercise=EXERCISE, start="nodes", fault=BLOCK, has_fault=IS_BLOCKED, repair=UNBLOCK,
+    needs=(), **step_keys,
+):  # fmt: skip
     """step_keys: more keys of the step that prepares the fault. Its check has the id `open`."""
     check = {"id": "open", "type": "command", "task": 1, "on": "node1", "run": f"! {{ {has_fault}; }}"}
     check |= {
@@ -28,8 +29,8 @@ def write_course(
         "fails": "open",
         "says": "still",
     }
-    exercise = {
-        "id": EXERCISE,
+    content = {
+        "id": exercise,
         "title": text("A fault"),
         "aim": text("node1 has a fault."),
         "tasks": [text("Repair node1.")],
@@ -45,7 +46,7 @@ def write_course(
         "slide": "none",
         "links": ["https://clusterlabs.org/"],
     }
-    file = directory / f"{EXERCISE}.yaml"
+    file = directory / f"{exercise}.yaml"
     file.parent.mkdir(parents=True, exist_ok=True)
-    file.write_text(yaml.safe_dump(exercise, allow_unicode=True))
+    file.write_text(yaml.safe_dump(content, allow_unicode=True))
     return directory

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.api import handle
+from labctl.api.course import saving
 from labctl.base.paths import LabPaths
 from labctl.base.text import ENGLISH
 from labctl.bubble import start
@@ -17,9 +18,12 @@ from labctl.course import student
 from labctl.host import packages
 from labctl.lab import engine, resolved
 from labctl.lab.options import LabOptions
+from labctl.lab.power_cycle import PowerOffRecord
 from labctl.labfile import family
 from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
+
+NOTHING_VOLATILE = PowerOffRecord(saved=(), unsaved=())
 
 
 @pytest.fixture
@@ -84,5 +88,6 @@ def running_lab(paths, monkeypatch):
     bubble = SimpleNamespace(pid=1, enter=lambda *namespaces: ["nsenter", *namespaces])
     monkeypatch.setattr(start, "find", lambda asked: bubble if asked == paths else None)
     monkeypatch.setattr(engine, "engine_of", lambda *_: fake)
+    monkeypatch.setattr(saving.power_off, "save_volatile_state", lambda *_, **__: NOTHING_VOLATILE)
     monkeypatch.setenv("LABCTL_LAB", "x")
     return fake

@@ -83,7 +83,7 @@ class Contract:
                 yield Clause(f"also-right-{number}", title, partial(self._accepts, alternative))
 
     def _restart(self) -> None:
-        self._course.start(self._exercise.word, reset=True)
+        self._course.start(self._exercise.word, reset=True, save=False)
 
     def _fails_at_start(self) -> None:
         failed, expected = _failures(self._course.check().required()), set(self._exercise.at_start)
@@ -155,7 +155,7 @@ class Contract:
         self._baselines[self._exercise.start] = self._fingerprint()
 
     def _finishes_cleanly(self) -> None:
-        self._course.finish()
+        self._course.finish(save=False)
         if changes := differences(self._baselines[self._exercise.start], self._fingerprint()):
             raise ContractBroken(Text("The exercise leaves changes behind."), details=Joined("\n", changes))
 

@@ -73,7 +73,16 @@ def lab_change(
 
 
 @operation
-def start_anywhere(course: Course, name: str | None, *, reset: bool, power_off: bool = False) -> Started:
+def start_anywhere(
+    course: Course,
+    name: str | None,
+    *,
+    reset: bool,
+    power_off: bool = False,
+    resume: bool = False,
+    save: bool | None = None,
+) -> Started:
     """Start an exercise, if necessary in the lab that lab_change() offers."""
     offer = lab_change(course, name, reset=reset)
-    return course.start(name, reset=reset, other_lab=offer.lab if offer else None, power_off=power_off)
+    other_lab = offer.lab if offer else None
+    return course.start(name, reset=reset, other_lab=other_lab, power_off=power_off, resume=resume, save=save)

@@ -9,6 +9,7 @@ import contextlib
 from collections.abc import Iterator
 from typing import Any
 
+from labctl.api import recovery
 from labctl.api.course.links import other_names
 from labctl.api.handle import LabHandle
 from labctl.base.errors import ActionFailed, LabError, UsageError, add_details
@@ -27,6 +28,8 @@ def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle,
     for name in other_names(lab, linked=linked):
         other = LabHandle(name, lab.context)
         try:
+            if linked:
+                recovery.recover(other)
             state = progress.of_lab(other.paths)
         except (LabError, OSError):
             continue
@@ -35,6 +38,7 @@ def states(lab: LabHandle, *, linked: bool = False) -> Iterator[tuple[LabHandle,
 
 def working_lab(home: LabHandle) -> LabHandle:
     """The lab that holds the active exercise: a second lab that continues the course, or else this one."""
+    recovery.recover(home)
     linked = states(home, linked=True)
     return next((other for other, state in linked if state.active and state.home == home.name), home)
 

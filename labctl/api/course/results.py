@@ -150,6 +150,17 @@ class Started(Result):
     backup: str | None = Field(default=None, description="Snapshot of the lab before its first exercise.")
     cleared: str | None = Field(default=None, description="The day whose progress was reset.")
     skipped: list[Unavailable] = Field(default_factory=list)
+    saved: str | None = optional(description="The snapshot with the unfinished work that was replaced.")
+    continued: str | None = optional(description="The snapshot from which unfinished work continues.")
+
+
+class SavedWork(Result):
+    """Unfinished work on an exercise that another command has replaced."""
+
+    lab: str
+    exercise: str
+    snapshot: str
+    created: str = Field(description="When it was saved; UTC, ISO 8601.")
 
 
 class Suggestion(Result):
@@ -172,6 +183,7 @@ class Finished(Result):
     lab: str
     exercise: str
     next: NextSteps
+    saved: str | None = optional(description="The snapshot with the unfinished work that was replaced.")
 
 
 # Grading

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from labctl.api import recovery
 from labctl.api.course import other_labs
 from labctl.api.handle import LabHandle
 from labctl.base.context import Context
@@ -17,6 +18,7 @@ from labctl.course.progress import CourseProgress
 
 def load_record(lab: LabHandle, student: str = "") -> CourseProgress:
     """progress.load(), after migrating older formats. The lab need not exist. Raises UsageError, BadFile."""
+    recovery.recover(lab)
     with suppress_full_disk():  # the old record is then read in place
         migration.migrate(lab.paths)
     return progress.load(lab.paths, student).model_copy(update={"lab": lab.name})

@@ -80,6 +80,14 @@ class Course:
         return starting.offer(choice, reset=reset, other_lab=other_lab)
 
     @operation
+    def saved_work(
+        self, name: str | None = None, *, other_lab: str | None = None
+    ) -> results.SavedWork | None:
+        """The unfinished work from which start() would continue with `resume`, if any. Changes nothing."""
+        refuse_during_exam(self.lab)
+        return starting.saved_work(starting.choose(self.lab, self.directories, name, reset=False), other_lab)
+
+    @operation
     def start(
         self,
         name: str | None = None,
@@ -87,6 +95,8 @@ class Course:
         reset: bool = False,
         other_lab: str | None = None,
         power_off: bool = False,
+        resume: bool = False,
+        save: bool | None = None,
         lock_timeout: float = 0,
     ) -> results.Started:
         """Bring the lab to the start of an exercise, or resume it if it is active.
@@ -96,12 +106,25 @@ class Course:
         other_lab: if this lab cannot run the exercise, create or reuse the lab of this name and start it
         there. A day moves there when this lab can run nothing more of it.
         power_off: if memory is too short for the exercise's lab, power off the student's other labs.
+        resume: continue from saved_work() if there is any.
+        save: by default, the unfinished work that this replaces is saved if there is space. With True, a lack
+        of space raises HostLacks (exercise.cannot_save). With False, the work is discarded.
         """
+        if reset and resume:
+            raise UsageError(
+                Text("--reset and --continue cannot be used together."), code="exercise.invalid_option"
+            )
         refuse_during_exam(self.lab)
         choice = starting.choose(self.lab, self.directories, name, reset=reset)
-        return starting.start(
-            choice, reset=reset, other_lab=other_lab, power_off=power_off, lock_timeout=lock_timeout
+        options = starting.StartOptions(
+            reset=reset,
+            other_lab=other_lab,
+            power_off=power_off,
+            resume=resume,
+            save=save,
+            lock_timeout=lock_timeout,
         )
+        return starting.start(choice, options)
 
     @operation
     def current(self, node: str | None = None) -> results.Assignment:
@@ -270,7 +293,7 @@ class Course:
                 code="exercise.not_passed",
             )
         with connected(lab) as env:
-            history = shell_history.read(env, record.of(exercise.id).started) if active else {}
+            history = shell_history.read(env, attempt_notes.beginning(lab.paths)) if active else {}
         return results.Debrief(
             lab=lab.name,
             exercise=exercise.id,
@@ -310,13 +333,19 @@ class Course:
         )
 
     @operation
-    def finish(self, *, lock_timeout: float = 0) -> results.Finished:
-        """End the active exercise and discard its changes to the lab. Progress is kept."""
-        lab, exercise = self._active()
-        following = self._next_steps(lab, selection.load_record(lab), exercise.id)
-        with connected(lab, lock_timeout=lock_timeout) as env:
-            attempt.finish(env, lab.paths, exercise)
-        return results.Finished(lab=lab.name, exercise=exercise.id, next=following)
+    def finish(self, *, save: bool | None = None, lock_timeout: float = 0) -> results.Finished:
+        """End the active exercise and undo its changes to the lab. Progress is kept. save: as for start()."""
+        from labctl.api.course import saving  # slow to import
+
+        working = other_labs.working_lab(self.lab)
+        working.require_exists()
+        with saving.locked(working, f"labctl finish{working.flag}", lock_timeout):
+            lab, exercise = self._active()
+            following = self._next_steps(lab, selection.load_record(lab), exercise.id)
+            replacement = saving.Replacement(lab, save)
+            with replacement.running(), connected(lab) as env:
+                attempt.finish(env, lab.paths, exercise, clean_up=replacement.label is None)
+        return results.Finished(lab=lab.name, exercise=exercise.id, next=following, saved=replacement.saved)
 
     @operation
     def progress(self, student: str | None = None) -> results.Export:

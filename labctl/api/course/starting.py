@@ -9,6 +9,7 @@ from pathlib import Path
 
 from labctl.api import resuming
 from labctl.api.course import convert, other_labs, results, selection
+from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.exercise_env import connected, environment_of, refresh_advice
 from labctl.api.handle import LabHandle
 from labctl.base.errors import HostLacks
@@ -180,19 +181,41 @@ def _refuse(choice: Choice, exercise: Exercise) -> None:
     needs.require(exercise, choice.lab.description(), plan, room.forecast)
 
 
-def start(
-    choice: Choice, *, reset: bool, other_lab: str | None, power_off: bool, lock_timeout: float
-) -> results.Started:
+def saved_work(choice: Choice, other_lab: str | None) -> results.SavedWork | None:
+    """The work from which start() can continue the exercise, also in the second lab that it would offer."""
+    from labctl.api.course.unfinished import to_continue  # slow to import
+
+    if exercise := choice.elsewhere:
+        second = LabHandle(choice.plan(exercise, other_lab).name, choice.home.context)
+        return to_continue(second, exercise, choice.student)
+    return to_continue(choice.lab, choice.exercise, choice.student) if choice.exercise else None
+
+
+@dataclass(frozen=True, kw_only=True)
+class StartOptions:
+    """As for Course.start()."""
+
+    reset: bool
+    other_lab: str | None
+    power_off: bool
+    resume: bool
+    save: bool | None
+    lock_timeout: float
+
+
+def start(choice: Choice, options: StartOptions) -> results.Started:
     home, lab, exercise, created = choice.home, choice.lab, choice.exercise, False
-    skipped = choice.skipped
-    provide = partial(_provide, choice, reset=reset, power_off=power_off, wait=lock_timeout)
+    skipped, other_lab = choice.skipped, options.other_lab
+    provide = partial(
+        _provide, choice, reset=options.reset, power_off=options.power_off, wait=options.lock_timeout
+    )
     if other_lab and (elsewhere := choice.elsewhere):
         other_labs.require_usable(home, elsewhere, choice.student, other_lab, choice.plan(elsewhere))
         created = provide(elsewhere, choice.plan(elsewhere, other_lab))
         lab, exercise, skipped = LabHandle(other_lab, home.context), elsewhere, ()
     elif exercise and choice.elsewhere:
         _refuse(choice, exercise)
-    elif exercise and (power_off or other_lab == lab.name):
+    elif exercise and (options.power_off or other_lab == lab.name):
         provide(exercise, needs.OtherLab(lab.name, {}))
     result = results.Started(lab=lab.name, exercise=None, student=choice.student)
     if skipped:
@@ -203,49 +226,92 @@ def start(
         return result
 
     exercise = sizes.fitted(exercise, lab.description())
+    if _resumes(lab, exercise, reset=options.reset):
+        return result.model_copy(update=_resume(choice, lab, exercise))
+    from labctl.api.course import saving  # slow to import
+    from labctl.api.course.unfinished import to_continue
+
+    with saving.locked(lab, f"labctl exercise {exercise.id}{lab.flag}", options.lock_timeout):
+        refuse_during_exam(lab)
+        if _resumes(lab, exercise, reset=options.reset):  # the command that held the lock has started it
+            fields = _resume(choice, lab, exercise)
+        elif options.resume and (work := to_continue(lab, exercise, choice.student)):
+            fields = _continue(choice, lab, exercise, work.snapshot, options.save)
+        else:
+            fields = _begin(choice, lab, exercise, options, is_new=created)
+    return result.model_copy(update=fields)
+
+
+def _resume(choice: Choice, lab: LabHandle, exercise: Exercise) -> dict[str, object]:
+    """Take up the active exercise. Like _continue() and _begin(), it returns fields of Started."""
+    lab.require_running()
     record = selection.load_record(lab)
     link = _link(choice, exercise, lab, record)
-    if not reset and cases.is_active(exercise, record):
-        lab.require_running()
-        exercise = cases.last_started(exercise, record)
-        resuming.after_boot(lab, exercise)
-        if any(getattr(record, field) != value for field, value in link.items()):
-            progress.update(lab.paths, **link)
-        other_labs.release(home, keep=lab.name)
-        if not record.belongs_to(choice.student):
-            lab.context.warn(
-                Text(
-                    "{owner} started this exercise, and gets its grade. `{reset}` discards that work, and"
-                    " restarts it as yours.",
-                    owner=record.owner,
-                    reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
-                )
+    exercise = cases.last_started(exercise, record)
+    resuming.after_boot(lab, exercise)
+    if any(getattr(record, field) != value for field, value in link.items()):
+        progress.update(lab.paths, **link)
+    other_labs.release(choice.home, keep=lab.name)
+    if not record.belongs_to(choice.student):
+        lab.context.warn(
+            Text(
+                "{owner} started this exercise, and gets its grade. `{reset}` saves that work, and"
+                " restarts it as yours.",
+                owner=record.owner,
+                reset=f"labctl exercise {exercise.id} --reset{lab.flag}",
             )
-        assignment = convert.assignment(environment_of(lab), exercise)
-        return result.model_copy(update={"exercise": assignment, "resumed": True, "student": record.student})
+        )
+    assignment = convert.assignment(environment_of(lab), exercise)
+    return {"exercise": assignment, "resumed": True, "student": record.student}
 
+
+def _continue(
+    choice: Choice, lab: LabHandle, exercise: Exercise, snapshot: str, save: bool | None
+) -> dict[str, object]:
+    """Return to saved work."""
+    from labctl.api.course import saving
+    from labctl.lab.progress import UpProgress
+
+    stages = UpProgress(say=lab.context.say)
+    _, saved = saving.restore_in_course(lab, snapshot, stages, save=save, discard_first=True)
+    return _resume(choice, lab, exercise) | {"resumed": False, "continued": snapshot, "saved": saved}
+
+
+def _begin(
+    choice: Choice, lab: LabHandle, exercise: Exercise, options: StartOptions, *, is_new: bool
+) -> dict[str, object]:
+    """Start a new attempt."""
+    from labctl.api.course import saving
+
+    record = selection.load_record(lab)
+    lab_state = {"assigned": record.assigned, **_link(choice, exercise, lab, record)}
     exercise = cases.to_start(exercise, selection.load_record(lab, choice.student))
-    with connected(lab, lock_timeout=lock_timeout) as env:
+    replacement = saving.Replacement(lab, options.save)
+    with replacement.running(), connected(lab) as env:
         backup = attempt.start(
             env,
             lab.paths,
             exercise,
-            previous=selection.find_previous(lab, choice.directories, record),
-            reset=reset,
+            # Work that is saved is not cleaned up.
+            previous=None if replacement.label else selection.find_previous(lab, choice.directories, record),
+            reset=options.reset,
             folders=choice.directories,
-            is_new=created,
+            is_new=is_new,
             student=choice.student,
-            lab_state={"assigned": record.assigned, **link}
-            | ({"assigned": True} if students.named() else {}),
+            lab_state=lab_state | ({"assigned": True} if students.named() else {}),
             say=lab.context.say,
         )
         refresh_advice(env)
-    other_labs.release(home, keep=lab.name)
-    cleared = {exercise.id for exercise in choice.day} if reset else set()
+    other_labs.release(choice.home, keep=lab.name)
+    cleared = {exercise.id for exercise in choice.day} if options.reset else set()
     if cleared:  # only after the start: a locked lab must keep its progress
         progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
-    changes = {"backup": backup or None, "cleared": choice.track if cleared else None}
-    return result.model_copy(update={"exercise": convert.assignment(env, exercise), **changes})
+    return {
+        "exercise": convert.assignment(env, exercise),
+        "backup": backup or None,
+        "cleared": choice.track if cleared else None,
+        "saved": replacement.saved,
+    }
 
 
 def _link(choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProgress) -> dict[str, object]:

@@ -198,24 +198,28 @@ class LabExam:
         return paper
 
     def _prepare(self, paper: Exam, student: str, lock_timeout: float) -> None:
-        lab, record = self.lab, selection.load_record(self.lab)
-        previous = selection.find_previous(self.lab, self.directories, record)
-        with connected(lab, lock_timeout=lock_timeout) as env:
-            try:
-                attempt.reset_for(
-                    env, lab.paths, paper.as_exercise(), previous=previous, reset=True, say=lab.context.say
-                )
-            except StepFailed as error:
-                other = needs.proven_lab(paper.as_exercise(), env.lab)
-                error.fix = _start_in(other) if other else f"labctl exam start --reset{lab.flag}"
-                raise
-            refresh_advice(env)
+        from labctl.api.course import saving  # slow to import
+
+        lab, exercise = self.lab, paper.as_exercise()
+        with saving.locked(lab, f"labctl exam start{lab.flag}", lock_timeout):
+            record, replacement = selection.load_record(lab), saving.Replacement(lab, save=None)
+            previous = None if replacement.label else selection.find_previous(lab, self.directories, record)
+            with replacement.running(), connected(lab) as env:
+                try:
+                    attempt.reset_for(
+                        env, lab.paths, exercise, previous=previous, reset=True, say=lab.context.say
+                    )
+                except StepFailed as error:
+                    other = needs.proven_lab(exercise, env.lab)
+                    error.fix = _start_in(other) if other else f"labctl exam start --reset{lab.flag}"
+                    raise
+                refresh_advice(env)
         other_labs.release(lab, keep=lab.name)
         progress.update(lab.paths, owner=student, assigned=record.assigned or bool(students.named()), home="")
 
     @contextlib.contextmanager
     def _exclusive(self, lock_timeout: float) -> Iterator[None]:
-        """A start takes the lab's lock only for its restore, so the exam has a lock of its own."""
+        """A submission takes the lab's lock only for some of its steps, so the exam has a lock of its own."""
         logs = self.lab.require_exists().logs
         logs.mkdir(mode=0o700, exist_ok=True)
         with contextlib.ExitStack() as stack:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Sequence
 
 from labctl.base.errors import LabError, add_details
@@ -14,12 +13,11 @@ from labctl.lab.snapshots import capture, snapshot
 
 PREFIX = "before-up-"
 KEPT = 3
-_NAME = re.compile(rf"{PREFIX}([0-9]+)")
 
 
 def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
     """Take the next snapshot. change: the reason, as a clause. Raises LabError; `up` must stop then."""
-    name = f"{PREFIX}{max(_numbers(paths).values(), default=0) + 1}"
+    name = snapshot.next_numbered(paths, PREFIX)
     say(Text("saving the lab as snapshot {name}, because {change}", name=name, change=change))
     try:
         snapshot.remove_incomplete(paths)
@@ -32,8 +30,8 @@ def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
 
 def names(paths: LabPaths) -> list[str]:
     """These snapshots, oldest first. A user's snapshot with such a name is not among them."""
-    numbers, automatic = _numbers(paths), []
-    for name in sorted(numbers, key=numbers.__getitem__):
+    automatic = []
+    for name in snapshot.numbered(paths, PREFIX):
         with contextlib.suppress(LabError):  # an unreadable one is never deleted
             if snapshot.load(paths, name).note == snapshot.BEFORE_UP:
                 automatic.append(name)
@@ -61,7 +59,3 @@ def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) ->
     for name in current[:-KEPT] if new else ():
         snapshot.remove(paths, name)
         note(Text("Deleted the oldest automatic snapshot, {name}.", name=name))
-
-
-def _numbers(paths: LabPaths) -> dict[str, int]:
-    return {name: int(match[1]) for name in snapshot.names(paths) if (match := _NAME.fullmatch(name))}

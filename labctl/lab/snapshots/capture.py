@@ -22,7 +22,7 @@ from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import copying, memory, swap
+from labctl.lab.snapshots import copying, memory, swap, undo
 from labctl.lab.snapshots.live_copy import StateDuringCopy, copy_lab
 from labctl.lab.snapshots.snapshot import (
     BY_UP,
@@ -30,6 +30,7 @@ from labctl.lab.snapshots.snapshot import (
     TREE,
     Snapshot,
     folder,
+    free_space,
     names,
     new_name,
     remove_incomplete,
@@ -52,7 +53,7 @@ def create(
         name = new_name(paths, wanted)
         remove_incomplete(paths)
         resume_if_frozen(paths, say)
-        swap.finish_interrupted(paths)
+        undo.recover(paths, say)
         record = resolved.load(paths)
         if record is None:
             raise ActionFailed(
@@ -112,9 +113,7 @@ def take(
     """
     paths.snapshots.mkdir(mode=0o700, exist_ok=True)
     used = copying.usage(paths.root, swap.content(paths))
-    fix = Text(
-        "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
-    )
+    fix = free_space(paths)
     copying.require_space(paths.snapshots, used.disk, Text("creating snapshot {name}", name=name), fix)
     partial = paths.snapshots / f".{name}{PARTIAL}"
     with copying.on_disk_full(
@@ -129,8 +128,7 @@ def take(
                 observed = copy_lab(engine, record.lab, paths, partial / TREE, say, used=used, fast=fast)
             if fast or not record.lab.cluster.enabled:
                 observed = replace(observed, quorate=record.with_cluster)  # `up` has just waited for it
-            created = _metadata(record, partial, observed, note)
-            (partial / META).write_text(json.dumps(asdict(created), indent=1) + "\n")
+            created = write_metadata(record, partial, name, note, observed)
             if not fast:
                 say(Text("writing the snapshot to disk"))
                 copying.flush(partial)
@@ -142,16 +140,19 @@ def take(
             raise
 
 
-def _metadata(record: ResolvedLab, partial: Path, observed: StateDuringCopy, note: str) -> Snapshot:
+def write_metadata(
+    record: ResolvedLab, partial: Path, name: str, note: str, observed: StateDuringCopy, *, created: str = ""
+) -> Snapshot:
+    """Describe the tree in a directory that is about to become a snapshot. created: by default now."""
     lab, tree = record.lab, partial / TREE
     kept = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, kept)
     memory_bytes = memory.size(partial / memory.MEMORY)
-    hashes = {name: machine.spec_hash for name, machine in observed.machines.items()}
-    return Snapshot(
-        name=partial.name.removeprefix(".").removesuffix(PARTIAL),
+    hashes = {node: machine.spec_hash for node, machine in observed.machines.items()}
+    metadata = Snapshot(
+        name=name,
         lab=lab.name,
-        created=dt.datetime.now(dt.UTC).isoformat(timespec="seconds"),
+        created=created or dt.datetime.now(dt.UTC).isoformat(timespec="seconds"),
         family=lab.family,
         image=record.image,
         images=tuple(sorted({machine.image for machine in observed.machines.values()} or {record.image})),
@@ -167,3 +168,5 @@ def _metadata(record: ResolvedLab, partial: Path, observed: StateDuringCopy, not
         note=note,
         frozen=round(observed.frozen, 3),
     )
+    (partial / META).write_text(json.dumps(asdict(metadata), indent=1) + "\n")
+    return metadata

@@ -53,7 +53,7 @@ def usage(top: Path, names: Collection[str]) -> TreeUsage:
     """Measure these entries of a directory, ignoring files that disappear meanwhile."""
     disk = size = entries = 0
     seen: set[int] = set()
-    for _, info in _walk(top, names):
+    for _, info in walk(top, names):
         entries += 1
         if info.st_ino in seen:
             continue
@@ -128,7 +128,7 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
         with _reported(copy / name, moving=moving):
             (top / name).lstat()  # the walk would skip a missing one
     folders, files = list[str](), list[str]()
-    for path, info in _walk(top, names):
+    for path, info in walk(top, names):
         (folders if stat.S_ISDIR(info.st_mode) else files).append(path)
     apply_changes(top, names, copy, TreeChanges(tuple(folders), tuple(files), (), 0), moving=moving)
 
@@ -142,7 +142,7 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
     """
     folders, files, disk = [], [], 0
     wanted = set()
-    for path, info in _walk(top, names):
+    for path, info in walk(top, names):
         wanted.add(path)
         if stat.S_ISDIR(info.st_mode):
             if _differs(info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns")):
@@ -152,7 +152,7 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
         ):
             files.append(path)
             disk += info.st_blocks * 512
-    there = {path for path, _ in _walk(copy, [path.name for path in copy.iterdir()])}
+    there = {path for path, _ in walk(copy, [path.name for path in copy.iterdir()])}
     gone = sorted(there - wanted, key=len, reverse=True)
     return TreeChanges(tuple(folders), tuple(files), tuple(gone), disk)
 
@@ -172,7 +172,7 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
     _copy_files(top, found.files, copy, moving=moving)
     # Directories come last, because creating an entry changes its directory's mtime.
     changed = set(found.folders)
-    for path, info in _walk(top, names):
+    for path, info in walk(top, names):
         if stat.S_ISDIR(info.st_mode) and _is_directory(copy / path):
             with _reported(copy / path, moving=moving):
                 if path in changed or (copy / path).lstat().st_mtime_ns != info.st_mtime_ns:
@@ -214,7 +214,7 @@ def format_size(amount: int) -> str:
     return f"{amount / 1024**3:.1f} GiB"
 
 
-def _walk(top: Path, names: Iterable[str]) -> Iterator[tuple[str, os.stat_result]]:
+def walk(top: Path, names: Iterable[str]) -> Iterator[tuple[str, os.stat_result]]:
     """Yield all entries with paths relative to top, each directory before its content."""
     for name in sorted(names):
         with contextlib.suppress(FileNotFoundError):

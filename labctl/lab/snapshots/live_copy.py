@@ -94,9 +94,18 @@ def copy_lab(
 
 def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
     """Write what the machines have cached to their disks, so that a power-off does not lose it."""
-    _observe(engine, say, fast=False)
+    on = [name for name, machine in engine.observe().items() if machine.state is State.ON]
+    say(Text("flushing the shared disks"))
+    in_parallel(lambda name: _flush_disks(engine, name, say), on)
     if vms := machines_of_lab.names(lab):
         _sync_vms(engine, vms, say)
+
+
+def _flush_disks(engine: Engine, name: str, say: ProgressCallback) -> None:
+    try:
+        engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
+    except LabError as error:
+        say(Text("{node}: could not flush the shared disks: {refused}", node=name, refused=error.message))
 
 
 def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
@@ -174,16 +183,7 @@ def _observe(
 
     def flush_and_ask(name: str) -> NodeFacts:
         if not fast:
-            try:
-                engine.node(name).run(["sh", "-c", FLUSH], timeout=FLUSH_SECONDS, check=False)
-            except LabError as error:
-                say(
-                    Text(
-                        "{node}: could not flush the shared disks: {refused}",
-                        node=name,
-                        refused=error.message,
-                    )
-                )
+            _flush_disks(engine, name, say)
         return NodeFacts() if fast else state.ask(engine.node(name))
 
     return machines, any(

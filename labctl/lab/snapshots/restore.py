@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
+from functools import partial
 
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import BadFile, HostLacks, UsageError
@@ -25,7 +26,7 @@ from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
 from labctl.lab.resolve import BRING_IMAGE_BACK
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import copying, memory, snapshot, swap
+from labctl.lab.snapshots import copying, memory, snapshot, swap, undo
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.up import bring_up_locked
 from labctl.labfile.model import LabSpec
@@ -53,6 +54,7 @@ def restore(
     discard_first: bool = False,
     fencing: bool = True,
     boot_only: bool = False,
+    on_swap: Callable[[], None] = lambda: None,
     lock_timeout: float = 0.0,
 ) -> Restored:
     """Restore a snapshot and start the lab, discarding its current state, whatever that is.
@@ -60,6 +62,7 @@ def restore(
     for_start: keep the current lab description, which must describe the same machines.
     discard_first: delete the current state first if there is no space for both.
     fencing: also wait until the fence devices are running.  boot_only: as for UpRequest.
+    on_swap: called when the lab has the snapshot's files, before it starts.
     UsageError, BadFile, HostLacks and Busy leave the lab unchanged. Errors of `up` are passed on.
     """
     began = time.monotonic()
@@ -68,7 +71,7 @@ def restore(
         with progress.during(Text("restore")):
             chosen = snapshot.load(paths, name)
             snapshot.remove_incomplete(paths)
-            swap.finish_interrupted(paths)
+            undo.recover(paths, progress.say)
             record = verify(paths, chosen)
             if for_start and (now := resolved.load(paths)):
                 require_same_machines(paths, chosen, now.lab)
@@ -80,6 +83,7 @@ def restore(
             was_running = bubble.find(paths) is not None
             commit(paths, chosen.names, name)
             resolved.save(paths, record)
+            on_swap()
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if chosen.memory else None
         request = UpRequest(
             paths.lab,
@@ -100,7 +104,8 @@ def restore(
 
 
 def _is_stored(image: str) -> bool:
-    return ImageStore(image_store()).inspect(image) is not None
+    """This reads the store's index, because podman needs free space even to inspect an image."""
+    return any(record["id"] == image for record in ImageStore(image_store()).records("images"))
 
 
 def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] = _is_stored) -> ResolvedLab:
@@ -237,7 +242,10 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
     what = Text("restoring snapshot {name}", name=chosen.name)
     lab = paths.lab
     fix = Text(
-        "delete large files on the nodes, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=lab
+        "delete a snapshot (labctl snapshot delete … --lab {lab}), or discard the lab's current state first:"
+        " labctl snapshot restore {name} --no-save --lab {lab}",
+        name=chosen.name,
+        lab=lab,
     )
     full = Text(
         "The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name
@@ -256,12 +264,14 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
             except BaseException:
                 swap.abort(paths)
                 raise
-        return swap.commit
-    except HostLacks:
+        return partial(swap.commit, undoable=undo.claim_content(paths))
+    except HostLacks as error:
         if not discard_first:
             raise
+        shortage = error
     old = copying.usage(paths.root, swap.content(paths)).disk
-    copying.require_space(paths.root, needed, what, fix, freed=old)
+    copying.require_space(paths.root, needed, what, snapshot.free_space(paths), freed=old)
+    undo.release_content(paths, shortage)
     progress.say(
         Text(
             "not enough disk space to keep the lab's current state during the restore; deleting it first"

@@ -65,7 +65,11 @@ class Snapshot:
 BY_UP = Text("made by labctl up")
 BY_COURSE = Text("made by labctl exercise")
 BEFORE_UP = Text("the lab before labctl up changed it")
-NOTES = (BY_UP, BY_COURSE, BEFORE_UP, Text("the lab before the course"), Text("the start of {exercise}"))
+WORK_ON_EXERCISE, WORK_ON_EXAM = Text("unfinished work on {exercise}"), Text("unfinished work in the exam")
+NOTES = (
+    BY_UP, BY_COURSE, BEFORE_UP, WORK_ON_EXERCISE, WORK_ON_EXAM,
+    Text("the lab before the course"), Text("the start of {exercise}"),
+)  # fmt: skip
 
 
 def folder(paths: LabPaths, name: str) -> Path:
@@ -77,6 +81,25 @@ def names(paths: LabPaths) -> list[str]:
     if not paths.snapshots.is_dir():
         return []
     return sorted(path.name for path in paths.snapshots.iterdir() if not path.name.startswith("."))
+
+
+def numbered(paths: LabPaths, prefix: str) -> list[str]:
+    """Return the names that consist of the prefix and a number, in the order of the numbers."""
+    matching = [name for name in names(paths) if re.fullmatch(rf"{re.escape(prefix)}[0-9]+", name)]
+    return sorted(matching, key=lambda name: int(name.removeprefix(prefix)))
+
+
+def next_numbered(paths: LabPaths, prefix: str) -> str:
+    """Return the name that follows those of numbered()."""
+    taken = numbered(paths, prefix)
+    return f"{prefix}{int(taken[-1].removeprefix(prefix)) + 1 if taken else 1}"
+
+
+def free_space(paths: LabPaths) -> Text:
+    """Return the advice for a full disk."""
+    return Text(
+        "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
+    )
 
 
 def load(paths: LabPaths, name: str) -> Snapshot:

@@ -6,7 +6,9 @@ snapshot. Later resets restore it.
 
 from __future__ import annotations
 
-from labctl.base.errors import BadFile, UsageError
+import contextlib
+
+from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.bubble import freeze
@@ -15,7 +17,7 @@ from labctl.lab import lock, machines, resolved
 from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest
-from labctl.lab.snapshots import copying, snapshot, swap
+from labctl.lab.snapshots import copying, snapshot, swap, undo
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.lab.snapshots.restore import restore
 from labctl.lab.up import bring_up_locked
@@ -79,14 +81,36 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
     machines.require_disk(paths.lab, record.machines)
     freeze.thaw_if_left(paths)
     snapshot.remove_incomplete(paths)
-    swap.finish_interrupted(paths)
+    undo.recover(paths, progress.say)
     was_running = bubble.find(paths) is not None
-    swap.clear(paths, [paths.secrets.name, *swap.IDENTITY_FILES])
+    _clear(paths)
     with copying.on_disk_full(
         Text("The disk became full while recreating lab {lab}.", lab=paths.lab),
         Text("The lab's snapshots and your course progress are intact."),
-        Text(
-            "free some disk space, or delete a snapshot: labctl snapshot delete … --lab {lab}", lab=paths.lab
-        ),
+        snapshot.free_space(paths),
     ):
         bring_up_locked(UpRequest(paths.lab, reread=False, until=until, replaces=was_running), progress)
+
+
+def _clear(paths: LabPaths) -> None:
+    """Leave the lab only its secrets and record. The rest goes to the open transaction, or is deleted."""
+    kept = [name for name in swap.content(paths) if name in (paths.secrets.name, *swap.IDENTITY_FILES)]
+    try:
+        needed = 2 * _initial_size(paths)  # for the new lab and its snapshot
+        copying.require_space(paths.root, needed, Text("recreating lab {lab}", lab=paths.lab), "")
+    except HostLacks as error:
+        undo.release_content(paths, error)
+    if undo.claim_content(paths):
+        copying.copy_all(paths.root, kept, swap.prepare(paths))
+        swap.commit(paths, kept, undoable=True)
+    else:
+        swap.clear(paths, kept)
+
+
+def _initial_size(paths: LabPaths) -> int:
+    """The bytes of a new lab, as far as the snapshots of the other start states tell."""
+    sizes = [0]
+    for name in INITIAL_SNAPSHOTS.values():
+        with contextlib.suppress(BadFile, UsageError):
+            sizes.append(snapshot.load(paths, name).size)
+    return max(sizes)

@@ -28,7 +28,7 @@ from labctl.lab.snapshots.copying import remove_tree
 EXCLUDED = frozenset(
     {"log", "podman.sock", "libvirt-sock", "libvirt-sock-ro", "libvirt-admin-sock", "virtqemud-sock",
      "virtqemud-sock-ro", "virtqemud-admin-sock", "ready.json", "snapshots", "held.json",
-     "restored.json", ".restore", "libvirt-uri", "wires", "remote", "faults",
+     "restored.json", ".restore", ".undo", "libvirt-uri", "wires", "remote", "faults",
      "faults.sock"}
 )  # fmt: skip
 # Every command needs these files to identify the lab, so they stay until their replacements are in place.
@@ -55,12 +55,13 @@ def abort(paths: LabPaths) -> None:
         remove_tree(_folder(paths))
 
 
-def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "") -> None:
+def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoable: bool = False) -> None:
     """Stop the lab and move the prepared entries into place. snapshot: the name of their source.
 
     The old content remains until deleting_old_content() or the next command deletes it.
+    undoable: move it to the open transaction instead (undo.py).
     """
-    _mark(paths, names, snapshot, whole=True)
+    _mark(paths, names, snapshot, whole=True, undoable=undoable)
     _swap_if_marked(paths)
 
 
@@ -86,7 +87,7 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
             raise
         # No space even for the marker. A kill before it is written leaves an empty lab, but intact snapshots.
         end_processes(paths)
-        _empty(paths)
+        empty(paths)
         _mark(paths, names, snapshot, whole=False)
     finish_interrupted(paths)
 
@@ -102,7 +103,7 @@ def clear(paths: LabPaths, kept: Sequence[str]) -> None:
         # No space for the marker. A kill before it is written only leaves less to delete.
         end_processes(paths)
         remove_tree(_folder(paths) / "old")
-        _empty(paths, kept)
+        empty(paths, kept)
         _mark(paths, kept, "", whole=True)
         finish_interrupted(paths)
 
@@ -119,7 +120,7 @@ def source(paths: LabPaths) -> str:
 def last(paths: LabPaths) -> tuple[str, float]:
     """Return the last restored snapshot and the seconds since then, or ("", 0.0)."""
     try:
-        found = json.loads(_stamp(paths).read_text())
+        found = json.loads(paths.restored.read_text())
         return str(found["snapshot"]), time.time() - float(found["at"])
     except (OSError, ValueError, TypeError, KeyError):
         return "", 0.0
@@ -145,7 +146,8 @@ def _swap_if_marked(paths: LabPaths) -> bool:
     if not wanted["whole"]:
         _copy(paths, names, snapshot)
         _mark(paths, names, snapshot, whole=True)
-    old, tree = _folder(paths) / "old", _folder(paths) / "tree"
+    old = paths.undo / "tree" if wanted.get("undoable") else _folder(paths) / "old"
+    tree = _folder(paths) / "tree"
     old.mkdir(exist_ok=True)
     for name in [*content(paths), *sorted(names)]:
         here = paths.root / name
@@ -155,15 +157,18 @@ def _swap_if_marked(paths: LabPaths) -> bool:
             here.rename(old / name)
         if name in names:
             (tree / name).rename(here)
-    _stamp(paths).write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
+    paths.restored.write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
     _marker(paths).unlink()
     return True
 
 
-def _mark(paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool) -> None:
+def _mark(
+    paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool, undoable: bool = False
+) -> None:
     """Write the marker. whole: the new content is complete, and need not be copied from the snapshot."""
     _folder(paths).mkdir(mode=0o700, exist_ok=True)
-    files.write(_marker(paths), json.dumps({"names": sorted(names), "snapshot": snapshot, "whole": whole}))
+    marker = {"names": sorted(names), "snapshot": snapshot, "whole": whole, "undoable": undoable}
+    files.write(_marker(paths), json.dumps(marker))
 
 
 def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
@@ -179,7 +184,7 @@ def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
             fix=or_recreate(Text("put back the directory {path}", path=origin.parent), lab),
             code="snapshot.restore_source_missing",
         )
-    _empty(paths)
+    empty(paths)
     remove_tree(tree)
     tree.mkdir(mode=0o700)
     with copying.on_disk_full(
@@ -198,14 +203,11 @@ def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
             raise
 
 
-def _empty(paths: LabPaths, kept: Collection[str] = ()) -> None:
+def empty(paths: LabPaths, kept: Collection[str] = ()) -> None:
+    """Delete the content of a stopped lab, except for these entries and those that identify it."""
     for name in content(paths):
         if name not in IDENTITY_FILES and name not in kept:
             copying.remove(paths.root / name)
-
-
-def _stamp(paths: LabPaths) -> Path:
-    return paths.root / "restored.json"
 
 
 def _folder(paths: LabPaths) -> Path:

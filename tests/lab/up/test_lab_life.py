@@ -1,4 +1,4 @@
-"""Random sequences of commands, reboots of the host and kills of labctl never lose the user's work.
+"""Random sequences of commands, reboots of the host, kills of labctl and Ctrl-C never lose the user's work.
 
 After each step, the lab is compared with tests/rig/lab_model.py. LABCTL_TEST_LIFE_STEPS makes the run longer.
 """
@@ -17,16 +17,19 @@ from hypothesis import strategies as st
 from hypothesis.errors import Flaky
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule, run_state_machine_as_test
 
+from labctl.base.errors import BUG, FAILED, INTERRUPTED
 from labctl.course import progress
 from tests.rig import lab_model as model
 from tests.rig.rebootable_host import STUDENT, rebootable_host
 from tests.rig.releases import SEED
 from tests.rig.small_course import EXERCISE, IS_BLOCKED, UNBLOCK, write_course
+from tests.rig.terminal import CTRL_C
 
 pytestmark = pytest.mark.minutes(3)
 STEPS = int(os.environ.get("LABCTL_TEST_LIFE_STEPS", "24"))
 STEPS_PER_EXAMPLE = 8
 LAB, SECOND = "t-life", "t-life-second"
+EXERCISES = (EXERCISE, "extra/other")
 LAB_FILE = """\
 services:
   node1: &node {{build: ./image, environment: {{EDITION: '{edition}'}}}}
@@ -42,8 +45,9 @@ WRITE_DISK = "printf %s $0 | dd of=/dev/sdb bs=4096 conv=sync,fsync status=none"
 OF_COURSE = {"fresh", "before-course"}
 RESCUE, KEPT_RESCUES = "before-up-", 3
 
-# When labctl is killed, as a part of the command's usual duration; and whether the host then reboots.
-KILLS = st.one_of(st.none(), st.none(), st.tuples(st.integers(20, 95), st.booleans()))
+# When labctl is stopped, in percent of the command's usual duration, and how.
+STOPS = st.tuples(st.integers(20, 95), st.sampled_from(["Ctrl-C", "kill", "Ctrl-C", "kill and reboot"]))
+KILLS = st.one_of(st.none(), STOPS)
 CHOICES = st.integers(0, 9)
 
 
@@ -60,9 +64,11 @@ class Life:
     def __init__(self, host, directory, image):
         self.host, self.lab, self.image = host, host.lab(LAB), image
         self.directory = directory
-        self.course = write_course(
-            directory / "course", start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
-        )
+        self.course = directory / "course"
+        for name in EXERCISES:
+            write_course(
+                self.course, exercise=name, start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
+            )
         self.steps, self.seconds, self.failure = 0, {}, None
         self.edition, self.created, self.ignored = (0, 0), {}, set()
         self.write_files()
@@ -98,14 +104,21 @@ class Life:
             self.seconds[kind] = time.monotonic() - began
             self.apply(stages)
             return
-        percent, reboots = kill
-        self.host.kill_labctl(*words, after=self.seconds.get(kind, 5) * percent / 100)
+        percent, how = kill
+        stop = self.interrupt if how == "Ctrl-C" else self.host.kill_labctl
+        stop(*words, after=self.seconds.get(kind, 5) * percent / 100)
         self.states |= {stage for state in self.states for stage in stages(state)}
-        if reboots:
+        if how == "kill and reboot":
             self.reboot()
         if lab == SECOND:
             self.command(model.unchanged, "down", lab=SECOND)
         self.up()
+
+    def interrupt(self, *words, after):
+        with self.host.on_terminal(*words) as terminal:
+            terminal.read(after)
+            terminal.type(CTRL_C)
+            assert terminal.end() != BUG, terminal.output
 
     def up(self, kill=None):
         self.command(partial(model.up, edition=self.edition), "up", kill=kill)
@@ -164,8 +177,8 @@ class Life:
         seen = {
             "running": self.lab.running,
             "snapshots": sorted(self.created.keys() - self.ignored - OF_COURSE),
-            "open": bool(record.active),
-            "passed": bool(record.of(EXERCISE).passed),
+            "open": record.active,
+            "passed": {name for name in EXERCISES if record.of(name).passed},
         }
         if seen["running"]:
             seen |= {node: self.on(node, LOOK).splitlines() for node in ("node1", "node2")}
@@ -176,7 +189,7 @@ class Life:
         seen = {
             "running": state.running,
             "snapshots": sorted(name for name, _ in state.snapshots),
-            "open": bool(state.attempt),
+            "open": state.attempt.exercise if state.attempt else "",
             "passed": state.passed,
         }
         if state.running:
@@ -258,16 +271,47 @@ class Commands(RuleBasedStateMachine):
         life, _ = self.begin("reboot the host")
         life.reboot()
 
+    @rule(exercise=st.sampled_from(EXERCISES), kill=KILLS)
+    def start_an_exercise(self, exercise, kill):
+        life, _ = self.begin("start an exercise")
+        stages = partial(model.start_exercise, attempt=model.Attempt(exercise, life.steps))
+        life.command(stages, "exercise", exercise, "--reset", "--course", life.course, kill=kill)
+
+    def ensure_an_exercise(self):
+        if not self.life.state.attempt:
+            self.start_an_exercise(EXERCISE, None)
+            self.life.compare()
+
     @rule(kill=KILLS)
-    def start_the_exercise(self, kill):
-        life, _ = self.begin("start the exercise")
-        stages = partial(model.start_exercise, attempt=life.steps)
-        life.command(stages, "exercise", EXERCISE, "--reset", "--course", life.course, kill=kill)
+    def continue_the_other_exercise(self, kill):
+        self.ensure_an_exercise()
+        state = self.life.state
+        [other] = set(EXERCISES) - {state.attempt.exercise}
+        if not (name := state.offer(other)):
+            self.start_an_exercise(other, kill)
+            return
+        life, _ = self.begin("continue the other exercise")
+        stages = partial(model.restore_snapshot, name=name)
+        life.command(stages, "exercise", other, "--continue", "--course", life.course, kill=kill)
+
+    @rule(kill=KILLS)
+    def finish_the_exercise(self, kill):
+        self.ensure_an_exercise()
+        life, _ = self.begin("finish the exercise")
+        life.command(model.finish, "finish", kill=kill)
+
+    @rule(keys=st.sampled_from(["\n", "n\n", CTRL_C]))
+    def decline_to_remove_the_lab(self, keys):
+        if self.life.state.finished or not self.life.state.attempt:
+            self.start_an_exercise(EXERCISE, None)
+        life, _ = self.begin("decline to remove the lab")
+        with life.host.on_terminal("down", "--lab", LAB) as terminal:
+            terminal.answer(keys)
+            assert terminal.end() == (INTERRUPTED if keys == CTRL_C else FAILED), terminal.output
 
     @rule(repairs=st.booleans(), checks=st.booleans(), kill=KILLS)
     def work_on_the_exercise(self, repairs, checks, kill):
-        if not self.life.state.attempt:
-            self.start_the_exercise(None)
+        self.ensure_an_exercise()
         life, _ = self.begin("work on the exercise")
         life.ensure_running()
         if repairs and life.state.content.fault:

@@ -401,7 +401,10 @@ def test_only_a_snapshot_of_this_sitting_in_this_lab_may_be_restored(exam, paths
 def test_a_terminal_asks_before_the_work_is_discarded(exam, nodes, monkeypatch, line):
     questions = []
     monkeypatch.setattr(console, "can_ask", lambda: True)
-    monkeypatch.setattr(console, "confirm", lambda question, default: questions.append(question) or default)
+    for name in ("confirm", "confirm_within"):
+        monkeypatch.setattr(
+            console, name, lambda question, *_, default: questions.append(question) or default
+        )
     assert run(line.split()) == FAILED
     assert (exam.status().state, nodes.host.calls) == ("running", [])
     assert run(["exam", "start", "--reset", "--yes"]) == OK

@@ -9,13 +9,14 @@ import threading
 import pytest
 
 from labctl.base.context import current
-from labctl.base.errors import BAD_FILE, OK, USAGE
+from labctl.base.errors import BAD_FILE, FAILED, OK, USAGE
 from labctl.classroom import grades
 from labctl.classroom.local import ThisHost
 from labctl.classroom.record import Store
 from labctl.classroom.roster import RosterEntry
+from labctl.cli import console
 from labctl.cli.main import run
-from labctl.course import student
+from labctl.course import record, student
 from tests.rig.errors import refuses
 from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write_exam
 
@@ -23,8 +24,8 @@ from tests.rig.exam import built_in_paper, graded, sitting_of, small_exam, write
 @pytest.fixture
 def labs(paths):
     roster = [RosterEntry("Kim"), RosterEntry("Lee"), RosterEntry("Oh")]
-    record = Store("class").change(lambda new: new.with_roster(roster)[0])
-    return [record.lab_of(student) for student in record.students]
+    stored = Store("class").change(lambda new: new.with_roster(roster)[0])
+    return [stored.lab_of(student) for student in stored.students]
 
 
 @pytest.fixture
@@ -67,13 +68,29 @@ def test_a_mistake_or_a_dry_run_starts_nothing(sent, tmp_path, capsys):
     assert sent == {}
 
 
+def test_class_down_names_whose_work_is_unfinished_and_asks(labs, sent, paths, monkeypatch, capsys):
+    for name in labs:
+        paths.root.with_name(name).mkdir()
+    begun = {"day1/names": record.ExerciseRecord(started=record.now())}
+    student.change(labs[0], lambda known: known.model_copy(update={"exercises": begun}))
+    student.change(labs[1], lambda known: known.with_exams([sitting_of(built_in_paper(), labs[1])]))
+    monkeypatch.setattr(console, "can_ask", lambda: True)
+    monkeypatch.setattr(console, "confirm_within", lambda *_, default: default)
+
+    assert (run(["class", "down"]), sent) == (FAILED, {})
+    question = capsys.readouterr().err
+    assert [word in question for word in ("day1/names", "Kim", "Lee", "Oh")] == [True, True, True, False]
+    for words in (["Oh"], ["--keep"], ["Lee", "--json"], ["--yes"]):
+        assert run(["class", "down", *words]) == OK
+
+
 def test_the_grades_have_the_assigned_exam(labs, tmp_path, capsys):
     before = grades.as_csv(grades.report(current(), "class"), current()).decode("utf-8-sig").splitlines()
     paper = built_in_paper()
     assigned, _ = graded(paper, sitting_of(paper, labs[0], minutes_ago=185, assigned=True), {"fences": "no"})
     practice, _ = graded(paper, sitting_of(paper, labs[0]), {})
-    student.change(labs[0], lambda record: record.with_exams([assigned, practice]))
-    student.change(labs[1], lambda record: record.with_exams([sitting_of(paper, labs[1], assigned=True)]))
+    student.change(labs[0], lambda known: known.with_exams([assigned, practice]))
+    student.change(labs[1], lambda known: known.with_exams([sitting_of(paper, labs[1], assigned=True)]))
 
     assert run(["class", "report", "--csv", str(tmp_path / "grades.csv"), "--lang", "en"]) == OK
     assert "290/300" in capsys.readouterr().out

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from labctl.base.errors import ActionFailed, BadFile, Busy, TimedOut, UsageError
+from labctl.base.errors import ActionFailed, BadFile, TimedOut, UsageError
 from labctl.base.language import load
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
@@ -612,20 +612,6 @@ def test_the_state_is_concealed_from_the_preparation_to_the_end(here, engine, pa
     with pytest.raises(ActionFailed):
         attempt.start(here, paths, made(conceal=True))
     assert not paths.concealed.exists()
-
-
-def test_a_lab_that_is_held_leaves_what_is_under_way(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    attempt.start(here, paths, made())
-
-    def held(*_: object, **__: object) -> None:
-        raise Busy("Lab spike is held by labctl up.")
-
-    monkeypatch.setattr(host, "go_to", held)
-    with pytest.raises(Busy):
-        attempt.start(here, paths, made(id="day1/other"))
-    assert progress.load(paths).active == "day1/small"
 
 
 def test_a_node_that_is_off_counts_as_used(here: ExerciseEnv, engine: FakeEngine, paths: LabPaths) -> None:

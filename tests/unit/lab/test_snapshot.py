@@ -9,7 +9,7 @@ import os
 import shutil
 import stat
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -37,6 +37,7 @@ from labctl.labfile.load import load_lab
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.domain import Hardware
 from tests.rig.errors import raises_code, refuses
+from tests.rig.kills import CHANGES, CHANGES_AND_COPIES, killed_at
 from tests.rig.markers import needs_root
 
 NAME = "unit"
@@ -232,8 +233,8 @@ def stored(monkeypatch: pytest.MonkeyPatch) -> set[str]:
         def __init__(self, _: Path) -> None:
             pass
 
-        def inspect(self, image: str) -> dict[str, str] | None:
-            return {"Id": image} if image in there else None
+        def records(self, _: str) -> list[dict[str, str]]:
+            return [{"id": image} for image in there]
 
     monkeypatch.setattr(restore, "ImageStore", Store)
     return there
@@ -367,38 +368,6 @@ def test_an_unknown_name(lab: LabSpec, paths: LabPaths) -> None:
         snapshot.load(paths, "before-day")
 
 
-class Killed(BaseException):
-    """What kill -9 does to the code that follows."""
-
-
-CHANGES = ((Path, "rename"), (Path, "unlink"), (Path, "replace"), (swap, "remove_tree"))
-CHANGES_AND_COPIES = (*CHANGES, (copying, "remove"), (copying, "copy_all"))
-
-
-def killed_at(step: int, changes: Sequence[tuple[Any, str]], what: Callable[[], object]) -> bool:
-    """Do it, but be killed before the step-th of these changes of the folder; whether there were so many."""
-    steps = 0
-
-    def counting(change: Any) -> Any:
-        def counted(*words: Any, **more: Any) -> Any:
-            nonlocal steps
-            steps += 1
-            if steps == step:
-                raise Killed
-            return change(*words, **more)
-
-        return counted
-
-    with pytest.MonkeyPatch.context() as patched:
-        for owner, name in changes:
-            patched.setattr(owner, name, counting(getattr(owner, name)))
-        try:
-            what()
-        except Killed:
-            return True
-    return False
-
-
 @pytest.mark.parametrize("step", range(1, 13))
 def test_a_swap_that_is_killed_anywhere_is_finished(lab: LabSpec, paths: LabPaths, step: int) -> None:
     """The kill comes before the step-th change of the folder; the next call goes on from there."""
@@ -455,7 +424,7 @@ def test_without_room_for_both_a_restore_is_refused(
     with raises_code("snapshot.no_space", HostLacks) as refused:
         restore.restore(paths, "one", UpProgress(say=quiet))
     assert "snapshot delete" in refused.value.fix
-    assert "files on the nodes" in refused.value.fix
+    assert "--no-save" in refused.value.fix
     assert state_of(paths) == before
 
 

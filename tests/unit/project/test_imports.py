@@ -81,7 +81,7 @@ EXEC = PARSER | {
     "bubble.bmc", "bubble.bmc.spec", "bubble.loops", "bubble.settings", "bubble.start", "cli.execute",
     "guest", "guest.scripts", "host", "base.callers", "host.cgroups", "host.namespaces", "host.processes",
     "host.wsl", "host.boot", "base.advice",
-    "base.crashes", "cli.passed_command", "api.exam_rules", "base.times",
+    "base.crashes", "cli.passed_command", "api.exam_rules", "api.full_disk", "base.times",
     "host.udev", "lab", "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
 }  # fmt: skip
 
@@ -101,7 +101,7 @@ def test_the_imports_of_version():
     [
         ("labctl val", "validate", {"cli.validate", "cli.fault"}),
         ("labctl up --nodes 3 --mode v", "vm", {"cli.up", "base.vm_memory"}),
-        ("labctl snapshot res", "restore", {"cli.snapshot"}),
+        ("labctl snapshot res", "restore", {"cli.snapshot", "cli.work_questions", "base.times"}),
     ],
 )
 def test_the_imports_of_a_completion(line, offer, expected):

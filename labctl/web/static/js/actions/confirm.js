@@ -3,6 +3,7 @@ import { t } from "../state/language.js";
 import { run } from "../state/operations.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
+import { state, update } from "../state/store.js";
 import { closeDialog, showDialog } from "../state/views.js";
 import { Command } from "../ui/command.js";
 import { Button } from "../ui/controls.js";
@@ -25,24 +26,57 @@ export function CommandPreview({ action }) {
   `;
 }
 
+const NO_SPACE = ["exercise.cannot_save", "snapshot.no_space", "snapshot.disk_full"];
+
+async function runSaving(action, onStart) {
+  const result = await run(action, onStart);
+  if (result) {
+    if (result.saved) {
+      const text = t(
+        "Your unfinished work is saved as the snapshot {name}. Restore it to return to that work.",
+        {
+          name: result.saved,
+        },
+      );
+      update({ toast: { code: "saved", text } });
+    }
+    return result;
+  }
+  if (!NO_SPACE.includes(state.toast?.problem?.code)) return null;
+  return confirm(
+    { ...action, save: false },
+    {
+      title: t("The disk is full"),
+      text: t("There is no space to keep the lab's current state. If you continue, it is lost."),
+      verb: t("Discard and continue"),
+      onStart,
+    },
+  );
+}
+
 /**
  * Runs the action if the user agrees. Resolves as run() does, or to null if the user declines.
  * title, text, verb: the question, the consequence, and the button.  onStart: as for run().
- * details: an element below the text.
+ * details: an element below the text.  instead: the verb and the action of a second button.
+ * saves: the action saves unfinished work; if there is no space for that, a second question follows.
  */
-export function confirm(action, { title, text, details, verb, kind = "danger", onStart }) {
+export function confirm(action, { title, text, details, verb, instead, kind = "danger", saves, onStart }) {
   return new Promise((resolve) => {
-    function answer(agreed) {
+    function answer(chosen) {
       closeDialog();
-      resolve(agreed ? run(action, onStart) : null);
+      resolve(chosen && (saves ? runSaving : run)(chosen, onStart));
     }
     showDialog(() => {
       const footer = html`
-        <${Button} data-do="decline" autofocus onClick=${() => answer(false)}>${t("Cancel")}<//>
-        <${Button} kind=${kind} data-do="agree" onClick=${() => answer(true)}>${verb}<//>
+        <${Button} data-do="decline" autofocus onClick=${() => answer(null)}>${t("Cancel")}<//>
+        ${instead &&
+        html`
+          <${Button} data-do="alternative" onClick=${() => answer(instead.action)}>${instead.verb}<//>
+        `}
+        <${Button} kind=${kind} data-do="agree" onClick=${() => answer(action)}>${verb}<//>
       `;
       return html`
-        <${Dialog} name=${action.action} title=${title} footer=${footer} onClose=${() => answer(false)}>
+        <${Dialog} name=${action.action} title=${title} footer=${footer} onClose=${() => answer(null)}>
           <p><${Prose} text=${text} /></p>
           ${details}
           <${CommandPreview} action=${action} />

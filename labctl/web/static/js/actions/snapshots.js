@@ -105,8 +105,11 @@ const restore = (name) =>
     { action: "snapshot.restore", name },
     {
       title: t("Restore the snapshot {name}?", { name }),
-      text: t("The current state of the nodes, the cluster and the disks is discarded."),
+      text: t(
+        "The current state of the nodes, the cluster and the disks is discarded. If an exercise is unfinished, it is saved first.",
+      ),
       verb: t("Restore"),
+      saves: true,
     },
   );
 

@@ -1,7 +1,7 @@
 // Starting an exercise, here or in the lab that it needs.
 import { confirm } from "../actions/confirm.js";
 import { openLab } from "../state/connection.js";
-import { t } from "../state/language.js";
+import { language, t } from "../state/language.js";
 import { ofLab, request } from "../state/server.js";
 import { state, update } from "../state/store.js";
 import { showView } from "../state/views.js";
@@ -60,48 +60,64 @@ function offerText(offer, title) {
   );
 }
 
-function continueElsewhere(offer, name, title) {
-  const powerOff = offer.power_off.length > 0;
-  return confirm(
-    { action: "course.continue", name, power_off: powerOff },
-    {
-      title: t("This exercise needs another lab"),
-      text: offerText(offer, title),
-      details: html`
-        <${Offer} offer=${offer} />
-      `,
-      verb: powerOff ? t("Power off and continue") : t("Continue in that lab"),
-      kind: "primary",
-      onStart,
-    },
-  );
+const offerQuestion = (offer, title) => ({
+  title: t("This exercise needs another lab"),
+  text: offerText(offer, title),
+  details: html`
+    <${Offer} offer=${offer} />
+  `,
+  verb: offer.power_off.length ? t("Power off and continue") : t("Continue in that lab"),
+});
+
+const startQuestion = (title) => ({
+  title: t("Start “{title}”?", { title }),
+  text: t(
+    "The lab is reset to the starting state of this exercise. Your progress in the course is kept, and unfinished work is saved.",
+  ),
+  verb: t("Start"),
+});
+
+/** action: starts from the beginning. */
+function savedWorkQuestion(saved, title, action) {
+  const time = new Date(saved.created).toLocaleString(language(), {
+    dateStyle: "medium",
+    timeStyle: "short",
+  });
+  return {
+    title: t("Continue “{title}”?", { title }),
+    text: t("Your unfinished work on this exercise was saved on {time}.", { time }),
+    verb: t("Continue my work"),
+    instead: { verb: t("Start from the beginning"), action },
+  };
 }
 
-const startHere = (name, title) =>
-  confirm(
-    { action: "course.start", name },
-    {
-      title: t("Start “{title}”?", { title }),
-      text: t("The lab is reset to the starting state of this exercise. Your progress in the course is kept."),
-      verb: t("Start"),
-      kind: "primary",
-      onStart,
-    },
-  );
+/** offer: the other lab that the exercise needs.  saved: earlier work on it. Both may be null. */
+function askToStart({ id, title, track }, offer, saved) {
+  const action = offer
+    ? { action: "course.continue", name: id, power_off: offer.power_off.length > 0 }
+    : { action: "course.start", name: track ?? id };
+  const question = offer ? offerQuestion(offer, title) : startQuestion(title);
+  const options = { ...question, kind: "primary", saves: true, onStart };
+  if (!saved) return confirm(action, options);
+  return confirm({ ...action, resume: true }, { ...options, ...savedWorkQuestion(saved, title, action) });
+}
 
 /** Takes an entry of the course's listing, or the result of nextOf(). */
 export async function startExercise({ id, title, needs, track }) {
   if (id === state.course.active) return showView("exercise");
-  let offer = null;
+  const ask = (path) => request("GET", ofLab(path), { query: { name: id } });
   // While the page shows a second lab, the first may be powered off.
-  if (needs || state.lab !== state.session.lab) {
-    try {
-      offer = await request("GET", ofLab("course/lab-change"), { query: { name: id } });
-    } catch ({ problem }) {
-      return update({ toast: { problem } });
-    }
+  const mayChangeLab = needs || state.lab !== state.session.lab;
+  let offer, saved;
+  try {
+    [offer, saved] = await Promise.all([
+      mayChangeLab ? ask("course/lab-change") : null,
+      ask("course/saved-work"),
+    ]);
+  } catch ({ problem }) {
+    return update({ toast: { problem } });
   }
-  const started = await (offer ? continueElsewhere(offer, id, title) : startHere(track ?? id, title));
+  const started = await askToStart({ id, title, track }, offer, saved);
   if (!started?.exercise) return;
   if (started.lab !== state.lab) openLab(started.lab);
   showTerminal(started.exercise.on_host ? LABCTL : started.exercise.node);
@@ -112,8 +128,9 @@ export const restartExercise = ({ id, title }) =>
     { action: "course.start", name: id, reset: true },
     {
       title: t("Restart “{title}”?", { title }),
-      text: t("Your work on the nodes is discarded, and the exercise begins again."),
+      text: t("The exercise begins again. Unfinished work is saved as a snapshot."),
       verb: t("Restart"),
+      saves: true,
     },
   );
 
@@ -122,8 +139,9 @@ export const finishExercise = ({ title }) =>
     { action: "course.finish" },
     {
       title: t("End “{title}”?", { title }),
-      text: t("The exercise's changes to the lab are discarded. Your progress in the course is kept."),
+      text: t("The lab is reset. Your progress in the course is kept, and unfinished work is saved."),
       verb: t("End the exercise"),
+      saves: true,
     },
   );
 

@@ -1,0 +1,199 @@
+"""Saves unfinished work while a command replaces it, and returns to it (docs/adr/0088-saved-work.md).
+
+The parameter `save` of these commands is None to save the work if there is space, True to refuse the command
+if there is none, and False to discard the work.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+from collections.abc import Iterator
+
+from labctl.api import resuming
+from labctl.api.course import other_labs
+from labctl.api.course.selection import load_record
+from labctl.api.exam_rules import in_exam
+from labctl.api.full_disk import NO_SPACE
+from labctl.api.handle import LabHandle
+from labctl.api.up import continue_course
+from labctl.base import files
+from labctl.base.deadline import Deadline
+from labctl.base.errors import Cancelled, LabError, add_details, is_full
+from labctl.base.text import Text
+from labctl.base.threads import ThreadPool
+from labctl.course import progress, record, saved_attempt
+from labctl.lab import lock, power_off
+from labctl.lab.progress import UpProgress
+from labctl.lab.request import UpRequest
+from labctl.lab.snapshots import saved_work, snapshot, undo
+from labctl.lab.snapshots.copying import format_size
+from labctl.lab.snapshots.restore import Restored, restore
+from labctl.lab.snapshots.saved_work import WorkLabel
+from labctl.lab.up import bring_up_locked
+
+log = logging.getLogger(__name__)
+
+VOLATILE_SECONDS = 20.0  # a lab is often reset because it hangs
+
+
+@contextlib.contextmanager
+def locked(lab: LabHandle, command: str, lock_timeout: float) -> Iterator[None]:
+    """Hold the lab's lock for all steps of a command. Raises Busy."""
+    with lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.say, reentrant=True):
+        undo.recover(lab.require_exists(), lab.context.note)
+        yield
+
+
+class Replacement:
+    """One replacement of the lab's content, by the block of running(), within locked().
+
+    If the block fails, the exercise or exam that was open returns with its work.
+    label: of the unfinished work that is to be saved.  saved: that snapshot's name, after commit().
+    """
+
+    def __init__(self, lab: LabHandle, save: bool | None) -> None:
+        known = load_record(lab)
+        self._lab, self._was_running, self._active = lab, lab.running, known.active
+        self.label: WorkLabel | None = None
+        self.saved: str | None = None
+        if save is not False and in_exam(lab):
+            self.label = WorkLabel(exercise="", created=record.now())
+        elif save is not False and saved_attempt.is_unfinished(known):
+            case, student = known.cases.get(known.active, ""), known.student
+            self.label = WorkLabel(exercise=known.active, case=case, student=student, created=record.now())
+        # Finished work is kept only until the block ends, and is no reason to refuse.
+        self._transaction = undo.ContentTransaction(lab.paths, None if save and not self.label else save)
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator[None]:
+        with undo.running(self._transaction):
+            try:
+                self._begin()
+                yield
+                self.commit()
+            except BaseException as error:
+                self._roll_back(error)
+                raise
+            finally:
+                self._conclude()
+
+    def _begin(self) -> None:
+        if not (self._active or in_exam(self._lab)):
+            return
+        try:
+            undo.begin(self._lab.paths)
+        except OSError as error:
+            if not is_full(error):
+                raise
+            self._transaction.give_up(error.strerror or "")
+            return
+        if self.label and self._was_running:
+            self._save_volatile_state()
+
+    def _save_volatile_state(self) -> None:
+        """Do what an orderly power-off does first. If that fails, the work is as after a power failure."""
+        lab = self._lab
+
+        def save() -> None:
+            resuming.before_power_off(LabHandle(lab.name))  # with the context that the pool can cancel
+            state = power_off.save_volatile_state(lab.paths, say=log.info, warn=log.info)
+            files.write(lab.paths.undo / lab.paths.power_off.name, state.model_dump_json())
+
+        lab.context.say(Text("saving the unfinished work"))
+        with ThreadPool(1) as pool:
+            try:
+                pool.submit(save).result(Deadline(VOLATILE_SECONDS, lab.resolved()).remaining)
+            except (TimeoutError, LabError, OSError) as error:
+                log.info("cannot save the volatile state: %r", error)
+                pool.cancel()
+
+    def commit(self) -> None:
+        """From here on, a failure no longer brings the replaced content back."""
+        paths = self._lab.paths
+        if self.label and undo.has_content(paths):
+            self.saved = saved_work.commit(paths, self.label)
+        undo.discard(paths)
+
+    def _roll_back(self, error: BaseException) -> None:
+        """After an error the lab runs again, but Ctrl-C does not wait for a boot."""
+        lab = self._lab
+        was_open = undo.is_open(lab.paths)
+        is_replaced = undo.roll_back(lab.paths)
+        if not was_open:
+            return
+        kept = (
+            Text("Exercise {id} is still open, with your work.", id=self._active)
+            if self._active
+            else Text("The exam is still open, with your work.")
+        )
+        is_failure = isinstance(error, Exception) and not isinstance(error, Cancelled)
+        if is_replaced and not (is_failure and self._was_running and self._boot()):
+            kept = Text("{done} To start it again: {command}", done=kept, command=f"labctl up{lab.flag}")
+        if not isinstance(error, LabError):
+            lab.context.note(kept)
+        elif is_replaced:
+            advice = Text("With --no-save, its space is freed first.") if error.code in NO_SPACE else ""
+            add_details(error, kept, advice)
+
+    def _boot(self) -> bool:
+        lab = self._lab
+        lab.context.say(Text("returning to the previous work"))
+        request = UpRequest(lab.name, reread=False, until=lab.resolved().until, replaces=True, boot_only=True)
+        try:
+            bring_up_locked(request, UpProgress(say=lab.context.say))
+            continue_course(lab)
+        except (LabError, OSError) as error:
+            log.info("cannot start the lab again: %s", error)
+            return False
+        return True
+
+    def _conclude(self) -> None:
+        """Say how to return to the saved work, and delete older work beyond the limit."""
+        lab = self._lab
+        if self.label and self._transaction.is_discarded:
+            lab.context.warn(Text("The disk is full, so the unfinished work was discarded."))
+        if self.saved is None:
+            return
+        lab.context.note(
+            Text(
+                "Your unfinished work is saved ({size}). To return to it: `{command}`",
+                size=format_size(snapshot.load(lab.paths, self.saved).size),
+                command=f"labctl snapshot restore {self.saved}{lab.flag}",
+            )
+        )
+        for name in saved_work.prune(lab.paths):
+            lab.context.note(Text("Deleted the older saved work {name}.", name=name))
+
+
+def restore_in_course(
+    lab: LabHandle, name: str, stages: UpProgress, *, save: bool | None, discard_first: bool
+) -> tuple[Restored, str | None]:
+    """Restore a snapshot within locked(), and reopen its exercise if it is saved work.
+
+    Also returns the name of the snapshot with the work that it has replaced.
+    """
+    paths = lab.paths
+    snapshot.load(paths, name)  # a mistyped name must not cost a save
+    label = saved_work.labels(paths).get(name)
+    attempt = (
+        saved_attempt.load(paths, saved_work.attempt_directory(paths, name))
+        if label and label.exercise
+        else None
+    )
+    in_course = bool(attempt or in_exam(lab) or load_record(lab).active)
+    replacement = Replacement(lab, save)
+
+    def commit() -> None:
+        if attempt:
+            saved_attempt.reopen(paths, attempt)
+            other_labs.release(other_labs.home_of(lab, progress.of_lab(paths)), keep=lab.name)
+        replacement.commit()
+
+    with replacement.running():
+        restored = restore(
+            paths, name, stages, boot_only=in_course, discard_first=discard_first, on_swap=commit
+        )
+        if in_course:
+            continue_course(lab)
+    return restored, replacement.saved

@@ -1,0 +1,57 @@
+"""Turns the many failures of a full state directory into one error that says what to delete."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from labctl.base.errors import HostLacks, LabError, add_details, from_os, is_full, reported_full_disk
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+
+DISK_FULL = "host.disk_full"
+NO_SPACE = frozenset({DISK_FULL, "snapshot.no_space", "snapshot.disk_full", "exercise.cannot_save"})
+# Their details are the output of podman or another helper, which says little about a full disk.
+OF_HELPERS = ("podman.", "image.store_unreadable", "lab.start_failed", "lab.service_crashed")
+PROBE_BYTES = 64 * 1024
+
+
+def is_disk_full(directory: Path) -> bool:
+    """Whether root cannot write there. Only a write tells, because a file system may reserve blocks."""
+    try:
+        info = os.statvfs(directory)
+        if info.f_bavail * info.f_frsize < PROBE_BYTES:
+            import tempfile  # `exec` must start fast
+
+            with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+                os.posix_fallocate(file.fileno(), 0, PROBE_BYTES)
+    except OSError as error:
+        return is_full(error)
+    return False
+
+
+def disk_full_error(paths: LabPaths) -> HostLacks:
+    return HostLacks(
+        Text("No space left on the disk ({path}).", path=paths.root),
+        fix=Text("delete files or snapshots to free some disk space, then run the command again"),
+        code=DISK_FULL,
+    )
+
+
+def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:
+    """The error to report if a full disk has caused this one."""
+    if isinstance(error, OSError):
+        known = from_os(error) if is_full(error) else None
+    elif error.code in NO_SPACE:
+        known = error
+    elif error.code.startswith(OF_HELPERS) and (
+        reported_full_disk(error.details) or is_disk_full(paths.root)
+    ):
+        known = disk_full_error(paths)
+    else:
+        known = None
+    if known:
+        from labctl.lab.disk_use import what_to_delete  # slow to import
+
+        add_details(known, what_to_delete(paths))
+    return known

@@ -1,0 +1,78 @@
+"""Reopens the attempt that was saved with a lab's unfinished work (docs/adr/0088-saved-work.md)."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base import files
+from labctl.base.errors import BadFile
+from labctl.base.paths import LabPaths
+from labctl.base.text import Text
+from labctl.course import attempt_notes, progress, record
+from labctl.course import student as students
+from labctl.course.attempt_notes import AttemptNotes
+from labctl.course.progress import CourseProgress
+
+
+@dataclass(frozen=True)
+class SavedAttempt:
+    """directory: has copies of the lab's files about the attempt."""
+
+    directory: Path
+    state: CourseProgress
+    notes: AttemptNotes
+
+
+def is_unfinished(known: CourseProgress) -> bool:
+    """Whether an exercise is active, and has not been passed since its start."""
+    history = known.of(known.active)
+    return bool(known.active) and not (history.passed and history.passed >= history.started)
+
+
+def load(paths: LabPaths, directory: Path) -> SavedAttempt:
+    """Raises BadFile."""
+    try:
+        state = students.read(directory / paths.course.name, CourseProgress, progress.FORMAT)
+        notes = students.read(directory / paths.attempt_notes.name, AttemptNotes, attempt_notes.FORMAT)
+    except students.DAMAGE:
+        state = notes = None
+    if state is None or not state.active:
+        name = directory.parent.name
+        raise BadFile(
+            Text("Snapshot {name} is damaged.", name=name),
+            fix=f"labctl snapshot delete {name} --lab {paths.lab}",
+            code="snapshot.damaged",
+        )
+    return SavedAttempt(directory, state, notes or AttemptNotes())
+
+
+def reopen(paths: LabPaths, attempt: SavedAttempt) -> None:
+    """Make the saved attempt the active one. The lab's content must be the one that was saved with it.
+
+    For the student's record the attempt starts again, so that its times only grow. Help that a later attempt
+    has used counts for this one, too.
+    """
+    saved, notes = attempt.state, attempt.notes
+    later_hints = attempt_notes.load(paths).hints if progress.of_lab(paths).active == saved.active else ()
+    kept = {
+        "format": attempt_notes.FORMAT,
+        "began": notes.began or saved.attempt.started,
+        "hints": tuple(dict.fromkeys([*notes.hints, *later_hints])),
+    }
+
+    def activate(now: CourseProgress) -> CourseProgress:
+        used = saved.attempt
+        changes = record.reopened(now.of(saved.active), shown=used.shown, used_solution=used.helped)
+        resumed = now.with_record(saved.active, **changes)
+        fields = {name: getattr(saved, name) for name in ("active", "folders", "owner", "track", "home")}
+        active = resumed.model_copy(update=fields | {"at": "", "rest": ""})
+        return active.with_case(saved.active, saved.attempt.case)
+
+    progress.change(paths, activate, saved.owner)
+    attempt_notes.save(paths, notes.model_copy(update=kept))
+    for file in (paths.intent, paths.concealed, paths.prepared, paths.boot):
+        if (copy := attempt.directory / file.name).exists():
+            files.write(file, copy.read_text())
+        else:
+            file.unlink(missing_ok=True)

@@ -1,0 +1,69 @@
+"""Says what takes up the space of a full state directory. It only reads, and does not use podman."""
+
+from __future__ import annotations
+
+import contextlib
+import heapq
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from labctl.base.errors import LabError
+from labctl.base.paths import LabPaths, lab_flag, labs_root
+from labctl.base.text import Joined, Text, printable
+from labctl.image.store import storage_records
+from labctl.lab.snapshots import copying, snapshot
+from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
+
+LISTED = 6
+SMALLEST = 8 * 1024**2  # bytes; deleting less does not help
+
+
+class Consumer(NamedTuple):
+    """size: allocated bytes.  advice: what it is, and the command that deletes it."""
+
+    size: int
+    advice: str
+
+
+def what_to_delete(paths: LabPaths) -> str:
+    """The largest things that a user can delete, one per line; empty if there are none."""
+    found: list[Consumer] = []
+    for consumers in (_snapshots, _node_files, _other_labs):
+        with contextlib.suppress(LabError, OSError):  # the advice must not hide the error
+            found.extend(consumer for consumer in consumers(paths) if consumer.size >= SMALLEST)
+    lines = [
+        Joined("  ", [copying.format_size(consumer.size).rjust(9), consumer.advice])
+        for consumer in heapq.nlargest(LISTED, found)
+    ]
+    return Joined("\n", [Text("These take up the most space:"), *lines]) if lines else ""
+
+
+def _snapshots(paths: LabPaths) -> Iterator[Consumer]:
+    """Without the start states, which the next reset would have to build again."""
+    for name in set(snapshot.names(paths)).difference(INITIAL_SNAPSHOTS.values()):
+        command = f"labctl snapshot delete {name}{lab_flag(paths.lab)}"
+        yield Consumer(
+            copying.usage(paths.snapshots, [name]).disk, Text("a snapshot: {command}", command=command)
+        )
+
+
+def _node_files(paths: LabPaths) -> Iterator[Consumer]:
+    """A container's files are in its layer's directory `diff`. Unlike `exec`, ssh needs no free space."""
+    for container in storage_records(paths.storage, "containers"):
+        node, layer = container["names"][0], paths.storage / "overlay" / container["layer"]
+        for path, info in copying.walk(layer, ["diff"]):
+            if (size := info.st_blocks * 512) >= SMALLEST:
+                advice = Text(
+                    "{file} on {node}; delete it in `{command}`",
+                    file=printable(path.removeprefix("diff")),
+                    node=node,
+                    command=f"labctl ssh {node}{lab_flag(paths.lab)}",
+                )
+                yield Consumer(size, advice)
+
+
+def _other_labs(paths: LabPaths) -> Iterator[Consumer]:
+    for directory in labs_root().glob("[!.]*/"):
+        if directory != paths.root:
+            size = copying.usage(directory.parent, [directory.name]).disk
+            yield Consumer(size, Text("lab {lab}, with its snapshots", lab=directory.name))

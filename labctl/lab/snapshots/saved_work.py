@@ -1,0 +1,85 @@
+"""The snapshots of unfinished work that a command has replaced (docs/adr/0088-saved-work.md).
+
+Such a snapshot is the directory of a transaction (undo.py) under a new name, so nothing is copied.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Literal
+
+from pydantic import ValidationError
+
+from labctl.base.paths import LabPaths
+from labctl.lab import resolved
+from labctl.lab.snapshots import capture, snapshot, undo
+from labctl.lab.snapshots.live_copy import StateDuringCopy
+from labctl.labfile.sections import Frozen
+
+PREFIX = "unfinished-"
+LABEL = "work.json"
+KEPT = 5
+PROTECTED = 3  # so many of the newest stay, even if they are all of one exercise
+
+
+class WorkLabel(Frozen):
+    """exercise: its id, or "" for an exam.  created: UTC, ISO 8601."""
+
+    format: Literal[1] = 1
+    exercise: str
+    case: str = ""
+    student: str = ""
+    created: str
+
+
+def labels(paths: LabPaths) -> dict[str, WorkLabel]:
+    """The saved work by the name of its snapshot, oldest first.
+
+    A user's snapshot with such a name is not among them, nor is one whose label cannot be read.
+    """
+    found = {}
+    for name in snapshot.numbered(paths, PREFIX):
+        with contextlib.suppress(OSError, ValidationError):
+            found[name] = WorkLabel.model_validate_json((snapshot.folder(paths, name) / LABEL).read_bytes())
+    return found
+
+
+def attempt_directory(paths: LabPaths, name: str) -> Path:
+    """Where a snapshot of saved work has the files of its attempt."""
+    return snapshot.folder(paths, name) / undo.ATTEMPT
+
+
+def commit(paths: LabPaths, label: WorkLabel) -> str:
+    """End the transaction, and return the name of what it has replaced. The caller must hold the lock."""
+    name = snapshot.next_numbered(paths, PREFIX)
+    note = (
+        snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise) if label.exercise else snapshot.WORK_ON_EXAM
+    )
+    record = resolved.load(paths, paths.undo / undo.TREE) or resolved.known(paths)
+    undo.record_power_off(paths)
+    (paths.undo / LABEL).write_text(label.model_dump_json(indent=1) + "\n")
+    capture.write_metadata(record, paths.undo, name, note, StateDuringCopy(), created=label.created)
+    paths.snapshots.mkdir(mode=0o700, exist_ok=True)
+    paths.undo.rename(snapshot.folder(paths, name))
+    return name
+
+
+def prune(paths: LabPaths) -> list[str]:
+    """Delete the saved work beyond KEPT, and return its names. The caller must hold the lab's lock."""
+    saved, deleted = labels(paths), []
+    while len(saved) > KEPT:
+        name = list(saved)[_least_needed([(label.student, label.exercise) for label in saved.values()])]
+        snapshot.remove(paths, name)
+        deleted.append(name)
+        del saved[name]
+    return deleted
+
+
+def _least_needed(subjects: Sequence[tuple[str, str]]) -> int:
+    """The index of the oldest that has a successor, so that resets of one exercise displace no other."""
+    for index, subject in enumerate(subjects[:-PROTECTED]):
+        if subject in subjects[index + 1 :]:
+            return index
+    return 0

@@ -1,0 +1,179 @@
+"""Makes the replacement of a lab's work one transaction (docs/adr/0088-saved-work.md).
+
+`.undo/attempt` has copies of the files that describe the open attempt; the transaction is open as long as it
+exists. The first swap moves the lab's content to `.undo/tree` instead of deleting it. roll_back() returns
+both, and can be repeated after a kill. All callers must hold the lab's lock.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from collections.abc import Iterator
+from contextvars import ContextVar
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base.errors import HostLacks
+from labctl.base.paths import LabPaths
+from labctl.base.text import ProgressCallback, Text
+from labctl.lab.down import end_processes
+from labctl.lab.snapshots import swap
+from labctl.lab.snapshots.copying import remove_tree
+
+ATTEMPT, TREE = "attempt", "tree"
+CANNOT_SAVE = "exercise.cannot_save"
+_RETURNING = "returning"  # the name of the tree once the content that has replaced it is deleted
+
+
+@dataclass
+class ContentTransaction:
+    """save: True refuses a replacement that cannot be undone, False keeps nothing, None keeps what fits.
+
+    is_discarded: the content was replaced without being kept.
+    """
+
+    paths: LabPaths
+    save: bool | None
+    is_discarded: bool = False
+
+    def give_up(self, reason: str) -> None:
+        """Go on without a way back, for lack of space. Raises HostLacks if the work must be saved."""
+        if self.save:
+            raise HostLacks(
+                Text("There is not enough disk space to save the work in lab {lab}.", lab=self.paths.lab),
+                details=reason,
+                fix=Text("free some disk space, or add --no-save to discard the work"),
+                code=CANNOT_SAVE,
+            )
+        discard(self.paths)
+
+
+_RUNNING: ContextVar[ContentTransaction | None] = ContextVar("labctl.undo", default=None)
+
+
+@contextlib.contextmanager
+def running(transaction: ContentTransaction) -> Iterator[None]:
+    """Tell the restores in the block about the transaction, so that they do not take it for a dead one."""
+    token = _RUNNING.set(transaction)
+    try:
+        yield
+    finally:
+        _RUNNING.reset(token)
+
+
+def is_running(paths: LabPaths) -> bool:
+    """Whether the caller is inside a transaction of this lab."""
+    transaction = _RUNNING.get()
+    return transaction is not None and transaction.paths == paths
+
+
+def begin(paths: LabPaths) -> None:
+    """Open the transaction. Raises OSError."""
+    partial = paths.undo / f".{ATTEMPT}"
+    for folder in (paths.undo, partial):
+        folder.mkdir(mode=0o700)
+    for file in _attempt_files(paths):
+        with contextlib.suppress(FileNotFoundError):
+            shutil.copy(file, partial)
+    partial.rename(paths.undo / ATTEMPT)
+
+
+def is_open(paths: LabPaths) -> bool:
+    return (paths.undo / ATTEMPT).is_dir()
+
+
+def has_content(paths: LabPaths) -> bool:
+    """Whether the open transaction has replaced the lab's content."""
+    return is_open(paths) and (paths.undo / TREE).is_dir()
+
+
+def claim_content(paths: LabPaths) -> bool:
+    """Whether the swap that follows must keep the content that it replaces."""
+    transaction = _awaiting_content(paths)
+    if transaction is None:
+        return False
+    if transaction.save is not False and is_open(paths):
+        return True
+    _discard_content(transaction)
+    return False
+
+
+def release_content(paths: LabPaths, error: HostLacks) -> None:
+    """Call it before the content is deleted to make room. Raises HostLacks if it must be saved."""
+    if transaction := _awaiting_content(paths):
+        transaction.give_up(error.details)
+        _discard_content(transaction)
+
+
+def _discard_content(transaction: ContentTransaction) -> None:
+    transaction.is_discarded = True
+    discard(transaction.paths)
+
+
+def _awaiting_content(paths: LabPaths) -> ContentTransaction | None:
+    return _RUNNING.get() if is_running(paths) and not has_content(paths) else None
+
+
+def record_power_off(paths: LabPaths) -> None:
+    """Give the replaced content its record of the saved volatile state.
+
+    Until then the record waits in the transaction, because it is wrong for a lab that keeps running.
+    """
+    with contextlib.suppress(FileNotFoundError):
+        (paths.undo / paths.power_off.name).rename(paths.undo / TREE / paths.power_off.name)
+
+
+def recover(paths: LabPaths, say: ProgressCallback) -> None:
+    """Complete the swap of a killed labctl, and undo the transaction that it has left open."""
+    is_swapped = swap.finish_interrupted(paths)
+    if not is_running(paths) and roll_back(paths):
+        say(Text("put back the work that an interrupted command was replacing"))
+    elif is_swapped:
+        say(Text("completed an interrupted snapshot restore"))
+
+
+def roll_back(paths: LabPaths) -> bool:
+    """End the transaction as if it had not begun. True if the content has returned; the lab is then off."""
+    if not is_open(paths):
+        discard(paths)
+        return False
+    swap.finish_interrupted(paths)
+    returning = paths.undo / _RETURNING
+    if has_content(paths):
+        end_processes(paths)
+        swap.empty(paths)  # first, because the new content may have filled the disk
+        record_power_off(paths)
+        (paths.undo / TREE).rename(returning)
+    if is_replaced := returning.is_dir():
+        for entry in list(returning.iterdir()):
+            entry.replace(paths.root / entry.name)
+    for file in _attempt_files(paths):
+        _put_back(paths.undo / ATTEMPT / file.name, file)
+    discard(paths)
+    return is_replaced
+
+
+def discard(paths: LabPaths) -> None:
+    """End the transaction, and delete what it has kept."""
+    with contextlib.suppress(FileNotFoundError):  # in one step: a part of it would look like another attempt
+        (paths.undo / ATTEMPT).rename(paths.undo / f".{ATTEMPT}")
+    remove_tree(paths.undo)
+
+
+def _put_back(copy: Path, file: Path) -> None:
+    """A hard link needs no space, and leaves the copy for a repetition."""
+    if not copy.exists():
+        file.unlink(missing_ok=True)
+        return
+    link = copy.parent.with_name("link")
+    link.unlink(missing_ok=True)
+    link.hardlink_to(copy)
+    link.replace(file)
+
+
+def _attempt_files(paths: LabPaths) -> tuple[Path, ...]:
+    return (
+        paths.course, paths.attempt_notes, paths.intent, paths.concealed, paths.prepared, paths.boot,
+        paths.restored,
+    )  # fmt: skip

@@ -1,0 +1,166 @@
+"""Unfinished work survives the commands that replace it, their failures, and a full disk."""
+
+import json
+import signal
+
+import pytest
+
+from labctl.base.errors import BUSY, FAILED, HOST_LACKS, INTERRUPTED
+from labctl.base.run import run
+from labctl.course import student
+from tests.rig.driver import LABCTL, ROOT, Driver, refused
+from tests.rig.small_course import EXERCISE, IS_BLOCKED, UNBLOCK, write_course
+from tests.rig.terminal import CTRL_C, on_terminal
+from tests.rig.web import serving
+
+pytestmark = pytest.mark.minutes(6)
+NAME = "t-saved"
+OTHER, SLOW, BROKEN = "extra/other", "extra/slow", "extra/broken"
+WORK = "echo $0 | tee /root/work /tmp/work; systemd-run --unit=mine sleep infinity"
+LOOK = "cat /root/work /tmp/work; systemctl is-active mine"
+
+
+@pytest.fixture(scope="module")
+def lab(image, tmp_path_factory):
+    """Its directory is a small file system."""
+    lab = Driver(NAME)
+    lab.log = course = tmp_path_factory.mktemp(NAME)
+    write_course(course, unless=IS_BLOCKED, volatile=True, breaks="open")
+    on_disk = {"has_fault": "test -e /root/fault", "repair": "rm /root/fault"}
+    write_course(course, exercise=OTHER, fault="touch /root/fault", **on_disk)
+    write_course(course, exercise=SLOW, fault="touch /root/fault; sleep 100", **on_disk)
+    write_course(course, exercise=BROKEN, fault="false", **on_disk)
+    lab.paths.root.mkdir(mode=0o700, parents=True)
+    run(["mount", "-t", "tmpfs", "-o", "mode=700,size=400m", "small", lab.paths.root], timeout=10)
+    lab.env = {"LABCTL_COURSE": str(course), "LABCTL_STUDENT": NAME, "LABCTL_LAB": NAME}
+    try:
+        lab.up("--nodes", "2", "--storage", "none", "--until", "nodes")
+        yield lab
+    finally:
+        lab("down", "--keep", check=False)
+        run(["umount", lab.paths.root], timeout=30, check=False)
+        lab.down()
+        student.delete(NAME)
+
+
+def labctl(lab, *words, check=True):
+    lab.disconnect()
+    return run([*LABCTL, *words], timeout=lab.timeout, check=check, env=lab.env, cwd=ROOT)
+
+
+def terminal(lab, *words):
+    lab.disconnect()
+    return on_terminal([*LABCTL, *words], env=lab.env, cwd=ROOT)
+
+
+def document(lab, *words):
+    return json.loads(labctl(lab, *words, "--json", check=False).stdout)
+
+
+@pytest.fixture
+def work(lab, request):
+    """EXERCISE is open and repaired, but not checked. The result tells whether that work is in the lab."""
+    labctl(lab, "exercise", EXERCISE, "--reset", "--no-save")
+    lab.on("node1", "sh", "-c", f"{UNBLOCK}; {WORK}", request.node.name)
+
+    def is_there():
+        lab.disconnect()
+        found = lab.on("node1", "sh", "-c", f"{LOOK}; {IS_BLOCKED}", check=False).stdout.split()
+        is_open = document(lab, "exercise", "list")["active"] == EXERCISE
+        return is_open and found == [request.node.name, request.node.name, "active"]
+
+    return is_there
+
+
+def test_a_terminal_offers_to_continue_and_a_script_starts_again(lab, work):
+    labctl(lab, "hint")
+    saved = document(lab, "exercise", OTHER)["saved"]
+    assert not work()
+    with terminal(lab, "exercise", EXERCISE) as asking:
+        asking.answer("\n")
+        assert asking.end() == 0, asking.output
+    assert work()
+    assert student.load(NAME).exercises[EXERCISE].shown == 1
+    assert document(lab, "finish")["saved"] != saved
+    assert "continued" not in document(lab, "exercise", EXERCISE)
+    assert not work()
+    restored = labctl(lab, "snapshot", "restore", saved)
+    assert "labctl snapshot restore unfinished-" in restored.stderr
+    assert work()
+
+
+def test_the_page_offers_to_continue(lab, work, tab):
+    labctl(lab, "exercise", OTHER)
+    with serving(lab.name, env=lab.env) as client:
+        tab.open(client.url)
+        tab.go("course")
+        tab.page.locator(f'[data-exercise="{EXERCISE}"]:enabled').dispatch_event("click")
+        tab.see(do="alternative")
+        tab.agree(EXERCISE, "--continue")
+        tab.finished("course.start")
+        tab.see(toast="saved")
+    assert work()
+
+
+def test_a_failed_preparation_returns_to_the_work(lab, work):
+    before = lab.snapshots()
+    refused(labctl(lab, "exercise", BROKEN, check=False), FAILED, EXERCISE, error="exercise.step_failed")
+    assert work()
+    assert lab.snapshots() == before
+
+
+def test_ctrl_c_during_the_preparation_returns_to_the_work(lab, work):
+    with terminal(lab, "exercise", SLOW, "--reset") as starting:
+        starting.await_words(f"preparing {SLOW}")
+        refused(labctl(lab, "exercise", OTHER, check=False), BUSY, error="lab.busy")
+        starting.type(CTRL_C)
+        assert starting.end() == INTERRUPTED
+    assert "labctl up" in starting.output
+    labctl(lab, "up")
+    assert work()
+
+
+def test_after_a_kill_the_new_nodes_earn_no_pass_and_the_work_returns(lab, work):
+    starting = lab.begin("exercise", SLOW, "--reset", env=lab.env)
+    starting.await_words(f"preparing {SLOW}")
+    starting.signal(signal.SIGKILL)
+    starting.end()
+    refused(labctl(lab, "check", check=False), FAILED, error="lab.not_running")
+    labctl(lab, "up")
+    assert work()
+
+
+def test_down_names_the_exercise_and_asks(lab, work):
+    with terminal(lab, "down") as asking:
+        asking.answer("\n")
+        assert asking.end() == FAILED
+    assert EXERCISE in asking.output
+    assert work()
+
+
+def test_a_full_disk_has_a_way_out(lab, work):
+    def fill():
+        lab.disconnect()
+        lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
+        run(["dd", "if=/dev/zero", f"of={lab.paths.logs}/rest", "bs=4k"], timeout=60, check=False)
+
+    labctl(lab, "snapshot", "create", "mine")
+    fill()
+    status = labctl(lab, "status", check=False)
+    assert "no space left" not in (status.stdout + status.stderr).lower() or "/root/filler" in status.stderr
+    for words in (["exec", "node1", "--", "true"], ["snapshot", "restore", "mine"]):
+        refused(labctl(lab, *words, check=False), HOST_LACKS, "/root/filler", "snapshot delete mine")
+    with terminal(lab, "exercise", OTHER, "--reset") as asking:
+        asking.answer("n\n")
+        assert asking.end() == HOST_LACKS
+    labctl(lab, "ssh", "node1", "--", "rm", "/root/filler")
+    assert work()
+
+    fill()
+    labctl(lab, "snapshot", "restore", "mine", "--no-save")
+    assert lab.on("node1", "ls", "/root").stdout.split() == ["work"]
+    fill()
+    labctl(lab, "snapshot", "delete", "mine")
+    fill()
+    assert "saved" not in document(lab, "exercise", OTHER)
+    assert lab.on("node1", "ls", "/root").stdout.split() == ["fault"]

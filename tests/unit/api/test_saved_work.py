@@ -1,0 +1,277 @@
+"""Saving and returning to unfinished work, with real files of a lab whose machines never start."""
+
+import contextlib
+import os
+import select
+import sys
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from labctl import Context, Lab
+from labctl.api import exercise_env
+from labctl.api.course import saving, starting
+from labctl.api.course.unfinished import unfinished_work
+from labctl.api.handle import LabHandle
+from labctl.base import events
+from labctl.base.errors import FAILED, OK, ActionFailed, Busy, HostLacks
+from labctl.cli import console, work_questions
+from labctl.cli.main import run
+from labctl.course import attempt, attempt_notes, progress
+from labctl.lab import lock, resolved
+from labctl.lab.options import LabOptions, settled
+from labctl.lab.snapshots import capture, copying, restore, saved_work, snapshot, starts, undo
+from labctl.labfile.load import load_lab
+from tests.fakes.engine import FakeEngine
+from tests.rig.errors import raises_code
+from tests.rig.kills import CHANGES, killed_at
+from tests.rig.small_course import write_course
+
+FIRST, SECOND, *MORE = (f"extra/{name}" for name in "abcdefg")
+
+
+@pytest.fixture
+def seen():
+    return []
+
+
+@pytest.fixture
+def course(paths, tmp_path, monkeypatch, seen):
+    """FIRST is open, and its nodes hold "work". A preparation writes its exercise's id."""
+    description = settled(load_lab("x", nodes=2, environment={}), "debian", "none")
+    resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=description, lab=description))
+    paths.storage.mkdir()
+    write(paths, "fresh")
+    capture.create(paths, "fresh-nodes", say=lambda _: None)
+    for module in (restore, starts, saving):
+        monkeypatch.setattr(module, "bring_up_locked", lambda *_, **__: paths.storage.mkdir(exist_ok=True))
+    monkeypatch.setattr(restore, "_verify_images", lambda *_: None)
+    monkeypatch.setattr(attempt, "_prepare", lambda _, exercise, __: write(paths, exercise.id))
+    monkeypatch.setattr(exercise_env.LocalLab, "engine", lambda _: FakeEngine(on=[]))
+    monkeypatch.setattr(attempt, "_digest", lambda _: "")
+    monkeypatch.setattr(starting, "refresh_advice", lambda _: None)
+    monkeypatch.setattr(LabHandle, "require_running", lambda _: None)
+    monkeypatch.setenv("LABCTL_LAB", "x")
+    monkeypatch.setenv("LABCTL_COURSE", str(tmp_path / "course"))
+    for name in (FIRST, SECOND, *MORE):
+        write_course(tmp_path / "course", exercise=name)
+    session = Lab("x", Context(on_event=seen.append)).course([tmp_path / "course"])
+    session.start(FIRST)
+    write(paths, "work")
+    return session
+
+
+def write(paths, text):
+    (paths.storage / "file").write_text(text)
+
+
+def state(course):
+    """The active exercise, and what the nodes hold."""
+    return course.exercises().active, (course.lab.paths.storage / "file").read_text()
+
+
+def record_pass(paths, exercise):
+    progress.change(paths, lambda now: now.with_record(exercise, passed="2999-01-01T00:00:00+00:00"))
+
+
+@pytest.mark.parametrize("command", ["other", "reset", "finish", "restore", "recreate"])
+def test_the_printed_command_returns_to_the_work_with_its_attempt(course, paths, seen, command):
+    course.hint()
+    began = attempt_notes.beginning(paths)
+    if command == "recreate":
+        course.lab.delete_snapshot("fresh-nodes")
+    result = {
+        "reset": lambda: course.start(FIRST, reset=True),
+        "finish": course.finish,
+        "restore": lambda: course.lab.restore_snapshot("fresh-nodes"),
+    }.get(command, lambda: course.start(SECOND))()
+    assert state(course)[1] != "work"
+    [note] = [event.message for event in seen if isinstance(event, events.Note)]
+    assert f"labctl snapshot restore {result.saved} --lab x" in note
+    course.lab.restore_snapshot(result.saved)
+    assert state(course) == (FIRST, "work")
+    assert (attempt_notes.beginning(paths), progress.load(paths).of(FIRST).shown) == (began, 1)
+
+
+def test_a_start_continues_only_if_it_is_asked_to(course, paths):
+    saved = course.start(SECOND).saved
+    assert (course.saved_work(FIRST).snapshot, course.saved_work(SECOND)) == (saved, None)
+    assert course.with_context(student="kim").saved_work(FIRST) is None
+    assert course.start(FIRST, resume=True).continued == saved
+    assert state(course) == (FIRST, "work")
+    write(paths, "more")
+    course.start(MORE[0], resume=True)
+    assert state(course) == (MORE[0], MORE[0])
+    assert course.start(FIRST).continued is None
+    assert state(course) == (FIRST, FIRST)
+    with raises_code("exercise.invalid_option"):
+        course.start(FIRST, reset=True, resume=True)
+
+
+def test_returning_does_not_erase_the_solution_that_a_later_attempt_has_seen(course, paths):
+    saved = course.start(FIRST, reset=True).saved
+    course.solve(run=False)
+    course.finish()
+    course.lab.restore_snapshot(saved)
+    history = progress.load(paths).of(FIRST)
+    assert (history.helped, history.solves, history.finished) == (True, 1, "")
+
+
+def test_finished_work_is_neither_saved_nor_offered(course, paths):
+    assert course.start(FIRST, reset=True).saved
+    record_pass(paths, FIRST)
+    assert unfinished_work(course.lab) == []
+    assert course.start(SECOND).saved is None
+    assert course.saved_work(FIRST) is None
+    assert course.start(FIRST, save=False).saved is None
+    assert not paths.undo.exists()
+
+
+def test_resets_of_one_exercise_displace_no_other_work(course, paths):
+    mine = course.lab.create_snapshot(f"{saved_work.PREFIX}1").snapshot.name
+    first = course.start(SECOND).saved
+    resets = [course.start(SECOND, reset=True).saved for _ in range(saved_work.KEPT + 1)]
+    assert list(saved_work.labels(paths)) == [first, *resets[1 - saved_work.KEPT :]]
+    for name in MORE:
+        course.start(name)
+    assert [label.exercise for label in saved_work.labels(paths).values()] == [SECOND, *MORE[:-1]]
+    assert mine in snapshot.names(paths)
+
+
+def test_the_snapshots_of_saved_work_stay_until_its_exercise_starts_again(course, tmp_path, paths):
+    file = tmp_path / "course" / f"{FIRST}.yaml"
+    cleanup = {"cleanup": [{"on": "host", "run": "labctl snapshot delete mine"}]}
+    file.write_text(yaml.safe_dump(yaml.safe_load(file.read_text()) | cleanup))
+    course.lab.create_snapshot("mine")
+    course.start(SECOND)
+    assert "mine" in snapshot.names(paths)
+    course.start(FIRST)
+    assert "mine" not in snapshot.names(paths)
+
+
+@pytest.mark.parametrize("error", [ActionFailed("broken"), KeyboardInterrupt()])
+@pytest.mark.parametrize("is_passed", [False, True])
+def test_a_start_that_fails_changes_nothing(course, paths, monkeypatch, error, is_passed):
+    def prepare(*_):
+        write(paths, "half")
+        raise error
+
+    course.hint()
+    if is_passed:
+        record_pass(paths, FIRST)
+    before = progress.load(paths), attempt_notes.load(paths), snapshot.names(paths)
+    monkeypatch.setattr(attempt, "_prepare", prepare)
+    with pytest.raises(type(error)):
+        course.start(SECOND)
+    assert not paths.undo.exists()
+    assert state(course) == (FIRST, "work")
+    assert (progress.load(paths), attempt_notes.load(paths), snapshot.names(paths)) == before
+
+
+def test_a_start_that_is_killed_anywhere_leaves_one_exercise_whole(course, paths):
+    outcomes = []
+    for step in range(1, 200):
+        with pytest.MonkeyPatch.context() as dead:  # a killed process runs no handler
+            dead.setattr(saving.Replacement, "_roll_back", lambda *_: None)
+            was_killed = killed_at(step, CHANGES, lambda: course.start(SECOND))
+        killed_at(step % 9 + 1, CHANGES, course.active_lab)  # and so is the first recovery
+        outcomes.append(state(course))
+        if outcomes[-1] != (FIRST, "work"):
+            assert outcomes[-1] == (SECOND, SECOND), step
+            course.start(FIRST, resume=True, save=False)
+            assert state(course) == (FIRST, "work"), step
+        if not was_killed:
+            break
+    assert not was_killed
+    assert outcomes.count((FIRST, "work")) > 10
+
+
+def test_the_lock_is_held_until_the_preparation_is_done(course, monkeypatch):
+    holders = []
+    monkeypatch.setattr(attempt, "_prepare", lambda *_: holders.append(lock.holder("x")))
+    with lock.held("x", "labctl up"), pytest.raises(Busy):
+        course.start(SECOND)
+    assert state(course) == (FIRST, "work")
+    course.start(SECOND)
+    assert [holder.pid for holder in holders] == [os.getpid()]
+
+
+@pytest.fixture
+def full_disk(course, paths, monkeypatch):
+    """There is room for a snapshot only instead of the lab."""
+    (paths.storage / "filler").write_bytes(b"x" * 1024**2)
+    monkeypatch.setattr(copying, "can_clone", lambda _: False)
+    space = SimpleNamespace(f_bavail=copying.MARGIN, f_bfree=copying.MARGIN, f_blocks=1024**4, f_frsize=1)
+    monkeypatch.setattr(os, "statvfs", lambda _: space)
+
+
+@pytest.mark.usefixtures("full_disk")
+def test_without_space_a_script_goes_on_with_a_warning_unless_it_requires_the_save(course, seen):
+    with raises_code(undo.CANNOT_SAVE, HostLacks):
+        course.start(SECOND, save=True)
+    with raises_code("snapshot.no_space", HostLacks):
+        course.lab.restore_snapshot("fresh-nodes")
+    assert state(course) == (FIRST, "work")
+    assert not any(isinstance(event, events.Warned) for event in seen)
+    assert course.start(SECOND).saved is None
+    assert state(course) == (SECOND, SECOND)
+    assert any(isinstance(event, events.Warned) for event in seen)
+
+
+@contextlib.contextmanager
+def typing(monkeypatch, keys):
+    """A terminal on which these keys have been typed, and where a minute is short."""
+    ours, theirs = os.openpty()
+    os.write(ours, keys.encode())
+    if keys:
+        select.select([theirs], [], [], 60)
+    with open(theirs, encoding="utf-8") as stdin, monkeypatch.context() as patch:  # noqa: PTH123
+        patch.setattr(sys, "stdin", stdin)
+        patch.setattr(console, "can_ask", lambda: True)
+        patch.setattr(work_questions, "ANSWER_SECONDS", 0.01)
+        yield
+    os.close(ours)
+
+
+@pytest.mark.usefixtures("full_disk")
+@pytest.mark.parametrize("line", [f"exercise {SECOND}", "finish", "snapshot restore fresh-nodes"])
+def test_without_space_a_terminal_asks(course, monkeypatch, line):
+    with typing(monkeypatch, "\n"):
+        assert run(line.split()) == HostLacks.exit_code
+    assert state(course) == (FIRST, "work")
+    with typing(monkeypatch, "y\n"):
+        assert run(line.split()) == OK
+    assert state(course)[1] != "work"
+
+
+@pytest.mark.parametrize(("keys", "content"), [("\n", "work"), ("n\n", FIRST), ("", FIRST)])
+def test_a_terminal_offers_to_continue(course, monkeypatch, keys, content):
+    course.start(SECOND)
+    with typing(monkeypatch, keys):
+        assert run(["exercise", FIRST]) == OK
+    assert state(course) == (FIRST, content)
+
+
+@pytest.mark.parametrize(
+    ("typed", "stays"),
+    [
+        ("down:\n", True), ("down --all:n\n", True), ("down:y\n", False), ("down:", False),
+        ("down --yes:n\n", False), ("down --json:n\n", False),
+    ],
+)  # fmt: skip
+def test_down_names_open_and_saved_work_and_asks(course, monkeypatch, capsys, typed, stays):
+    line, keys = typed.split(":")
+    course.start(SECOND)
+    with typing(monkeypatch, keys):
+        assert run(line.split()) == (FAILED if stays else OK)
+    assert course.lab.exists == stays
+    question = capsys.readouterr().err
+    assert (FIRST in question and SECOND in question) == ("--yes" not in line and "--json" not in line)
+
+
+def test_down_removes_a_lab_whose_course_state_cannot_be_read(course, paths, monkeypatch):
+    paths.course.write_text('{"format": 99}')
+    with typing(monkeypatch, "n\n"):
+        assert run(["down"]) == OK
+    assert not paths.root.exists()

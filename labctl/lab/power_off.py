@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import shlex
 from contextlib import closing
 
 from labctl.base import files
+from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import ProgressCallback, Text
@@ -20,11 +22,13 @@ from labctl.lab.power_cycle import PowerOffRecord
 from labctl.lab.snapshots import capture, copying
 from labctl.lab.snapshots.live_copy import flush_caches
 from labctl.labfile.model import NodeSpec
-from labctl.nodes.engine.base import Engine, File, NodeAccess, State
+from labctl.nodes.engine.base import Engine, State
+from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.status import node_records
-from labctl.pacemaker.scheduler.simulation import live_cib
 
-SAVE_SECONDS = 120.0
+SAVE_SECONDS, QUERY_SECONDS = 120.0, 20.0
+# Installs the script from standard input as $0, where the next boot finds it, and runs it.
+SAVE = 'install -d -m 700 "${0%/*}"; cat >"$0"; python3 -I "$0" "$@" >&2'
 # Agents set other transient attributes, such as promotion scores, which must not outlive their resource.
 KEPT_ATTRIBUTES = ("#health", "fail-count-", "last-failure-", "standby", "maintenance")
 
@@ -65,26 +69,29 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
 
 
 def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
-    node = engine.node(spec.name)
-    folder = File(str(volatile_state.SAVED), b"", mode=0o700, directory=True)
-    script = File(str(volatile_state.SCRIPT), scripts.source("volatile_state.py").encode())
+    """Most nodes have no attribute to keep and need one command, which matters for an exercise's start."""
+    node, source = engine.node(spec.name), scripts.source("volatile_state.py")
     volumes = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
+    query = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
+
+    def save(attributes: dict[str, str], then: str) -> str:
+        arguments = [str(volatile_state.SCRIPT), "save", json.dumps(attributes), *volumes]
+        return node.run(
+            ["sh", "-ec", f"{SAVE}; {then}", *arguments], timeout=SAVE_SECONDS, stdin=source
+        ).stdout
+
     try:
-        attributes = _attributes(node, spec.hostname)
-        node.put([folder, script])
-        node.run(
-            ["python3", "-I", script.path, "save", json.dumps(attributes), *volumes], timeout=SAVE_SECONDS
-        )
+        cib = save({}, then=f"{shlex.join(query)} || true")  # it fails where Pacemaker is not running
+        if attributes := _attributes(cib, spec.hostname):
+            save(attributes, then="true")
     except LabError as error:
         warn(Text("{node} keeps only its disks: {reason}", node=spec.name, reason=error.message))
         return False
     return True
 
 
-def _attributes(node: NodeAccess, hostname: str) -> dict[str, str]:
-    try:
-        record = node_records(live_cib(node)).get(hostname.lower())
-    except LabError:  # Pacemaker is not running here
-        return {}
+def _attributes(cib: str, hostname: str) -> dict[str, str]:
+    root = xml_or_none(cib)
+    record = None if root is None else node_records(root).get(hostname.lower())
     pairs = record.attributes if record else []
     return {pair.name: pair.value for pair in pairs if pair.name.startswith(KEPT_ATTRIBUTES)}

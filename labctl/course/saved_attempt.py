@@ -1,4 +1,4 @@
-"""Reopens the attempt that was saved with a lab's unfinished work (docs/adr/0088-saved-work.md)."""
+"""Reopens the attempt that was saved with a lab's unfinished work (docs/adr/0089-saved-work.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Saves unfinished work while a command replaces it, and returns to it (docs/adr/0088-saved-work.md).
+"""Saves unfinished work while a command replaces it, and returns to it (docs/adr/0089-saved-work.md).
 
 The parameter `save` of these commands is None to save the work if there is space, True to refuse the command
 if there is none, and False to discard the work.

@@ -1,4 +1,4 @@
-"""The snapshots of unfinished work that a command has replaced (docs/adr/0088-saved-work.md).
+"""The snapshots of unfinished work that a command has replaced (docs/adr/0089-saved-work.md).
 
 Such a snapshot is the directory of a transaction (undo.py) under a new name, so nothing is copied.
 """

@@ -1,4 +1,4 @@
-"""Makes the replacement of a lab's work one transaction (docs/adr/0088-saved-work.md).
+"""Makes the replacement of a lab's work one transaction (docs/adr/0089-saved-work.md).
 
 `.undo/attempt` has copies of the files that describe the open attempt; the transaction is open as long as it
 exists. The first swap moves the lab's content to `.undo/tree` instead of deleting it. roll_back() returns

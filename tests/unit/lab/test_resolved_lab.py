@@ -231,9 +231,9 @@ def test_an_old_labs_machines_are_what_they_were() -> None:
 @pytest.mark.usefixtures("old")
 def test_an_old_snapshot_can_be_restored(monkeypatch: pytest.MonkeyPatch) -> None:
     """Its tree is counted, so nothing in it may change; and its nodes must be those of the lab today."""
-    there = SimpleNamespace(inspect=lambda image: {"Id": image})
-    monkeypatch.setattr(restore, "ImageStore", lambda _: there)
     paths = lab_paths("course")
+    images = [{"id": image} for image in snapshot.load(paths, "fresh-cluster").images]
+    monkeypatch.setattr(restore, "ImageStore", lambda _: SimpleNamespace(records=lambda _: images))
     kept = restore.verify(paths, snapshot.load(paths, "fresh-cluster"))
     assert kept.until is Until.CLUSTER
     assert restore.verify(paths, snapshot.load(paths, "fresh-cluster")) == kept

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from labctl.base.errors import HostLacks, LabError, add_details, from_os, is_full, reported_full_disk
 from labctl.base.paths import LabPaths
-from labctl.base.text import Text
+from labctl.base.text import ProgressCallback, Text
 
 DISK_FULL = "host.disk_full"
 NO_SPACE = frozenset({DISK_FULL, "snapshot.no_space", "snapshot.disk_full", "exercise.cannot_save"})
@@ -36,6 +36,12 @@ def disk_full_error(paths: LabPaths) -> HostLacks:
         fix=Text("delete files or snapshots to free some disk space, then run the command again"),
         code=DISK_FULL,
     )
+
+
+def warn_if_full(paths: LabPaths, warn: ProgressCallback) -> None:
+    """For a command that still works, but shows only the consequences."""
+    if is_disk_full(paths.root) and (error := explained(disk_full_error(paths), paths)):
+        warn(error.text)
 
 
 def explained(error: LabError | OSError, paths: LabPaths) -> LabError | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from labctl.api import full_disk
 from labctl.api.cluster_events import HISTORY_SECONDS, ClusterEvent
 from labctl.api.faults import FaultInfo, active_faults
 from labctl.api.handle import LabHandle, operation
@@ -54,6 +55,7 @@ class Status(LabStatus):
 def status(lab: LabHandle, *, events: bool = False) -> Status:
     """The state of nodes, cluster, resources and shared disks. events: add the last hours' history."""
     known = lab.resolved()
+    full_disk.warn_if_full(lab.paths, lab.context.warn)
     if not lab.running:
         off = {node.name: ObservedMachine(node.name, State.OFF) for node in known.lab.nodes}
         problems = list(map(Check.of, after_internal_failure((), crashes.lasting(lab.paths))))

@@ -56,7 +56,7 @@ def status(
                 ]
                 show(*text.node_table(result), Joined("\n", lines))
                 time.sleep(WATCH_SECONDS)
-                result = open_lab(lab).status()
+                result = open_lab(lab).with_context(on_event=None).status()  # the first call has warned
     else:
         _print(result)
         mention_active_lab(open_lab(lab), "labctl status")

@@ -147,7 +147,7 @@ def test_a_full_disk_has_a_way_out(lab, work):
     labctl(lab, "snapshot", "create", "mine")
     fill()
     status = labctl(lab, "status", check=False)
-    assert "no space left" not in (status.stdout + status.stderr).lower() or "/root/filler" in status.stderr
+    assert "/root/filler" in status.stderr
     for words in (["exec", "node1", "--", "true"], ["snapshot", "restore", "mine"]):
         refused(labctl(lab, *words, check=False), HOST_LACKS, "/root/filler", "snapshot delete mine")
     with terminal(lab, "exercise", OTHER, "--reset") as asking:

@@ -1,7 +1,8 @@
 """The labctl that a running lab's services use, which `git pull` and moving the clone leave unchanged.
 
 It is in the bubble's private /run: a copy of the packages that the services import, and a bind mount of the
-virtual environment, which follows its directory when that is renamed.
+virtual environment, which follows its directory when that is renamed. The web server and the gateway get a
+copy of all packages (labctl.api.server_code).
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import labctl
-from labctl.base.packaged import data_file
+from labctl.base.packaged import NAMES, data_file
 from labctl.base.run import python_module, run
 
 DIRECTORY = Path("/run/labctl-code")
@@ -21,23 +22,28 @@ PYTHON = DIRECTORY / "venv/bin/python"
 PACKAGE = Path(labctl.__file__).resolve().parent
 # The package `bubble` and the rows below it (docs/architecture.md).
 PARTS = ("__init__.py", "base", "bubble", "guest", "host", "image", "labfile", "nodes", "pacemaker")
-# DIRECTORY VENV PYTHON DATA PART…  Without a virtual environment, VENV is empty.
-_INSTALL = """
+# TOP DATA PATTERNS PART…  The patterns select files below DATA, which a wheel has in labctl/data.
+_COPY = """
 set -e
-top=$1 venv=$2 python=$3 data=$4; shift 4
-if [ -e "$top" ]; then
-    ! grep -q " $top/venv " /proc/1/mountinfo || umount --no-mtab --lazy "$top/venv"
-    rm -rf "$top/labctl"
-fi
-mkdir -p "$top/labctl/data" "$top/venv/bin"
-cp -RL --preserve=timestamps "$@" "$top/labctl/"
-(cd "$data" && cp --parents Containerfile.node images/*/*.yaml "$top/labctl/data/")
+top=$1 data=$2 patterns=$3; shift 3
+rm -rf "$top/labctl"
+mkdir -p "$top/labctl/data"
+cp -RL --preserve=mode,timestamps "$@" "$top/labctl/"
+(cd "$data" && cp -RL --preserve=mode --parents $patterns "$top/labctl/data/")
+"""
+# VENV PYTHON, and the arguments of _COPY.  Without a virtual environment, VENV is empty.
+_INSTALL = f"""
+venv=$1 python=$2; shift 2
+{_COPY}
+! grep -q " $top/venv " /proc/1/mountinfo || umount --no-mtab --lazy "$top/venv"
+mkdir -p "$top/venv/bin"
 if [ -n "$venv" ]; then
     mount --no-mtab --bind "$venv" "$top/venv"
 else
     ln -sf "$python" "$top/venv/bin/python"
 fi
 """
+COPY_SECONDS = 60
 
 
 def install(enter: Sequence[str] = ()) -> None:
@@ -45,8 +51,18 @@ def install(enter: Sequence[str] = ()) -> None:
     # Only the services import most of it. Compiled in the copy, it would be compiled at every start.
     compileall.compile_dir(PACKAGE / "bubble", quiet=2)
     venv = sys.prefix if sys.prefix != sys.base_prefix else ""
-    arguments: list[str | Path] = [DIRECTORY, venv, sys.executable, data_file("images").parent]
-    run([*enter, "sh", "-c", _INSTALL, "sh", *arguments, *(PACKAGE / part for part in PARTS)], timeout=60)
+    arguments = _copy_arguments(DIRECTORY, ["Containerfile.node", "images/*/*.yaml"], PARTS)
+    run([*enter, "sh", "-c", _INSTALL, "sh", venv, sys.executable, *arguments], timeout=COPY_SECONDS)
+
+
+def copy_all(top: Path) -> None:
+    """Copy the whole package, with the files that it carries, to top/labctl. Raises CommandFailed."""
+    parts = [path.name for path in PACKAGE.iterdir() if path.name != "data"]
+    run(["sh", "-c", _COPY, "sh", *_copy_arguments(top, NAMES, parts)], timeout=COPY_SECONDS)
+
+
+def _copy_arguments(top: Path, data: Sequence[str], parts: Sequence[str]) -> list[str | Path]:
+    return [top, data_file("images").parent, " ".join(data), *(PACKAGE / part for part in parts)]
 
 
 def command(module: str, *arguments: str) -> list[str]:

@@ -10,7 +10,7 @@ from pydantic import BaseModel, Field
 from labctl.base.language import Code
 from labctl.base.yamlfile.validate import load
 from labctl.classroom import roster
-from labctl.classroom.record import NAME, GatewaySettings, IncusSettings, LabSettings, Model
+from labctl.classroom.record import NAME, ClassRecord, GatewaySettings, IncusSettings, LabSettings, Model
 
 
 class ClassFile(Model):
@@ -32,6 +32,16 @@ class Description:
     name: str | None
     entries: list[roster.RosterEntry]
     settings: dict[str, object]
+
+    def merged_into(self, record: ClassRecord) -> ClassRecord:
+        """The class with these settings. A section changes only the keys that the file has."""
+        changes = dict(self.settings)
+        for name, section in self.settings.items():
+            stored = getattr(record, name)
+            if isinstance(section, BaseModel) and stored is not None:
+                given = {key: getattr(section, key) for key in section.model_fields_set}
+                changes[name] = stored.model_copy(update=given)
+        return record.model_copy(update=changes)
 
 
 def read(path: Path) -> Description:

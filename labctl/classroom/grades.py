@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from labctl.api.course import students as progress
-from labctl.api.course.results import Export, Record
+from labctl.api.course.results import Activity, Export, Record
 from labctl.api.course.teaching import course_timetable
 from labctl.api.exam.results import Sitting, for_teacher
 from labctl.api.handle import operation
@@ -18,7 +18,7 @@ from labctl.classroom import exercises, process
 from labctl.classroom.labs import place_of
 from labctl.classroom.place import ClassBackend, PlacedLab
 from labctl.classroom.record import ClassRecord, Store, Student
-from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, StudentStatus
+from labctl.classroom.results import ClassGrades, ClassStatus, FailingCheck, Grades, Progress, StudentStatus
 from labctl.classroom.spreadsheet import to_csv
 from labctl.web.protocol import ErrorMessage
 
@@ -39,7 +39,8 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     """Reads one small file per student. labs: a recent result of survey()."""
     store = Store(name)
     record, gateway = store.load(), process.find(store)
-    observed, problem = labs or survey(context, store, place_of(store, record))
+    place = place_of(store, record)
+    observed, problem = labs or survey(context, store, place)
     return ClassStatus(
         name=name,
         time=time.time(),
@@ -49,6 +50,7 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
             for student in record.enrolled
         ],
         problem=problem,
+        free=place.free_resources(),
     )
 
 
@@ -64,10 +66,8 @@ def _status(
         name = ""
     attempt = export.exercises.get(name)
     activity = export.activity.get(name)
-    # A record has the time of the first pass only, so a repeated attempt is judged by its last grading.
-    is_repeated = bool(attempt and attempt.passed and activity and activity.updated > attempt.started)
-    failing = activity.failing if attempt and activity and attempt.passed < attempt.started else {}
-    passed = bool(attempt and attempt.passed >= attempt.started) or (is_repeated and not failing)
+    stage = _progress(attempt, activity) if attempt else None
+    failing = activity.failing if activity and stage == "failing" else {}
     outline = exercises.outline(record, name) if attempt else None
     points = outline.points if outline else {}
     checks = [
@@ -82,13 +82,29 @@ def _status(
         title=outline.title if outline else None,
         opened=store.opened(student),
         started=epoch(attempt.started) if attempt else None,
-        passed=bool(exam.passed) if exam else passed,
+        passed=bool(exam.passed) if exam else stage == "passed",
+        progress=stage,
         failing=sorted(checks, key=lambda check: (check.task is None, check.task or 0)),
         hints=attempt.shown if attempt else 0,
         solved=bool(attempt and attempt.helped),
+        all_hints=progress.hints_used(export, name) if attempt else 0,
+        ever_solved=bool(attempt) and progress.has_used_solution(export, name),
         done=_done(export),
         exam=exam,
     )
+
+
+def _progress(attempt: Record, activity: Activity | None) -> Progress:
+    if attempt.passed >= attempt.started:
+        return "passed"
+    if activity is None:
+        return "unopened"
+    if activity.failing:
+        return "failing"
+    # A record has the time of the first pass only, so a repeated attempt is judged by its last grading.
+    if attempt.passed and activity.updated > attempt.started:
+        return "passed"
+    return "ready" if activity.ready else "unopened"
 
 
 @operation
@@ -108,12 +124,8 @@ def _grades(student: Student, export: Export) -> Grades:
     return Grades(
         **student.model_dump(include={"id", "name", "number"}),
         done=_done(export),
-        hints=sum(entry.hints for entry in export.exercises.values()),
-        solved=[
-            name
-            for name, activity in export.activity.items()
-            if activity.solves or export.exercises[name].solved
-        ],
+        hints=sum(progress.hints_used(export, name) for name in export.exercises),
+        solved=[name for name in export.exercises if progress.has_used_solution(export, name)],
         exercises=export.exercises,
         exam=for_teacher(export.exams),
     )

@@ -6,6 +6,8 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from pydantic import JsonValue
+
 from labctl.api.course.teaching import require_known
 from labctl.api.exam.results import MAX_SEED
 from labctl.api.exam.session import random_seed, read_exam, require_valid
@@ -107,9 +109,9 @@ def start_exam(
     require_valid(seed, minutes)
     exam = read_exam(file, record.courses).without_solution()
 
-    def start(student: Student) -> None:
+    def start(student: Student) -> JsonValue:
         paper = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
-        place.run(record, student, StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again))
+        return place.run(record, student, StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again))
 
     if dry_run:
         done = [outcome(record, student, "exam") for student in chosen]

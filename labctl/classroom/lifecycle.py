@@ -22,7 +22,7 @@ from labctl.host import packages
 @operation
 def up(
     context: Context,
-    file: Path,
+    file: Path | None = None,
     *,
     name: str | None = None,
     gateway: Mapping[str, object] | None = None,
@@ -32,14 +32,18 @@ def up(
 ) -> ClassStarted:
     """Enrol the roster's students, and start the gateway and every lab that is not running.
 
+    file: by default the class continues with its students and settings.
     gateway: values that replace those of the class's GatewaySettings.  remotes: of Incus.
     Running labs are left as they are.
     """
-    description = class_file.read(file)
-    store = Store(name or description.name or DEFAULT_CLASS)
+    description = class_file.read(file) if file else None
+    store = Store(name or (description and description.name) or DEFAULT_CLASS)
+    if description is None:
+        _require_students(store.load(command="up"))
 
     def described(record: ClassRecord) -> ClassRecord:
-        record = record.model_copy(update=description.settings).with_roster(description.entries)[0]
+        if description:
+            record = description.merged_into(record).with_roster(description.entries)[0]
         incus = IncusSettings.with_remotes(record.incus, remotes)
         return record.model_copy(
             update={"gateway": record.gateway.model_copy(update=gateway), "incus": incus}
@@ -47,7 +51,7 @@ def up(
 
     with contextlib.nullcontext() if dry_run else _exclusively(store):
         before = store.find() or ClassRecord(name=store.name)
-        for student in before.with_roster(description.entries)[1]:
+        for student in before.with_roster(description.entries)[1] if description else ():
             context.warn(_not_on_roster(before, student))
         record = described(before)
         _check(before, record)
@@ -57,6 +61,7 @@ def up(
         place = place_of(store, record)
         pending = place.pending(record)
         place.check(record, pending, overcommit=overcommit)
+        warn_of_new_links(context, before, record)
         done: dict[str, StudentOutcome] = {}
         if not dry_run:
             record = store.change(lambda now: described(now).model_copy(update={"key": before.key}))
@@ -75,6 +80,28 @@ def up(
         exercises=fits,
         on_this_host=not record.incus,
     )
+
+
+def _require_students(record: ClassRecord) -> None:
+    if not record.enrolled:
+        raise UsageError(
+            Text("Class {name} has ended, so it needs its roster to start again.", name=record.name),
+            fix=f"labctl class up roster.csv{class_flag(record.name)}",
+            code="class.roster_required",
+        )
+
+
+def warn_of_new_links(context: Context, before: ClassRecord, record: ClassRecord) -> None:
+    """Warn if the links that the students have will no longer reach the gateway."""
+    if before.enrolled and before.gateway.url != record.gateway.url:
+        context.warn(
+            Text(
+                "All links change from {old} to {new}. Hand out the new ones: {command}",
+                old=before.gateway.url,
+                new=record.gateway.url,
+                command=f"labctl class links{class_flag(record.name)}",
+            )
+        )
 
 
 def _with_step(result: StudentOutcome, found: PlacedLab | None) -> StudentOutcome:

@@ -20,7 +20,7 @@ from labctl.base.paths import state_root
 from labctl.classroom import capacity
 from labctl.classroom.place import CPUS_PER_START, ClassBackend, Page, PlacedLab
 from labctl.classroom.record import ClassRecord, Student, new_token
-from labctl.classroom.results import LabState, StudentOutcome
+from labctl.classroom.results import FreeResources, LabState, Resource, StudentOutcome
 from labctl.classroom.tasks import ClassLabSpec, Remove, Start, Task
 
 
@@ -61,10 +61,19 @@ class ThisHost(ClassBackend):
         if overcommit:
             return
         nodes, found = capacity.nodes(record), [lab.state for lab in pending.values()]
+        free, starting = self.free_resources(), len(found) - found.count("starting")
+        capacity.require_memory(starting, nodes * capacity.NODE_MEMORY, [free.memory])
+        capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [free.disk])
+
+    def free_resources(self) -> FreeResources:
         directory = next(path for path in (state_root(), *state_root().parents) if path.is_dir())
         memory, disk = psutil.virtual_memory().available, shutil.disk_usage(directory).free
-        capacity.require_memory(len(found) - found.count("starting"), nodes * capacity.NODE_MEMORY, [memory])
-        capacity.require_disk(found.count("absent"), nodes * capacity.NODE_DISK, [disk])
+        low: list[Resource] = []
+        if memory < capacity.HOST_MEMORY:
+            low.append("memory")
+        if disk < capacity.HOST_DISK:
+            low.append("disk")
+        return FreeResources(memory=memory, disk=disk, low=low)
 
     def start(self, pending: Mapping[str, PlacedLab]) -> list[StudentOutcome]:
         """The first lab starts alone: it builds the image and decides the family for all."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
-from pydantic import JsonValue
+from pydantic import JsonValue, ValidationError
 from starlette.types import Receive, Scope, Send
 
 from labctl.base.context import current
@@ -15,7 +15,7 @@ from labctl.base.errors import Cancelled, LabError, from_os
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
 from labctl.classroom.record import ClassRecord, Store, Student
-from labctl.classroom.results import LabState, Step, StudentOutcome
+from labctl.classroom.results import FreeResources, LabState, LastGrading, Step, StudentOutcome
 from labctl.classroom.tasks import Task
 from labctl.web.protocol import ErrorMessage
 
@@ -77,6 +77,10 @@ class ClassBackend(ABC):
     def workers(self) -> int:
         """How many labs may be started or changed at once."""
 
+    def free_resources(self) -> FreeResources | None:
+        """None if the labs do not share a host's memory and disk."""
+        return None
+
     def maintain(self) -> None:  # noqa: B027 - optional
         """The gateway calls it periodically."""
 
@@ -90,18 +94,23 @@ class ClassBackend(ABC):
         *,
         at_once: bool = False,
     ) -> list[StudentOutcome]:
-        """Do the work for several students at a time, and report each result. A failure stops no other."""
+        """Do the work for several students at a time, and report each result. A failure stops no other.
+
+        work: may return the result of a task that has graded the student's open exercise.
+        """
         context = current()
 
-        def one(student: Student) -> StudentOutcome:
-            error = _attempt(work, student)
+        def work_for(student: Student) -> StudentOutcome:
+            returned = _attempt(work, student)
+            error = returned if isinstance(returned, LabError) else None
             state = error.message if error else Text("done")
             context.say(Text("{id} {name}: {state}", id=student.id, name=student.name, state=state))
-            on_outcome(result := outcome(record, student, step, error))
+            result = outcome(record, student, step, error).model_copy(update={"graded": _graded(returned)})
+            on_outcome(result)
             return result
 
         with ThreadPool(len(students) if at_once or len(students) < 2 else self.workers()) as pool:
-            return list(pool.map(one, students))
+            return list(pool.map(work_for, students))
 
 
 def outcome(
@@ -113,9 +122,17 @@ def outcome(
     )
 
 
-def _attempt(work: Callable[[Student], object], student: Student) -> LabError | None:
+def _graded(returned: object) -> LastGrading | None:
     try:
-        work(student)
+        return LastGrading.model_validate(returned)
+    except ValidationError:
+        return None
+
+
+def _attempt(work: Callable[[Student], object], student: Student) -> object:
+    """The work's result, or its LabError."""
+    try:
+        return work(student)
     except Cancelled:
         raise
     except LabError as error:
@@ -124,4 +141,3 @@ def _attempt(work: Callable[[Student], object], student: Student) -> LabError | 
         if known := from_os(error):
             return known
         raise
-    return None

@@ -254,11 +254,14 @@ class Store:
                 code="class.damaged",
             ) from None
 
-    def load(self) -> ClassRecord:
-        """Raises UsageError, BadFile."""
+    def load(self, command: str = "status") -> ClassRecord:
+        """command: the one to suggest for another class, if this one does not exist.
+
+        Raises UsageError, BadFile.
+        """
         if (record := self.find()) is None:
             names = sorted(path.parent.name for path in self.directory.parent.glob("*/class.json"))
-            fix = f"labctl class status --class {names[0]}" if names else "labctl class up roster.csv"
+            fix = f"labctl class {command} --class {names[0]}" if names else "labctl class up roster.csv"
             raise unknown(Text("class"), self.name, names, fix=fix, code="class.not_found")
         return record
 

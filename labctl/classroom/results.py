@@ -27,12 +27,21 @@ Step = Literal[
     "exam",
     "submit",
 ]
+Resource = Literal["memory", "disk"]
+Progress = Literal["unopened", "failing", "ready", "passed"]
 
 
 class Person(Result):
     id: str
     name: str
     number: str = Field(description="The student number or e-mail address from the roster; may be empty.")
+
+
+class LastGrading(Result):
+    """The grading of an exercise that had no pass when the teacher ended it."""
+
+    exercise: str
+    result: Literal["passed", "unfinished", "not_judged"]
 
 
 class StudentOutcome(Person):
@@ -45,6 +54,7 @@ class StudentOutcome(Person):
         default=None,
         description="For `recover`: when the copy was made, in seconds since the epoch; null without one.",
     )
+    graded: LastGrading | None = Field(default=None, description="The open exercise that this step ended.")
 
 
 class Outcomes(Result):
@@ -102,13 +112,27 @@ class StudentStatus(Person):
     )
     started: float | None = Field(description="Seconds since the epoch.")
     passed: bool
+    progress: Progress | None = Field(
+        description="In that exercise. unopened: it was never graded, as an open page would have done."
+        " ready: its quick checks pass, but the student has not run `check`."
+    )
     failing: list[FailingCheck] = Field(description="As last graded, in the order of the tasks.")
     hints: int = Field(description="Shown in this attempt.")
     solved: bool = Field(description="Whether this attempt used the reference solution.")
+    all_hints: int = Field(description="Shown in all attempts at that exercise.")
+    ever_solved: bool = Field(description="Whether any of them used the reference solution.")
     done: int = Field(description="Number of exercises passed.")
     exam: Sitting | None = Field(
         default=None, description="As in the grades, unless the student has started an exercise after it."
     )
+
+
+class FreeResources(Result):
+    """What this host has left for all labs together."""
+
+    memory: int = Field(description="Available memory, in bytes.")
+    disk: int = Field(description="Free space of the state directory, in bytes.")
+    low: list[Resource] = Field(description="Those that are below the host's allowance.")
 
 
 class ClassStatus(Result):
@@ -117,11 +141,12 @@ class ClassStatus(Result):
     gateway: str | None = Field(description="Its address; null if it is not running.")
     students: list[StudentStatus]
     problem: ErrorMessage | None = Field(description="Why the labs' states are unknown.")
+    free: FreeResources | None = Field(description="Null on Incus, where each instance has its own limits.")
 
 
 class Grades(Person):
     done: int
-    hints: int
+    hints: int = Field(description="In all attempts.")
     solved: list[str] = Field(description="The exercises in which the reference solution was ever used.")
     exercises: dict[str, Record] = Field(description="Those that the student has started.")
     exam: Sitting | None = Field(

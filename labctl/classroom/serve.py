@@ -11,7 +11,7 @@ from labctl.api.handle import require_root
 from labctl.base.context import Context
 from labctl.classroom import process
 from labctl.classroom.gateway import create_gateway
-from labctl.classroom.lifecycle import links_of
+from labctl.classroom.lifecycle import links_of, warn_of_new_links
 from labctl.classroom.record import Store
 from labctl.classroom.results import StudentLinks
 from labctl.web.server import libraries, uvicorn_config
@@ -36,6 +36,7 @@ def serve(
         settings = stored.gateway.model_copy(update=changes)
         record = stored.model_copy(update={"gateway": settings})
         process.require_valid(settings)
+        warn_of_new_links(context, stored, record)
         if dry_run:
             on_ready(links_of(record, record.enrolled))
             return

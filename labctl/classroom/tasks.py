@@ -8,13 +8,14 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, JsonValue
 
-from labctl.api.course.following import attempt_state
+from labctl.api.course.following import attempt_state, continues
 from labctl.api.exam.session import Exam
 from labctl.api.exam_rules import in_exam
 from labctl.api.lab import Lab
 from labctl.api.ls import states
 from labctl.api.up import remove_defaults, set_defaults, up
 from labctl.base.language import Code
+from labctl.classroom.last_grading import grade_open_exercise
 from labctl.classroom.record import ClassRecord, LabSettings, Model
 from labctl.web.protocol import encoded
 
@@ -62,8 +63,11 @@ class StartExerciseTask(Model):
     name: str
     restart: bool = False
 
-    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
-        lab.course(spec.courses).start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
+    def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        course = lab.course(spec.courses)
+        graded = None if not self.restart and continues(course, self.name) else _grade_last(lab, spec)
+        course.start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
+        return graded
 
 
 class StartExamTask(Model):
@@ -75,10 +79,12 @@ class StartExamTask(Model):
     minutes: int | None = None
     again: bool = False
 
-    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
+    def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        graded = _grade_last(lab, spec)
         lab.exam(spec.courses).assign(
             self.exam, seed=self.seed, minutes=self.minutes, again=self.again, lock_timeout=LOCK_SECONDS
         )
+        return graded if in_exam(lab) else None
 
 
 class HandInExamTask(Model):
@@ -107,8 +113,8 @@ class Reset(Model):
     task: Literal["reset"] = "reset"
     recreate: bool = False
 
-    def run(self, lab: Lab, spec: ClassLabSpec) -> None:
-        exercise = attempt_state(lab).active
+    def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        exercise, graded = attempt_state(lab).active, _grade_last(lab, spec)
         if self.recreate or not lab.exists:
             lab.down(lock_timeout=LOCK_SECONDS)
             Start().run(lab, spec)
@@ -117,7 +123,8 @@ class Reset(Model):
         elif not exercise:
             lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
         if exercise:
-            StartExerciseTask(name=exercise, restart=True).run(lab, spec)
+            lab.course(spec.courses).start(exercise, reset=True, lock_timeout=LOCK_SECONDS)
+        return graded
 
 
 class Inject(Model):
@@ -162,12 +169,14 @@ class Remove(Model):
     task: Literal["remove"] = "remove"
     keep: bool = False
 
-    def run(self, lab: Lab, _: ClassLabSpec) -> None:
+    def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
+        graded = None if self.keep else _grade_last(lab, spec)
         for name in states(lab.context):
             if name == lab.name or name.startswith(f"{lab.name}-"):
                 Lab(name, lab.context).down(keep=self.keep, lock_timeout=LOCK_SECONDS)
         if not self.keep:
             remove_defaults(lab)
+        return graded
 
 
 Task = Annotated[
@@ -183,6 +192,12 @@ Task = Annotated[
     | Remove,
     Field(discriminator="task"),
 ]
+
+
+def _grade_last(lab: Lab, spec: ClassLabSpec) -> JsonValue:
+    """The result of a task that ends the student's exercise: a LastGrading's document, or None."""
+    graded = grade_open_exercise(lab, spec.courses, lock_timeout=LOCK_SECONDS)
+    return graded.document() if graded else None
 
 
 def _working_lab(lab: Lab) -> Lab:

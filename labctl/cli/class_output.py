@@ -44,6 +44,17 @@ STATES = {
     "lost": Text("host lost"),
     "unknown": Text("unknown"),
 }
+PROGRESS = {
+    "unopened": Text("exercise not opened"),
+    "ready": Text("ready to check"),
+    "passed": Text("passed"),
+}
+LAST_GRADINGS = {
+    "passed": Text("Passed at the last grading"),
+    "unfinished": Text("Not finished"),
+    "not_judged": Text("Could not be graded"),
+}
+GIB = 1024**3
 
 
 def outcomes(result: Outcomes, *, as_json: bool) -> int:
@@ -58,7 +69,20 @@ def outcomes(result: Outcomes, *, as_json: bool) -> int:
         return OK
     done = len(result.students) - len(result.failed)
     console.line(Text("Done for {done} of {total} students.", done=done, total=len(result.students)))
+    _last_gradings(result)
     return failures(result)
+
+
+def _last_gradings(result: Outcomes) -> None:
+    """Say whose exercise was still open, and with which result it has ended."""
+    for verdict, heading in LAST_GRADINGS.items():
+        students = [
+            f"{student.id} {student.name} ({student.graded.exercise})"
+            for student in result.students
+            if student.graded and student.graded.result == verdict
+        ]
+        if students:
+            console.line(Joined(": ", [heading, ", ".join(students)]))
 
 
 def recoveries(result: Outcomes) -> None:
@@ -141,8 +165,8 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
             Text("opened") if student.opened else "",
             Text("exam") if student.exam else student.exercise or "",
             _progress(student, result.time),
-            str(student.hints or ""),
-            Text("used") if student.solved else "",
+            str(student.all_hints or ""),
+            Text("used") if student.ever_solved else "",
             str(student.done),
             *([student.host or "", _copy(student, result.time)] if has_hosts else []),
         ]
@@ -162,10 +186,14 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
 def status_warnings(result: ClassStatus) -> Iterator[str]:
     if result.problem:
         yield result.problem.message
+    if result.free and "memory" in result.free.low:
+        yield Text("This host has only {size:.1f} GiB of free memory.", size=result.free.memory / GIB)
+    if result.free and "disk" in result.free.low:
+        yield Text("This host has only {size:.1f} GiB of free disk space.", size=result.free.disk / GIB)
     if any(student.state == "lost" for student in result.students):
         yield Text("Run `labctl class up` again to start the labs of the lost host elsewhere.")
     if result.students and not result.gateway:
-        command = f"labctl class serve{class_flag(result.name)}"
+        command = f"labctl class up{class_flag(result.name)}"
         yield Text("The gateway is not running, so no link works: {command}", command=command)
 
 
@@ -190,7 +218,7 @@ def _progress(student: StudentStatus, now: float) -> str:
     if student.exam:
         return exam_output.summary(student.exam, now)
     if not student.failing:
-        return Text("passed") if student.passed else ""
+        return PROGRESS.get(student.progress or "", "")
     first = student.failing[0]
     return Text(
         "{check}, for {minutes:.0f} min", check=first.expected or first.id, minutes=_minutes(first.since, now)

@@ -6,6 +6,7 @@ import gc
 import json
 import shlex
 import signal
+import sys
 import time
 from contextlib import suppress
 from dataclasses import replace
@@ -52,7 +53,11 @@ RESULTS = "labctl.classroom.results"
 
 def register(app: typer.Typer) -> None:
     group = add_group(app, "class", "Run a class: a lab and a link per student.")
-    examples = ["labctl class up roster.xlsx", "labctl class up roster.xlsx --incus school"]
+    examples = [
+        "labctl class up roster.xlsx",
+        "labctl class up roster.xlsx --incus school",
+        "labctl class up",
+    ]
     add(group, "up", up, result=f"{RESULTS}:ClassStarted", examples=examples)
     add(group, "status", status, result=f"{RESULTS}:ClassStatus")
     add(group, "links", links, result=f"{RESULTS}:StudentLinks", examples=["labctl class links 07 --renew"])
@@ -72,7 +77,12 @@ def register(app: typer.Typer) -> None:
 
 
 def up(
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="Roster (CSV or xlsx), or class file (YAML).")],
+    file: Annotated[
+        Path | None,
+        typer.Argument(
+            metavar="[FILE]", help="Roster (CSV or xlsx), or class file (YAML). Omit it to continue a class."
+        ),
+    ] = None,
     name: Annotated[str | None, CLASS] = None,
     listen: Listen = None,
     port: Port = None,
@@ -176,7 +186,10 @@ def exercise(
     dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> int:
-    """Start an exercise in every lab. Students who are already working on it continue."""
+    """Start an exercise in every lab. Students who are already working on it continue.
+
+    Any other open exercise is graded first, so finished work gets its pass.
+    """
     from labctl.classroom.tasks import StartExerciseTask
 
     return _act(name, students, StartExerciseTask(name=target), dry_run=dry_run, as_json=as_json)
@@ -312,6 +325,10 @@ def serve(
     as_json: JsonOption = False,
 ) -> None:
     """Run the gateway in the foreground until Ctrl-C. `class up` starts it in the background."""
+    if not stop and not dry_run:
+        from labctl.api.server_code import restart_from_copy
+
+        restart_from_copy(cli_context(), sys.argv[1:])
     from labctl.classroom import grades, lifecycle
     from labctl.classroom.serve import serve as run_gateway
 

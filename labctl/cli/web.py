@@ -6,6 +6,7 @@ import gc
 import json
 import os
 import signal
+import sys
 import threading
 from contextlib import suppress
 from typing import TYPE_CHECKING, Annotated, Any
@@ -18,7 +19,7 @@ from labctl.base.text import Text, invoked_program
 from labctl.cli import console
 from labctl.cli.course_options import CourseOption, LangOption
 from labctl.cli.help import add
-from labctl.cli.options import JsonOption, LabOption, open_lab, showing_progress
+from labctl.cli.options import JsonOption, LabOption, cli_context, open_lab, showing_progress
 from labctl.cli.up import print_notes, takes_options_of_up, warn_of_no_disks
 
 if TYPE_CHECKING:
@@ -60,6 +61,9 @@ def web(
     The lab is started if it is not running, and keeps running afterwards. The options of `up` have the same
     effect as there, also on a running lab.
     """
+    from labctl.api.server_code import restart_from_copy
+
+    restart_from_copy(cli_context(), sys.argv[1:])
     from labctl.web import server
 
     handle, courses = open_lab(lab), [path.absolute() for path in course or ()]

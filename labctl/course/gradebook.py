@@ -17,7 +17,7 @@ from labctl.diagnose.checks.result import CheckResult, failed, passed, skipped
 
 FORMAT: Final = 1
 # Exported under a key of their own, because older versions refuse unknown keys in an exercise's record.
-ACTIVITY: Final = {"failing", "solves", "updated"}
+ACTIVITY: Final = {"failing", "solves", "updated", "all_hints", "ready"}
 
 
 def state_of(record: ExerciseRecord) -> str:
@@ -56,7 +56,7 @@ def entries(records: Mapping[str, ExerciseRecord]) -> dict[str, Any]:
         "activity": {
             name: record.model_dump(mode="json", include=ACTIVITY)
             for name, record in records.items()
-            if record.updated or record.solves or record.failing
+            if any(getattr(record, field) for field in ACTIVITY)
         },
     }
 

@@ -31,6 +31,8 @@ class ExerciseRecord(Frozen):
     checks: the number of gradings.  right, wrong: passed and failed checks of the last grading.
     failing: by check id, in the current attempt.  solves: the attempts that used the solution.
     updated: the last change of this record.
+    all_hints: the hints of all attempts; see hints_used().
+    ready: the quick checks passed at their last evaluation, and the current attempt has no pass yet.
     """
 
     started: str = ""
@@ -46,15 +48,34 @@ class ExerciseRecord(Frozen):
     failing: Mapping[str, Failure] = Field(default_factory=dict)
     solves: Count = 0
     updated: str = ""
+    # Stored only if they are set, so that older versions read a record without them.
+    all_hints: Count = Field(default=0, exclude_if=lambda count: not count)
+    ready: bool = Field(default=False, exclude_if=lambda ready: not ready)
 
 
 def now() -> str:
     return dt.datetime.now(dt.UTC).isoformat(timespec="seconds")
 
 
+def hints_used(record: ExerciseRecord) -> int:
+    """The number of hints in all attempts. Older versions counted only those of single attempts."""
+    return max(record.all_hints, record.hints, record.shown)
+
+
+def solutions_used(record: ExerciseRecord) -> int:
+    """The number of attempts that used the solution. The first release stored only `solved`."""
+    return max(record.solves, int(record.solved))
+
+
+def _help_used(record: ExerciseRecord) -> dict[str, object]:
+    """The totals, which must be stored before the values of an attempt are replaced."""
+    return {"all_hints": hints_used(record), "solves": solutions_used(record)}
+
+
 def started(record: ExerciseRecord) -> dict[str, object]:
     """The fields that change when an attempt starts."""
     again = {"started": now(), "updated": now(), "finished": "", "shown": 0, "helped": False, "failing": {}}
+    again |= {"ready": False, **_help_used(record)}
     return again if record.passed else again | {"hints": 0, "solved": False}
 
 
@@ -73,6 +94,7 @@ def helped(
     ran = record.helped if solved is None else solved
     solves = record.solves + (ran and not record.helped)
     changes: dict[str, object] = {"shown": shown, "helped": ran, "solves": solves, "updated": now()}
+    changes["all_hints"] = hints_used(record) + max(0, shown - record.shown)
     return changes if record.passed else changes | {"hints": shown, "solved": ran}
 
 
@@ -82,7 +104,7 @@ def graded(record: ExerciseRecord, *, right: int, wrong: int, done: bool) -> dic
     if wrong or right >= record.right or not record.passed:  # otherwise it only skipped the proofs
         changes |= {"right": right, "wrong": wrong}
     if done and (not record.passed or (record.solved and not record.helped)):
-        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped}
+        changes |= {"passed": now(), "hints": record.shown, "solved": record.helped, **_help_used(record)}
     return changes
 
 
@@ -109,7 +131,7 @@ def continued(first: ExerciseRecord, second: ExerciseRecord) -> ExerciseRecord:
     best = max(
         latest, first, second, key=lambda record: (bool(record.passed), bool(record.passed) > record.solved)
     )
-    solves = max(first.solves, second.solves)
-    return latest.model_copy(
-        update={**best.model_dump(include={"passed", "hints", "solved"}), "solves": solves}
-    )
+    changes = best.model_dump(include={"passed", "hints", "solved"})
+    changes["solves"] = max(first.solves, second.solves)
+    changes["all_hints"] = max(first.all_hints, second.all_hints)
+    return latest.model_copy(update=changes)

@@ -25,7 +25,9 @@ from labctl.course.exam_record import ExamReview, Sitting
 from labctl.course.record import ExerciseRecord, better, continued
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 2  # a record without exams keeps format 1, which older versions read
+# A record has the oldest format that can hold it, so that older versions read it.
+WITH_EXAMS: Final = 2
+FORMAT: Final = 3  # adds an exercise's `all_hints` and `ready`
 ROOT: Final = "root"
 MAX_NAME: Final = 32  # characters, as for a login name; in UTF-8 they fit a file name
 # Limits of a record from another host: its exercises, and the characters of an entry and of an id.
@@ -39,7 +41,7 @@ Model = TypeVar("Model", bound=BaseModel)
 class StudentRecord(Frozen):
     """cases: by exercise, the case that was started last.  review: of the last exam that was graded."""
 
-    format: Literal[1, 2] = 1
+    format: Literal[1, 2, 3] = 1
     student: str
     exercises: Mapping[str, ExerciseRecord] = Field(default_factory=dict)
     cases: Mapping[str, str] = Field(default_factory=dict)
@@ -51,7 +53,13 @@ class StudentRecord(Frozen):
         if not (exams := exam_record.merged(self.exams, sittings)):
             return self
         latest = max(filter(None, (self.review, review)), key=lambda sitting: sitting.started, default=None)
-        return self.model_copy(update={"format": FORMAT, "exams": exams, "review": latest})
+        return self.model_copy(update={"exams": exams, "review": latest}).with_format()
+
+    def with_format(self) -> StudentRecord:
+        """With the number of the oldest format that can hold it."""
+        if any(record.all_hints or record.ready for record in self.exercises.values()):
+            return self.model_copy(update={"format": FORMAT})
+        return self.model_copy(update={"format": WITH_EXAMS if self.exams else 1})
 
     def merged(self, exercises: Mapping[str, ExerciseRecord], cases: Mapping[str, str]) -> StudentRecord:
         """With the better record of each exercise."""
@@ -169,7 +177,7 @@ def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with locked(path):
         before = read_or_set_aside(path, StudentRecord, FORMAT) or StudentRecord(student=name)
-        if (after := how(before)) != before:
+        if (after := how(before).with_format()) != before:
             write(path, after)
 
 

@@ -45,6 +45,10 @@ def save(lab: str, options: LabOptions) -> None:
     files.write(_path(lab), _Stored(options=options).model_dump_json(indent=1, exclude_none=True) + "\n")
 
 
+def exist(lab: str) -> bool:
+    return _path(lab).exists()
+
+
 def remove(lab: str) -> None:
     _path(lab).unlink(missing_ok=True)
 

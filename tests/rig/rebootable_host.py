@@ -124,10 +124,10 @@ def _environment(pid):
 
 
 @contextlib.contextmanager
-def rebootable_host():
+def rebootable_host(source=ROOT):
     images = ImageStore(image_store())
     state = Path(tempfile.mkdtemp(prefix="t-host-", dir=state_root()))
-    host = RebootableHost(state)
+    host = RebootableHost(state, source)
     try:
         with host.context.active():
             link_store(images)

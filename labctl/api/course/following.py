@@ -14,6 +14,7 @@ from labctl.api.exam_rules import refuse_during_exam
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
 from labctl.base.times import epoch
+from labctl.course import cases
 
 
 class AttemptState(Result):
@@ -21,6 +22,7 @@ class AttemptState(Result):
     lab: str | None = Field(default=None, description="The lab in which the active exercise runs.")
     started: float | None = Field(default=None, description="Seconds since the epoch.")
     passed: bool = Field(default=False, description="Whether a pass was recorded during this attempt.")
+    ready: bool = Field(default=False, description="Whether its quick checks pass, but it has no pass yet.")
     revision: str = Field(default="", description="Changes with the progress, but not with a live grade.")
 
 
@@ -31,12 +33,13 @@ def attempt_state(home: LabHandle) -> AttemptState:
     record = selection.load_record(lab)
     history = record.of(record.active)
     started = history.started if record.active else ""
-    lasting = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "updated"}}})
+    lasting = record.model_dump_json(exclude={"exercises": {"__all__": {"failing", "ready", "updated"}}})
     return AttemptState(
         active=record.active or None,
         lab=lab.name if record.active else None,
         started=epoch(started) if started else None,
         passed=bool(started) and history.passed >= started,
+        ready=history.ready,
         revision=hashlib.sha256(lasting.encode()).hexdigest()[:12],
     )
 
@@ -59,6 +62,14 @@ def require_known(course: Course, name: str) -> None:
     exercises = selection.load_catalog(course.context, course.directories, only=[name])
     if not exercises.is_day(name):
         exercises.find(name)
+
+
+@operation
+def continues(course: Course, name: str) -> bool:
+    """Whether starting this exercise, day or path would only continue the active exercise."""
+    refuse_during_exam(course.lab)
+    choice = starting.choose(course.lab, course.directories, name, reset=False)
+    return choice.exercise is None or cases.is_active(choice.exercise, selection.load_record(choice.lab))
 
 
 @operation

@@ -24,7 +24,7 @@ from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, n
 
 
 def preview(lab: LabHandle, exercise: Exercise) -> Grade:
-    """Grade once, without proofs or waiting. Only the set of failing checks is recorded."""
+    """Grade once, without proofs or waiting. It records only which checks fail, or that none does."""
     if refusal := _without_preparation(lab, exercise):
         return refusal
     with connected(lab) as env:
@@ -33,8 +33,8 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     require_active(lab, known, exercise)
     _record_solved(lab, exercise, checks)
     history = known.of(exercise.id)
-    if _failing(history, checks) != history.failing:
-        _record(lab, exercise, lambda now: {"failing": _failing(now, checks)})
+    if _open_work(history, checks) != {"failing": history.failing, "ready": history.ready}:
+        _record(lab, exercise, lambda now: _open_work(now, checks))
     return convert.grade(lab.name, exercise.id, checks, marks=marks.of_checks(env, exercise, checks))
 
 
@@ -57,7 +57,7 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
 
     def graded(history: ExerciseRecord) -> dict[str, object]:
         changes = record.graded(history, right=result.passed, wrong=result.failed, done=result.done)
-        return changes | {"failing": _failing(history, checks)}
+        return changes | _open_work(history.model_copy(update=changes), checks)
 
     if not _record(lab, exercise, graded):
         lab.context.warn(
@@ -81,11 +81,15 @@ def _record_solved(lab: LabHandle, exercise: Exercise, checks: Sequence[PointRes
         preparation.record_grade(lab.paths, exercise, checks)
 
 
-def _failing(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, record.Failure]:
+def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[str, object]:
+    """The fields that tell a teacher what is left to do."""
     failed = {point.id: point.task for point in checks if point.failed}
-    return record.failing(
-        history, failed, {point.id for point in checks if point.status is CheckStatus.SKIPPED}
-    )
+    skipped = {point.id for point in checks if point.status is CheckStatus.SKIPPED}
+    is_judged = not any(point.not_judged for point in checks)
+    return {
+        "failing": record.failing(history, failed, skipped),
+        "ready": is_judged and not failed and history.passed < history.started,
+    }
 
 
 def _record(lab: LabHandle, exercise: Exercise, how: Callable[[ExerciseRecord], dict[str, object]]) -> bool:

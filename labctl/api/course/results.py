@@ -400,6 +400,8 @@ class Activity(Result):
     failing: dict[str, Failure] = Field(description="The checks that fail in the current attempt, by id.")
     solves: int = Field(description="Number of attempts that used the reference solution.")
     updated: str = Field(description="Time of the last start, hint, solution or grading.")
+    all_hints: int = Field(default=0, description="Hints used in all attempts; 0 in older exports.")
+    ready: bool = Field(default=False, description="Whether the quick checks pass, but no pass is recorded.")
 
 
 class Export(Result):

@@ -18,6 +18,7 @@ from labctl.course import attempt, cases, catalog, needs, next_exercise, progres
 from labctl.course import student as students
 from labctl.course.exercise import Exercise
 from labctl.course.progress import CourseProgress
+from labctl.lab import defaults
 
 
 @dataclass(frozen=True)
@@ -303,7 +304,7 @@ def _begin(
         )
         refresh_advice(env)
     other_labs.release(choice.home, keep=lab.name)
-    cleared = {exercise.id for exercise in choice.day} if options.reset else set()
+    cleared = _to_clear(choice) if options.reset else set()
     if cleared:  # only after the start: a locked lab must keep its progress
         progress.change(lab.paths, lambda now: now.cleared(cleared, started=now.active))
     return {
@@ -312,6 +313,15 @@ def _begin(
         "cleared": choice.track if cleared else None,
         "saved": replacement.saved,
     }
+
+
+def _to_clear(choice: Choice) -> set[str]:
+    """The exercises whose records a reset deletes: those of its day, unless they are a teacher's grades."""
+    if choice.day and defaults.exist(choice.student):  # a class names a student after their lab
+        note = Text("In a class, your results are kept. To repeat another exercise, start it by its name.")
+        choice.home.context.note(note)
+        return set()
+    return {exercise.id for exercise in choice.day}
 
 
 def _link(choice: Choice, exercise: Exercise, lab: LabHandle, record: CourseProgress) -> dict[str, object]:

@@ -29,6 +29,18 @@ def current_exercise(export: results.Export) -> str | None:
     return None if name is None or started[name].finished else name
 
 
+def hints_used(export: results.Export, name: str) -> int:
+    """The number of hints in all attempts at an exercise of the export."""
+    entry, activity = export.exercises[name], export.activity.get(name)
+    return max(entry.hints, entry.shown, activity.all_hints if activity else 0)
+
+
+def has_used_solution(export: results.Export, name: str) -> bool:
+    """Whether any attempt at an exercise of the export has used the reference solution."""
+    entry, activity = export.exercises[name], export.activity.get(name)
+    return entry.solved or entry.helped or bool(activity and activity.solves)
+
+
 @operation
 def dump(_context: Context, name: str) -> bytes:
     """The whole record, for merge() on another host."""

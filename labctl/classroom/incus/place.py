@@ -14,7 +14,7 @@ from pydantic import JsonValue
 from labctl.api.course import students as progress
 from labctl.base.context import current
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, Cancelled, LabError
+from labctl.base.errors import ActionFailed, BadFile, Cancelled, LabError
 from labctl.base.paths import class_flag
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
@@ -211,12 +211,21 @@ class OnIncus(ClassBackend):
                     log.warning("the lab in %s loses power without a shutdown: %s", instance.name, error)
                 self._instances.stop(instance.name)
 
-    def _remove(self, student: Student) -> None:
+    def _remove(self, student: Student) -> JsonValue:
+        """The result is that of the task, which grades the student's open exercise."""
+        graded = None
         with self._locked(student) as (now, found):
+            active = found.get(now.instance.number) if now.instance else None
+            if active and active.state == "running":
+                try:
+                    graded = run_task(self._target(self.store.load(), now), Remove())
+                except (ActionFailed, BadFile) as error:
+                    log.warning("the lab in %s is removed without a grading: %s", active.name, error)
             self._remove_leftovers(self._record(now, instance=None), found)
             for instance in found.values():
                 if instance.state == "silent":
                     self._instances.remove(instance)
+        return graded
 
     def _remove_leftovers(self, student: Student, found: Mapping[int, Found]) -> None:
         for leftover in _leftovers(student, found):

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from labctl import Cancellation, Context, Lab
-from labctl.api import doctor, images, up
+from labctl.api import doctor, images, server_code, up
 from labctl.base.errors import BAD_FILE, FAILED, HOST_LACKS, OK, USAGE, ActionFailed, HostLacks
 from labctl.classroom import lifecycle, serve
 from labctl.cli.main import run
@@ -169,6 +169,7 @@ def test_the_gateway_of_a_class_installs_nothing(monkeypatch):
     contexts = []
     monkeypatch.setattr(serve, "serve", lambda context, *_, **__: contexts.append(context))
     monkeypatch.setattr(signal, "signal", lambda *_: None)
+    monkeypatch.setattr(server_code, "restart_from_copy", lambda *_: None)
     run(["class", "serve"])
     assert [context.install_packages for context in contexts] == [False]
 

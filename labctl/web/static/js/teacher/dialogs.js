@@ -78,7 +78,9 @@ export function ExerciseDialog() {
       action=${name && { step: "exercise", name }}
     >
       <p>
-        ${t("Every lab is reset to its start. Grades are kept, and students who are working on it continue.")}
+        ${t(
+          "Open exercises are graded, and every lab is reset to the start of this one. Students who are working on it continue.",
+        )}
       </p>
       ${data
         ? html`

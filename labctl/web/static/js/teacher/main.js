@@ -25,12 +25,16 @@ function Header() {
   const [other, name] = language() === "ko" ? ["en", "English"] : ["ko", "한국어"];
   const [dark, toggle] = themeSwitch();
   return html`
-    <header class="row">
+    <header class="row wrap">
       <img src="favicon.svg" alt="" width="28" height="28" />
       <h1 class="grow row">
         ${t("Teacher's page")}
         <span class="muted">${state.status?.name}</span>
       </h1>
+      ${state.status?.free &&
+      html`
+        <${FreeResources} free=${state.status.free} />
+      `}
       <${Button}
         kind="quiet"
         icon="globe"
@@ -73,6 +77,37 @@ function Toolbar({ status }) {
   `;
 }
 
+function FreeResources({ free }) {
+  const badge = (name, text) => html`
+    <${Badge} tone=${free.low.includes(name) ? "bad" : "neutral"} data-free=${name} data-bytes=${free[name]}>
+      ${text}
+    <//>
+  `;
+  const size = (name) => ({ size: (free[name] / 1024 ** 3).toFixed(1) });
+  return html`
+    ${badge("memory", t("Free memory: {size} GiB", size("memory")))}
+    ${badge("disk", t("Free disk space: {size} GiB", size("disk")))}
+  `;
+}
+
+/** Whose exercise was still open when the action ended it, by result. */
+function LastGradings({ outcomes }) {
+  const headings = {
+    passed: t("Passed at the last grading"),
+    unfinished: t("Not finished"),
+    not_judged: t("Could not be graded"),
+  };
+  return Object.entries(headings).map(([result, heading]) => {
+    const names = outcomes.filter(({ graded }) => graded?.result === result).map(({ name }) => name);
+    return (
+      names.length > 0 &&
+      html`
+        <p data-graded=${result}>${heading}: ${names.join(", ")}</p>
+      `
+    );
+  });
+}
+
 function Job({ job }) {
   const failed = job.outcomes.filter((outcome) => outcome.error);
   const counts = {
@@ -92,6 +127,7 @@ function Job({ job }) {
   return html`
     <${Notice} tone=${tone} icon=${icon} role="status" data-job=${phase} data-step=${job.step}>
       <p>${t("Done for {done} of {total} students.", counts)}</p>
+      <${LastGradings} outcomes=${job.outcomes} />
       ${failed.map(
         ({ name, error }) => html`
           <p>
@@ -119,7 +155,7 @@ function Content() {
       <${Notice} tone="bad" icon="split" role="alert">
         <p>
           ${t("The server does not answer.")}${" "}
-          <code>labctl class serve</code>
+          <code>labctl class up</code>
         </p>
       <//>
     `;

@@ -53,6 +53,14 @@ function Progress({ student, now }) {
     return html`
       <${Badge} tone="good" icon="done" data-passed>${t("Passed")}<//>
     `;
+  if (student.progress === "ready")
+    return html`
+      <${Badge} tone="info" icon="play">${t("Ready to check")}<//>
+    `;
+  if (student.progress === "unopened")
+    return html`
+      <span class="muted">${t("Exercise not opened")}</span>
+    `;
   if (!student.failing.length) return null;
   const [{ id, task, expected, since }] = student.failing;
   const stuck = isStuck(student, now);
@@ -117,10 +125,10 @@ function Row({ student, status: { time, job }, withHost }) {
         ${student.exam ? t("Exam") : student.title}
         <div class="small muted">${student.exam?.exam ?? student.exercise}</div>
       </td>
-      <td><${Progress} student=${student} now=${time} /></td>
-      <td data-hints=${student.hints}>${student.hints || ""}</td>
+      <td data-progress=${student.progress}><${Progress} student=${student} now=${time} /></td>
+      <td data-hints=${student.all_hints}>${student.all_hints || ""}</td>
       <td>
-        ${student.solved &&
+        ${student.ever_solved &&
         html`
           <${Badge} tone="warn" icon="bulb" data-solved>${t("Used")}<//>
         `}

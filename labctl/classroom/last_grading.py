@@ -1,0 +1,56 @@
+"""Grades a student's exercise before the teacher replaces it, in case they have not pressed Check."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+from pathlib import Path
+
+from labctl.api.course import students
+from labctl.api.course.following import attempt_state
+from labctl.api.course.session import Course
+from labctl.api.exam_rules import in_exam
+from labctl.api.lab import Lab
+from labctl.api.up import up
+from labctl.base.errors import BadFile, Cancelled, LabError
+from labctl.classroom.results import LastGrading
+
+log = logging.getLogger(__name__)
+
+
+def grade_open_exercise(lab: Lab, courses: Sequence[Path], *, lock_timeout: float) -> LastGrading | None:
+    """Grade the active exercise. None if there is none, or if it has its pass.
+
+    A lab that is off is started only if its work was ready to check.
+    A lab that cannot be graded raises no error, because it must still be possible to reset or remove it.
+    """
+    try:
+        attempt = attempt_state(lab)
+    except (BadFile, OSError) as error:
+        log.warning("cannot read the exercise of lab %s: %s", lab.name, error)
+        return None
+    if not attempt.active or not attempt.lab or attempt.passed or in_exam(lab):
+        return None
+    try:
+        working = Lab(attempt.lab, lab.context)
+        if not working.running and attempt.ready:
+            up(working, lock_timeout=lock_timeout)
+        if not working.running or not _passes(lab.course(courses)):
+            return LastGrading(exercise=attempt.active, result="unfinished")
+        # On a full disk, a grade is shown but not recorded.
+        recorded = students.record(lab.context, lab.name).exercises.get(attempt.active)
+        if recorded and recorded.passed:
+            return LastGrading(exercise=attempt.active, result="passed")
+    except Cancelled:
+        raise
+    except (LabError, OSError) as error:
+        log.warning("cannot grade %s in lab %s: %s", attempt.active, attempt.lab, error)
+    return LastGrading(exercise=attempt.active, result="not_judged")
+
+
+def _passes(course: Course) -> bool:
+    """The proofs take minutes and disturb the lab, so they run only if all quick checks pass."""
+    grade = course.check(proofs=False).required()
+    if not grade.done and not grade.failed:
+        grade = course.check().required()
+    return grade.done

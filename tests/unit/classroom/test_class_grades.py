@@ -1,0 +1,182 @@
+"""A student's work in the teacher's table and grades, in a lab of fake nodes."""
+
+import errno
+import json
+
+import pytest
+import yaml
+
+from labctl.api.course import students
+from labctl.api.up import set_defaults
+from labctl.base.context import current
+from labctl.base.errors import OK, ActionFailed
+from labctl.classroom import grades, labs
+from labctl.classroom.last_grading import grade_open_exercise
+from labctl.classroom.local import student_lab
+from labctl.classroom.record import ClassRecord, LabSettings, Store
+from labctl.classroom.roster import RosterEntry
+from labctl.classroom.tasks import ClassLabSpec, Reset, StartExerciseTask
+from labctl.cli.main import run
+from labctl.course import student
+from labctl.course.proof_progress import PROBLEM
+from labctl.course.record import ExerciseRecord, now
+from tests.unit.api.test_course_api import NAME, answer, directory, engine, exercise, host, text  # noqa: F401
+
+OTHER, PROVEN = "extra/zother", "extra/zproven"
+
+
+@pytest.fixture
+def course(host, directory, monkeypatch):  # noqa: F811
+    """The course of the class's only student, whose lab is the fake one."""
+    proof = {
+        "id": "survives",
+        "type": "again",
+        "task": 2,
+        "on": "node1",
+        "run": "disturb",
+        "checks": ["said"],
+    }
+    proven = exercise(PROVEN)
+    proven["checks"].append(proof | {"point": text("It survives"), "look": "labctl status"})
+    (directory / "zproven.yaml").write_text(yaml.safe_dump(proven))
+    monkeypatch.setattr(ClassRecord, "lab_of", lambda *_: "x")
+    settings = {"courses": (directory,), "lab": LabSettings(nodes=2), "family": "debian"}
+    record = Store("class").change(
+        lambda new: new.with_roster([RosterEntry("Kim")])[0].model_copy(update=settings)
+    )
+    lab = student_lab("x", ClassLabSpec.of(record))
+    set_defaults(lab, record.lab)
+    return lab.course([directory])
+
+
+def act(task):
+    """The result of the last grading; None without one."""
+    [outcome] = labs.act(current(), "class", (), task).students
+    assert outcome.error is None
+    return outcome.graded and (outcome.graded.exercise, outcome.graded.result)
+
+
+def assign(name):
+    return act(StartExerciseTask(name=name))
+
+
+def row():
+    return grades.status(current(), "class").students[0]
+
+
+def totals():
+    [graded] = grades.report(current(), "class").students
+    return graded.done, graded.hints, graded.solved
+
+
+def finish_work(engine):  # noqa: F811
+    answer(engine, ["bash", "-c", "say"], "yes")
+
+
+@pytest.mark.parametrize("name", [NAME, PROVEN])
+@pytest.mark.parametrize("task", [StartExerciseTask(name=OTHER), Reset()])
+def test_finished_work_gets_its_pass_before_it_is_replaced(course, engine, name, task):  # noqa: F811
+    assert assign(name) is None
+    finish_work(engine)
+    assert act(task) == (name, "passed")
+    assert totals() == (1, 0, [])
+
+
+def test_a_failed_proof_gives_no_pass(course, engine):  # noqa: F811
+    assign(PROVEN)
+    finish_work(engine)
+    answer(engine, ["bash", "-c", f"{PROBLEM}disturb"], rc=1)
+    answer(engine, ["journalctl"])
+    assert assign(OTHER) == (PROVEN, "unfinished")
+    assert totals() == (0, 0, [])
+
+
+@pytest.mark.parametrize("same", [NAME, "extra"])
+def test_a_student_who_continues_is_not_graded(course, engine, same):  # noqa: F811
+    assign(NAME)
+    finish_work(engine)
+    assert assign(same) is None
+    assert (row().exercise, row().done) == (NAME, 0)
+
+
+def test_the_teacher_is_told_whose_work_was_unfinished(course, capsys):
+    assign(NAME)
+    assert run(["class", "exercise", OTHER]) == OK
+    assert f"Kim ({NAME})" in capsys.readouterr().out
+    assert totals() == (0, 0, [])
+
+
+def test_a_lab_that_cannot_be_graded_is_reset_all_the_same(course, monkeypatch):
+    def broken(*_, **__):
+        raise ActionFailed("no answer")
+
+    assign(NAME)
+    monkeypatch.setattr(type(course), "check", broken)
+    assert assign(OTHER) == (NAME, "not_judged")
+    assert course.current().id == OTHER
+
+
+def test_a_pass_that_a_full_disk_has_lost_is_not_reported(course, engine, monkeypatch):  # noqa: F811
+    def full(*_, **__):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    assign(NAME)
+    finish_work(engine)
+    monkeypatch.setattr(student, "write", full)
+    assert grade_open_exercise(course.lab, course.directories, lock_timeout=0).result == "not_judged"
+
+
+def test_the_table_tells_ready_from_unopened(course, engine):  # noqa: F811
+    assert row().progress is None
+    assign(PROVEN)
+    assert row().progress == "unopened"
+    for said, progress in (("no", "failing"), ("yes", "ready"), ("no", "failing"), ("yes", "ready")):
+        answer(engine, ["bash", "-c", "say"], said)
+        course.preview()
+        assert (row().progress, row().passed) == (progress, False)
+    course.check(proofs=False)
+    assert row().progress == "ready"
+    course.start(reset=True)
+    assert row().progress == "unopened"
+    course.check()
+    course.preview()
+    assert (row().progress, row().passed) == ("passed", True)
+
+
+@pytest.mark.parametrize("target", [NAME, "extra"])
+def test_no_reset_erases_a_pass_a_hint_or_a_solution(course, engine, target):  # noqa: F811
+    assign(NAME)
+    course.hint()
+    course.solve(run=False)
+    assert course.start(target, reset=True).cleared is None
+    assert totals() == (0, 1, [NAME])
+    assert (row().hints, row().all_hints, row().solved, row().ever_solved) == (0, 1, False, True)
+    course.hint()
+    course.solve()
+    course.check()
+    course.start(target, reset=True)
+    assert totals() == (1, 2, [NAME])
+    course.check()  # a pass without help replaces the one with the solution
+    assert totals() == (1, 2, [NAME])
+
+
+def test_the_help_in_an_older_record_outlasts_a_restart(course):
+    old = ExerciseRecord(started=now(), hints=2, solved=True)
+    student.change("x", lambda record: record.model_copy(update={"exercises": {NAME: old}}))
+    assert totals() == (0, 2, [NAME])
+    assign(NAME)
+    assert totals() == (0, 2, [NAME])
+
+
+def test_a_record_has_the_new_format_only_if_it_needs_it(course):
+    def stored():
+        return json.loads(student.path_of("x").read_text())
+
+    assign(NAME)
+    assert stored()["format"] == 1
+    assert {"all_hints", "ready"}.isdisjoint(stored()["exercises"][NAME])
+    before = students.dump(current(), "x")
+    course.hint()
+    assert stored()["format"] == 3
+    students.merge(current(), "x", before, is_source=True)  # as from a copy of an instance
+    assert totals() == (0, 1, [])

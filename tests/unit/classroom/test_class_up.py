@@ -1,0 +1,94 @@
+"""What `class up` makes of the stored class, its file and its options. No lab or gateway is started."""
+
+import json
+from collections import namedtuple
+
+import psutil
+import pytest
+
+from labctl.base import events
+from labctl.base.context import Context
+from labctl.base.errors import OK, USAGE
+from labctl.classroom import capacity, grades, lifecycle, process
+from labctl.classroom.local import ThisHost
+from labctl.classroom.record import Store
+from labctl.cli.main import run
+from labctl.host import packages
+from tests.rig.classroom import certificate_for, steps
+from tests.rig.errors import refuses
+
+
+@pytest.fixture
+def warnings():
+    return []
+
+
+@pytest.fixture
+def up(paths, tmp_path, monkeypatch, warnings):
+    """Runs `class up` with a class file of these keys, and returns the students' links."""
+    monkeypatch.setattr(process, "start", lambda *_: None)
+    monkeypatch.setattr(ThisHost, "start", lambda *_: [])
+    monkeypatch.setattr(packages, "install_missing", lambda *_: None)
+    (tmp_path / "roster.csv").write_text("name\nKim\nLee\n")
+    context = Context(on_event=lambda event: isinstance(event, events.Warned) and warnings.append(event))
+
+    def with_file(options=None, **keys):
+        (file := tmp_path / "class.yaml").write_text(json.dumps({"roster": "roster.csv", **keys}))
+        started = lifecycle.up(context, file, gateway=options, overcommit=True)
+        return [student.url for student in started.links.students]
+
+    return with_file
+
+
+def test_the_file_changes_only_the_keys_that_it_has(up, tmp_path, warnings):
+    certificate, key = certificate_for("localhost", tmp_path)
+    tls = {"listen": "127.0.0.1", "host": "localhost", "certificate": certificate, "key": key}
+    links = up(tls, gateway={"port": 8443}, lab={"nodes": 2, "storage": "none"})
+    assert links[0].startswith("https://localhost:8443/")
+    assert up(gateway={"port": 8443}, lab={"family": "debian"}) == up(gateway={}) == up() == links
+    lab = Store("class").load().lab
+    assert (lab.nodes, lab.storage, lab.family, warnings) == (2, "none", "debian", [])
+
+
+def test_null_removes_a_setting(up):
+    up({"host": "localhost"}, lab={"nodes": 2})
+    assert up(gateway={"host": None}, lab={"nodes": None})[0].startswith("http://127.0.0.1:")
+    assert Store("class").load().lab.nodes is None
+
+
+def test_changed_links_come_with_a_warning(up, warnings, capsys):
+    up({"port": 9000}, gateway={"port": 8443})
+    assert warnings == []
+    up(gateway={"port": 8443})
+    [warning] = warnings
+    assert all(port in warning.message for port in (":9000", ":8443"))
+    for command in ("up", "serve"):
+        assert run(["class", command, "--port", "9001", "--dry-run"]) == OK
+        assert ":8443" in capsys.readouterr().err
+
+
+def test_without_a_file_the_class_continues_as_it_is(up, tmp_path, capsys):
+    links = up(name="ha", gateway={"port": 8443})
+    lifecycle.down(Context(), "ha", ["Lee"])
+    (tmp_path / "roster.csv").unlink()
+    assert run(["class", "up", "--class", "ha", "--overcommit", "--json"]) == OK
+    started = json.loads(capsys.readouterr().out)
+    assert steps(started) == [("start", None)]
+    assert [student["url"] for student in started["links"]["students"]] == links[:1]
+
+
+def test_without_a_file_there_must_be_a_class_with_students(up, tmp_path, capsys):
+    refuses(capsys, ["class", "up"], USAGE, "class.not_found")
+    assert not (tmp_path / "classes").exists()
+    up()
+    lifecycle.down(Context(), "class")
+    refuses(capsys, ["class", "up"], USAGE, "class.roster_required")
+
+
+def test_the_status_has_what_the_host_has_left(up, monkeypatch):
+    up()
+    monkeypatch.setattr(psutil, "virtual_memory", lambda: namedtuple("Memory", "available")(1000))
+    monkeypatch.setattr(capacity, "HOST_DISK", 0)
+    free = grades.status(Context(), "class").free
+    assert (free.memory, free.low) == (1000, ["memory"])
+    assert free.disk > 0

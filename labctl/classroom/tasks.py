@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from operator import not_
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -57,16 +58,29 @@ class Start(Model):
 
 
 class StartExerciseTask(Model):
-    """A student who is working on it continues, unless `restart` is set."""
+    """A student who is working on it continues, unless `restart` is set.
+
+    resume: a student who has saved work on it returns to that.
+    discard: do not save the work that it replaces. Otherwise, a lack of space for that is an error.
+    """
 
     task: Literal["exercise"] = "exercise"
     name: str
     restart: bool = False
+    # Sent only if they are set, because an instance may run an older version.
+    resume: bool = Field(default=False, exclude_if=not_)
+    discard: bool = Field(default=False, exclude_if=not_)
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         course = lab.course(spec.courses)
         graded = None if not self.restart and continues(course, self.name) else _grade_last(lab, spec)
-        course.start(self.name, reset=self.restart, lock_timeout=LOCK_SECONDS)
+        course.start(
+            self.name,
+            reset=self.restart,
+            resume=self.resume,
+            save=not self.discard,
+            lock_timeout=LOCK_SECONDS,
+        )
         return graded
 
 

@@ -43,9 +43,10 @@ class ClassAction(Incoming):
 class ClassStartAction(ClassAction):
     step: Literal["exercise"]
     name: Word
+    resume: bool = False
 
     def task(self) -> labs.Action:
-        return tasks.StartExerciseTask(name=self.name)
+        return tasks.StartExerciseTask(name=self.name, resume=self.resume)
 
 
 class ClassFaultAction(ClassAction):

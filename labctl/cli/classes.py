@@ -24,7 +24,7 @@ from labctl.cli.course_options import LangOption
 from labctl.cli.exam import ExamFile, MinutesOption
 from labctl.cli.help import add, add_group
 from labctl.cli.options import JsonOption, cli_context, showing_progress
-from labctl.cli.work_questions import YesOption, may_remove
+from labctl.cli.work_questions import NoSaveOption, YesOption, may_remove
 
 if TYPE_CHECKING:
     from labctl.classroom.labs import Action
@@ -181,6 +181,10 @@ def links(
 
 def exercise(
     target: Annotated[str, typer.Argument(metavar="EXERCISE", help="Exercise, day, or `path`.")],
+    resume: Annotated[
+        bool, typer.Option("--continue", help="Students who have saved work on it continue from there.")
+    ] = False,
+    no_save: NoSaveOption = False,
     students: StudentOption = None,
     name: ClassOption = DEFAULT_CLASS,
     dry_run: DryRun = False,
@@ -192,7 +196,8 @@ def exercise(
     """
     from labctl.classroom.tasks import StartExerciseTask
 
-    return _act(name, students, StartExerciseTask(name=target), dry_run=dry_run, as_json=as_json)
+    task = StartExerciseTask(name=target, resume=resume, discard=no_save)
+    return _act(name, students, task, dry_run=dry_run, as_json=as_json)
 
 
 def exam(

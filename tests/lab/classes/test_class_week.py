@@ -134,7 +134,7 @@ def test_tuesday_the_class_moves_on_before_a_check(week, teacher, ada):
 
 
 @pytest.mark.builds_on("test_tuesday_the_class_moves_on_before_a_check")
-def test_wednesday_a_student_returns_to_unfinished_work(week, teacher, ada):
+def test_wednesday_the_students_return_to_unfinished_work(week, teacher, ada):
     ada.see(assignment=EXERCISE)
     ada.press("hint")
     ada.run("node1", "touch /root/half")
@@ -142,19 +142,23 @@ def test_wednesday_a_student_returns_to_unfinished_work(week, teacher, ada):
     expect(teacher.find(graded="unfinished")).to_contain_text("Ada")
     ada.see(assignment=SECOND_EXERCISE)
     ada.run("node1", "test ! -e /root/half")
-    ada.start_exercise(EXERCISE)  # RETURN
-    ada.run("node1", "touch /root/half")  # RETURN
+    ada.start_exercise(EXERCISE)
+    ada.run("node1", "mv /root/half /root/more")
+    assign(teacher, SECOND_EXERCISE)
+    assign(teacher, EXERCISE)  # its dialog offers the same for everyone
+    ada.see(assignment=EXERCISE)
+    ada.run("node1", "test -e /root/more")
     expect(teacher.find(teacher.see(student="01", exercise=EXERCISE), hints=1)).to_be_visible()
 
 
-@pytest.mark.builds_on("test_wednesday_a_student_returns_to_unfinished_work")
+@pytest.mark.builds_on("test_wednesday_the_students_return_to_unfinished_work")
 def test_thursday_the_clone_is_updated_during_the_class(week):
     week.clone.make_incompatible()
     try:
         with new_tab(week.browser) as teacher, new_tab(week.browser) as ada:
             teacher.open(week.links["teacher"])
             ada.open(week.links["students"][0]["url"])
-            ada.run("node1", "mv /root/half /root/done")
+            ada.run("node1", "mv /root/more /root/done")
             ada.terminal("_labctl")
             ada.type("check")
             see_progress(teacher, "01", "passed")

@@ -180,3 +180,16 @@ def test_a_record_has_the_new_format_only_if_it_needs_it(course):
     assert stored()["format"] == 3
     students.merge(current(), "x", before, is_source=True)  # as from a copy of an instance
     assert totals() == (0, 1, [])
+
+
+@pytest.mark.parametrize(
+    ("options", "resume", "save"), [([], False, True), (["--continue", "--no-save"], True, False)]
+)
+def test_unfinished_work_is_not_discarded_unless_the_teacher_says_so(
+    course, monkeypatch, options, resume, save
+):
+    """Nobody could answer a question in a student's lab, or would see its warning."""
+    calls = []
+    monkeypatch.setattr(type(course), "start", lambda *_, **given: calls.append(given))
+    assert run(["class", "exercise", NAME, *options]) == OK
+    assert [(call["resume"], call["save"]) for call in calls] == [(resume, save)]

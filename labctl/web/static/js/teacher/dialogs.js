@@ -63,6 +63,7 @@ function Select({ label, name, value, onChange, children }) {
 export function ExerciseDialog() {
   const { data, problem } = useQuery("api/choices");
   const [name, setName] = useState("");
+  const [resume, setResume] = useState(true);
   const option = (exercise, mark) => html`
     <option value=${exercise.id} disabled=${exercise.id in data.needs}>
       ${exercise.title}${exercise.id in data.needs
@@ -74,8 +75,8 @@ export function ExerciseDialog() {
     <${Confirm}
       name="exercise"
       title=${t("Start an exercise")}
-      command=${`exercise ${name}`}
-      action=${name && { step: "exercise", name }}
+      command=${`exercise ${name}${resume ? " --continue" : ""}`}
+      action=${name && { step: "exercise", name, resume }}
     >
       <p>
         ${t(
@@ -98,6 +99,10 @@ export function ExerciseDialog() {
         : html`
             <${Pending} problem=${problem} />
           `}
+      <label class="row">
+        <input type="checkbox" name="resume" checked=${resume} onInput=${() => setResume(!resume)} />
+        ${t("Students who have saved work on it continue from there")}
+      </label>
     <//>
   `;
 }

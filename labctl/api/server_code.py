@@ -11,6 +11,7 @@ import contextlib
 import fcntl
 import hashlib
 import os
+import re
 import shutil
 import sys
 from collections.abc import Sequence
@@ -26,7 +27,8 @@ from labctl.bubble import code
 from labctl.host.boot import boot_id
 from labctl.image import origin
 
-DIRECTORY = "code"
+DIRECTORY = "server-code"
+COPY_NAME = re.compile(r"[0-9a-f]{12}(\.partial|\.unused)?")
 
 
 @operation
@@ -44,19 +46,25 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
         copy = _reserve(copies)
     except (OSError, CommandFailed, TimedOut) as error:
         reason = error.strerror if isinstance(error, OSError) else error.details or error.message
-        context.warn(
-            Text(
-                "Cannot copy labctl to {path}, so restart this server after an update: {reason}",
-                path=copies,
-                reason=str(reason).splitlines()[-1],
-            )
-        )
+        context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
         return
-    search_path = os.pathsep.join(filter(None, (str(copy), os.environ.get("PYTHONPATH"))))
+    inherited = os.environ.get("PYTHONPATH", "")
+    if inherited.startswith(str(copy)):  # restarted in vain, e.g. because the path has a colon
+        context.warn(_without_copy(copies, f"PYTHONPATH={inherited}"))
+        return
+    search_path = os.pathsep.join(filter(None, (str(copy), inherited)))
     argv = run.python_module("labctl", *arguments)
     sys.stdout.flush()
     sys.stderr.flush()
     os.execve(argv[0], argv, {**os.environ, "PYTHONPATH": search_path})  # noqa: S606 (no shell is wanted)
+
+
+def _without_copy(copies: Path, reason: str) -> Text:
+    return Text(
+        "Cannot run from a copy of labctl in {path}, so restart this server after an update: {reason}",
+        path=copies,
+        reason=reason,
+    )
 
 
 def _reserve(copies: Path) -> Path:
@@ -65,8 +73,9 @@ def _reserve(copies: Path) -> Path:
     with files.locked(copies, Text("exclusive access to {path}", path=copies), timeout=2 * code.COPY_SECONDS):
         stamps = {revision.STAMP: revision.commit(), origin.STAMP: origin.public_url()}
         copy = copies / _fingerprint(repr(stamps))
-        for other in set(copies.iterdir()) - {copy}:
-            _remove_if_unused(other)
+        for other in list(copies.iterdir()):
+            if other != copy and COPY_NAME.fullmatch(other.name):
+                _remove_if_unused(other)
         if not copy.exists():
             _create(copy, stamps)
         lock = os.open(copy, os.O_RDONLY)

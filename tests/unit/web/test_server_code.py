@@ -41,7 +41,7 @@ def state(tmp_path_factory, monkeypatch):
 @contextlib.contextmanager
 def web_server(lab, **variables):
     """A `labctl web` that starts no lab, because the lab's lock is taken."""
-    lock_file(lab).parent.mkdir(exist_ok=True)
+    lock_file(lab).parent.mkdir(parents=True, exist_ok=True)
     with (
         files.locked(lock_file(lab), Text("the lab"), timeout=0),
         serving(lab, "--port", "0", program=[*PYTHON, "-m", "labctl"], env=variables) as client,
@@ -58,7 +58,7 @@ def assert_page_works(client):
 
 
 def copies(state):
-    return set((state / "code").iterdir())
+    return set((state / "server-code").iterdir())
 
 
 def test_a_web_server_keeps_its_version_and_an_unused_copy_is_removed(clone, state):
@@ -101,6 +101,12 @@ def test_a_copy_is_the_same_labctl(state):
 
 
 def test_a_server_starts_although_no_copy_can_be_made(state):
-    (state / "code").touch()
+    (state / "server-code").touch()
+    with web_server("x") as client:
+        assert client.get("/api/session")["labs"] == ["x"]
+
+
+def test_a_server_starts_although_python_cannot_find_the_copy(state, monkeypatch):
+    monkeypatch.setenv("LABCTL_STATE", f"{state}/a:b")
     with web_server("x") as client:
         assert client.get("/api/session")["labs"] == ["x"]

@@ -119,6 +119,14 @@ def leading(result: Audit) -> list[AuditFinding]:
     return [finding for finding in result.findings if finding.part_of is None]
 
 
+def decisive(findings: Sequence[AuditFinding]) -> list[AuditFinding]:
+    """Select the findings that are the answer: the errors, or else the warnings that lower a verdict."""
+    if errors := [finding for finding in findings if finding.fails]:
+        return errors
+    warnings = [finding for finding in findings if finding.is_open and finding.severity == "warning"]
+    return [finding for finding in warnings if finding.lowers_verdict]
+
+
 def _parts(result: Audit, finding: AuditFinding) -> list[AuditFinding]:
     """Return the findings that are shown as part of this one."""
     return [

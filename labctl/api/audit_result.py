@@ -95,6 +95,9 @@ class AuditFinding(Result):
     fix: Message = Field(description="The commands, joined with &&; without any, the advice.")
     advice: Message
     commands: list[str] = Field(description="A fix that the audit has verified on a copy of the CIB.")
+    lowers_verdict: bool = Field(
+        default=False, description="Whether it is why a service does not have the verdict `survives`."
+    )
     part_of: int | None = optional(description="The index of an earlier finding that has the same cause.")
     reproduce: list[str] = Field(description="The commands that inject the failure into a twin or the lab.")
     source: str = Field(description="The upstream source of a rule.")

@@ -82,7 +82,7 @@ class ServiceVerdicts:
         }
         singles = [scenario for scenario in self.scenarios.values() if not scenario.is_pair]
         self._by_service: dict[str, list[Weakness]] = {}
-        for weakness in scenario_weaknesses(singles, run.auxiliary):
+        for weakness in scenario_weaknesses(singles, run.designs):
             self._by_service.setdefault(weakness.subject, []).append(weakness)
         self._tried_all_failures = _has_tried_all_failures(run)
         # The crash of a resource without a monitor is not among the failures that the audit tries.
@@ -112,6 +112,8 @@ class ServiceVerdicts:
         elif verdict == "survives" and self._may_rely_on_bad_fencing(service):
             verdict, message = "uncertain", Text("can run on a node whose fencing may fail")
         failover, outage = self._failover(service)
+        if outage is None and any(weakness.design for weakness in weaknesses):
+            failover = ""  # the verdict already says that it stays down
         return ServiceSummary(
             id=service.id, verdict=verdict, message=message, failover=failover, outage=outage
         )
@@ -152,6 +154,9 @@ def _stopped_summary(stopped: StoppedService, *, runs_in_part: bool) -> ServiceS
     """Judge a service that does not run, or not completely, even without a failure."""
     if stopped.kind == "not-judged":
         return _not_judged(stopped.id)
+    if stopped.kind == "uncertain":
+        message = Text("depends on a node attribute whose value is not known")
+        return ServiceSummary(id=stopped.id, verdict="uncertain", message=message)
     message = Text("runs only in part") if runs_in_part else Text("does not run")
     return ServiceSummary(id=stopped.id, verdict="stopped", message=message)
 
@@ -168,14 +173,17 @@ def _scheduler_has_failed(weakness: Weakness) -> bool:
 
 def _worst_outcome(weaknesses: Sequence[Weakness], *, is_whole: bool) -> tuple[OverallVerdict, str]:
     """Return the verdict on a service that has these weaknesses, and its words."""
-    ids = {weakness.id for weakness in weaknesses if not weakness.is_by_design}
+    ids = {weakness.id for weakness in weaknesses if not weakness.design}
+    designs = {weakness.design for weakness in weaknesses}
     if AT_RISK in ids:
         return "at-risk", Text("can be active on both sides of a split")
     if DOWN in ids:
         return "down", Text("can stay down after a single failure")
-    if UNCERTAIN in ids:
+    if any(weakness.design == "confined" and weakness.id == DOWN for weakness in weaknesses):
+        return "down", Text("is confined to one node, and stays down without it")
+    if UNCERTAIN in ids or "confined" in designs:
         return "uncertain", Text("has an uncertain outcome for some failures")
-    if any(weakness.is_by_design for weakness in weaknesses):
+    if "auxiliary" in designs:
         return "auxiliary", Text("can stay down, but only supports another service")
     survives = Text("survives every single failure") if is_whole else Text("survives the examined failures")
     if EVEN_SPLIT in ids:

@@ -105,7 +105,7 @@ class AuditSummary:
             interrupted=interrupted,
             planned=self._planned,
             examined=self._examined,
-            assumptions=[*self._version_note(), *self._assumptions(), *self._unused_waivers()],
+            assumptions=[*self._unused_waivers(), *self._version_note(), *self._assumptions()],
             scheduler=self._scheduler_version,
             not_judged=None if interrupted else self._not_judged(verdicts),
             services=[service.id for service in run.baseline.services],
@@ -193,8 +193,7 @@ class AuditSummary:
         if not self._source.lacks_node_attributes:
             return []
         baseline = self._run.baseline
-        names = {name for location in baseline.suspects.locations for name in location.attributes}
-        return sorted(name for name in names if baseline.unknown_agent_may_set(name))
+        return baseline.unknown_attributes(baseline.suspects.locations)
 
     def _unexamined_services(self, verdicts: Sequence[ServiceSummary]) -> list[str]:
         """Return the services that are not judged, unless a waiver of resource.stopped accepts that."""
@@ -203,6 +202,7 @@ class AuditSummary:
             if weakness.id == STOPPED and any(waiver.covers(weakness) for waiver in self._waivers):
                 accepted.add(weakness.subject)
         unexamined = [service.id for service in verdicts if service.verdict == "not-judged"]
+        unexamined += [service.id for service in self._run.stopped if service.kind == "uncertain"]
         return [name for name in unexamined if name not in accepted]
 
     def _finding(self, group: CauseGroup, proofs: Mapping[CauseGroup, FixProof]) -> AuditFinding:
@@ -219,6 +219,7 @@ class AuditSummary:
             fix=" && ".join(commands) if commands else full_advice,
             advice=full_advice,
             commands=commands,
+            lowers_verdict=group.lowers_verdict,
             part_of=self._index_of_leader(group, proofs),
             reproduce=self._reproduction(group),
             source=first.source,

@@ -1,4 +1,4 @@
-"""Prints an audit's result: each service's verdict and the worst findings first."""
+"""Prints an audit's result: its errors first, then each service's verdict, then all else."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from labctl.cli import console
 
 # Without --verbose.
 MOST_VERDICTS, MOST_SCENARIOS, MOST_FINDINGS, MOST_NAMES, MOST_FAILURES, MOST_COMMANDS = 3, 20, 20, 12, 3, 6
+MOST_ASSUMPTIONS = 2
 GOOD, BAD, DOUBTFUL = ("✔ ", "green"), ("✘ ", "red"), ("! ", "yellow")
 MARKS = {"survives": GOOD, "stopped": BAD, "at-risk": BAD, "down": BAD}
 STYLES = {"error": "bold red", "warning": "yellow", "info": ""}
@@ -49,28 +50,53 @@ class AuditPrinter:
         console.heading(_shown(report.summary(result)))
 
     def _body(self, result: Audit) -> None:
+        """Print the findings that decide the result, the verdicts, and then the other findings."""
         console.heading(_shown(report.headline(result)))
+        findings = report.leading(result)
+        listed_findings, shown = findings[: self._most(MOST_FINDINGS)], set[str]()
+        decisive = report.decisive(listed_findings)
+        for finding in decisive:
+            self._finding(result, finding, shown)
+        if decisive:
+            console.line("")
         if result.not_judged:
-            console.prose(_shown(Joined(" ", [result.not_judged.message, result.not_judged.fix])))
+            is_advised = any(finding.advice == result.not_judged.fix for finding in decisive)
+            fix = "" if is_advised else result.not_judged.fix
+            console.prose(_shown(Joined(" ", filter(None, [result.not_judged.message, fix]))))
+        self._verdicts(result)
+        if others := [finding for finding in listed_findings if finding not in decisive]:
+            console.line("")
+            for finding in others:
+                self._finding(result, finding, shown)
+        self._omitted(len(findings), MOST_FINDINGS)
+        if self._with_scenarios and result.scenarios:
+            self._scenarios(result)
+        console.line("")
+        self._assumptions(result)
+
+    def _verdicts(self, result: Audit) -> None:
         for names, service in report.verdict_rows(result, self._most(MOST_VERDICTS)):
             mark, style = MARKS.get(service.verdict, DOUBTFUL)
+            if result.ok and (mark, style) == BAD:  # it is intended or waived
+                mark, style = DOUBTFUL
             words = Joined(": ", [listed(names, self._most(MOST_NAMES)), service.message])
             console.labelled(mark, _shown(words), style=style)
             outage = Text("Outage: {time}.", time=report.outage(service.outage)) if service.outage else ""
             if details := Joined(" ", filter(None, (service.failover, outage))):
                 console.labelled("  ", _shown(details))
-        findings, shown = report.leading(result), set[str]()
-        if findings:
-            console.line("")
-        for finding in findings[: self._most(MOST_FINDINGS)]:
-            self._finding(result, finding, shown)
-        self._omitted(len(findings), MOST_FINDINGS)
-        if self._with_scenarios and result.scenarios:
-            self._scenarios(result)
-        console.line("")
-        hint = "" if self._with_scenarios else Text("--verbose lists the outcome of each failure.")
-        for paragraph in (result.assumptions, [report.caveat(result), hint]):
-            console.prose(_shown(Joined(" ", filter(None, paragraph))))
+
+    def _assumptions(self, result: Audit) -> None:
+        shown = result.assumptions[: self._most(MOST_ASSUMPTIONS)]
+        for assumption in shown:
+            console.prose(_shown(assumption))
+        closing = [report.caveat(result)]
+        if hidden := len(result.assumptions) - len(shown):
+            closing.append(
+                Text("--verbose lists further assumptions ({count}), and each failure.", count=hidden)
+            )
+        elif not self._with_scenarios:
+            closing.append(Text("--verbose lists the outcome of each failure."))
+        console.prose(_shown(Joined(" ", closing)))
 
     def _omitted(self, count: int, most: int) -> None:
         if count > self._most(most):
@@ -93,14 +119,13 @@ class AuditPrinter:
         style = STYLES[finding.severity] if finding.is_open else "green"
         words = f"{_shown(finding.message)} [{report.ids(result, finding)}]"
         console.labelled(f"{_shown(report.label(finding))}: ", words, style=style)
+        if finding.is_open:
+            self._fix(finding)
         for line in filter(
             None, (report.other_failures(result, finding, self._most(MOST_FAILURES)), finding.waived)
         ):
             console.labelled("  ", _shown(line))
-        if not finding.is_open:
-            return
-        self._fix(finding)
-        if finding.reproduce and (self._verbose or finding.severity == "error"):
+        if finding.is_open and finding.reproduce and (self._verbose or finding.severity == "error"):
             console.labelled("  ", Text("To reproduce it:"))
             for command in finding.reproduce:
                 if command not in shown:

@@ -23,7 +23,7 @@ def disk(**parameters):
 
 
 def database():
-    return resource("db", "ocf:heartbeat:Dummy", state="/srv/db/state")
+    return resource("db", "ocf:heartbeat:redis", config="/srv/db/redis.conf")
 
 
 def power_switch(**parameters):
@@ -125,7 +125,7 @@ class FlawedCluster:
         self.more.append(location("store", "n1", id="cli-ban-store-on-n1"))
 
     def pinned(self):
-        self.more += [location("other", node) for node in NODES[1:]]
+        self.more += [location("other", node, -50) for node in NODES[1:]]
 
     def nowhere(self):
         self.more += [location("other", node) for node in NODES]

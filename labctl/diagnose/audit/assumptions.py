@@ -11,7 +11,10 @@ from labctl.pacemaker.cib.policy import fence_hosts
 
 
 def assumptions(baseline: Baseline) -> Iterator[str]:
-    """Yield a sentence for each assumption, beginning with those that were made to read the input."""
+    """Yield a sentence for each assumption, beginning with those that are particular to this input."""
+    running = {service.id for service in baseline.services}
+    if idle := [name for name in baseline.tops if name not in running]:
+        yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, 20))
     yield from baseline.input_notes
     yield from _about_agents(baseline)
     if baseline.had_pending_actions:
@@ -29,9 +32,6 @@ def assumptions(baseline: Baseline) -> Iterator[str]:
             yield Text("Tickets are assumed to stay as they are. Other sites are not examined.")
         else:
             yield Text("All tickets are assumed to be granted. Other sites are not examined.")
-    running = {service.id for service in baseline.services}
-    if idle := [name for name in baseline.tops if name not in running]:
-        yield Text("These resources do not run, and are not examined: {names}.", names=listed(idle, 20))
 
 
 def _about_agents(baseline: Baseline) -> Iterator[str]:

@@ -23,7 +23,9 @@ from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib.changes import promoted_role
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import PARAMETERS, PROPERTIES, CibConfiguration, CibOptions
+from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores
 from labctl.pacemaker.cib.elements import INFINITY, STUB_PROVIDER
+from labctl.pacemaker.cib.rules import BUILT_IN_ATTRIBUTES
 from labctl.pacemaker.cib.status import ticket_states
 from labctl.pacemaker.fencer import FenceAttempt
 from labctl.pacemaker.protections import Protections
@@ -263,8 +265,7 @@ class Baseline:
     def unknown_agent_may_set(self, attribute: str) -> bool:
         """Tell whether an agent may set a node attribute, although no agent's description mentions it."""
         cluster, configuration = self.cluster, self.cluster.configuration
-        is_built_in = attribute.startswith("#")
-        if is_built_in or attribute in self.agents.setters:
+        if attribute in BUILT_IN_ATTRIBUTES or attribute in self.agents.setters:
             return False
         node_elements = configuration.nodes().values()
         is_permanent = any(attribute in configuration.declared(node, PARAMETERS) for node in node_elements)
@@ -276,18 +277,26 @@ class Baseline:
 
     @cached_property
     def _has_unknown_setter(self) -> bool:
-        """Whether an agent without a description is likely to set node attributes.
-
-        Only OCF agents do that, and usually only those that run as a clone or come from a third party.
-        """
+        """Whether an agent without its own description may set node attributes, as any OCF agent can."""
         for name, behavior in self.agents.behaviors.items():
             agent = self.cluster.configuration.agent(self.cluster.element_of(name))
-            has_description = bool(behavior.source)
-            if has_description or agent.standard != "ocf":
-                continue
-            if self.is_in_clone(name) or agent.provider not in ("heartbeat", "pacemaker"):
+            if agent.standard == "ocf" and not behavior.is_described:
                 return True
         return False
+
+    def is_permanent(self, location: LocationScores) -> bool:
+        """Tell whether a location constraint is part of the design, and its scores do not change."""
+        if not location.is_certain or location.depends_on_date or location.id.startswith(BY_COMMAND):
+            return False
+        for attribute in location.attributes:
+            if attribute in self.agents.setters or self.unknown_agent_may_set(attribute):
+                return False
+        return True
+
+    def unknown_attributes(self, locations: Iterable[LocationScores]) -> list[str]:
+        """Return the attributes that these location rules read, and that an unknown agent may set."""
+        names = {name for location in locations for name in location.attributes}
+        return sorted(name for name in names if self.unknown_agent_may_set(name))
 
 
 def _seen_running(cluster: ExplainedCluster) -> set[str]:

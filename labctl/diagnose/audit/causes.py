@@ -8,7 +8,7 @@ from typing import NamedTuple
 from labctl.base.text import Text, listed
 from labctl.diagnose.audit.baseline import AuditedService
 from labctl.diagnose.audit.partition import ClusterSide
-from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason
+from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
 from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.cluster import ExplainedCluster
@@ -16,7 +16,7 @@ from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.links import DependencyGraph, DependencyStep, Reach, describe_link
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.search import ConfirmedCause, Goal
-from labctl.diagnose.why.suspect import Suspect
+from labctl.diagnose.why.suspect import Rank, Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.fencer import seconds
@@ -80,22 +80,36 @@ class DownCauses:
         finding = inquiry.find("unpromoted" if goal.promoted else "stopped", goal)
         removable = [cause.suspect for cause in finding.causes if self._agents_may_remove(inquiry, cause)]
         if removable:  # the real agents may bring the service back without an operator
-            return DownExplanation(tuple(merged(removable)), is_certain=False)
+            ids = {suspect.id for suspect in removable}
+            rules = [location for location in inquiry.suspects.locations if location.id in ids]
+            doubts = map(unknown_attribute_doubt, self._baseline.unknown_attributes(rules))
+            return DownExplanation((*merged(removable), *doubts), is_certain=False)
         if finding.error:
             causes = [reason("not-examined", finding.error)]
         else:
             causes = self._without_lost_nodes([cause.suspect for cause in finding.causes], side)
-        # A failure alone does not explain why the service avoids the other nodes.
-        if all(cause.code == "failed" for cause in causes) and not self._forbids_recovery():
-            colocation = _colocation_with_failure(
-                inquiry.cluster, self._baseline.links, missing_parts, causes
-            )
-            if colocation:
-                causes.append(colocation)
+        causes = self._with_holding_colocation(inquiry, missing_parts, causes)
         if expiry := self._failure_timeout_cause(causes):
             return DownExplanation((*merged(causes), expiry), is_certain=False)
         all_causes = merged([*side.blockers, *causes]) or [UNKNOWN_CAUSE]
         return DownExplanation(tuple(all_causes), is_certain=True)
+
+    def _with_holding_colocation(
+        self, inquiry: Inquiry, missing_parts: Sequence[str], causes: list[Suspect]
+    ) -> list[Suspect]:
+        """Add the colocation that keeps a service down, if nothing else explains it.
+
+        Neither a failure nor a healthy replica's score says why the service avoids the other nodes.
+        """
+        failures = [cause for cause in causes if not _is_healthy_score(cause)]
+        if any(cause.code != "failed" for cause in failures) or self._forbids_recovery():
+            return causes
+        failed_nodes = {node for failure in failures for node in failure.nodes}
+        for injected in self._played.failures:
+            if injected.is_operation:
+                failed_nodes.update(injected.nodes)
+        colocation = _holding_colocation(inquiry.cluster, self._baseline.links, missing_parts, failed_nodes)
+        return [*failures, colocation] if colocation else causes
 
     def _without_lost_nodes(self, causes: list[Suspect], side: ClusterSide) -> list[Suspect]:
         """Drop the causes that only restate the scenario's loss of nodes, unless there are no others."""
@@ -125,9 +139,7 @@ class DownCauses:
         """
         baseline = self._baseline
         changeable_rules = {
-            location.id
-            for location in inquiry.suspects.locations
-            if any(baseline.unknown_agent_may_set(attribute) for attribute in location.attributes)
+            location.id for location in inquiry.suspects.locations if baseline.unknown_attributes([location])
         }
         promotions = baseline.agents.promotions.values()
         changeable_scores = {promotion.attribute for promotion in promotions if promotion.elects_primary}
@@ -154,6 +166,11 @@ class DownCauses:
         return None
 
 
+def _is_healthy_score(cause: Suspect) -> bool:
+    """Tell whether a cause only says that a replica which could be promoted does not outrank the primary."""
+    return cause.code == "promotion" and cause.rank is Rank.PREFERENCE
+
+
 def _why_no_node_is_left(ending: ScenarioEnding) -> Suspect:
     """Return the cause of an ending in which no node runs."""
     if any(not side.is_quorate for side in ending.sides):
@@ -168,25 +185,30 @@ def _reasons_to_leave_alone(inquiry: Inquiry, service: AuditedService) -> list[S
     return merged([suspect for suspect in suspects if suspect.code in codes])
 
 
-def _colocation_with_failure(
+def _holding_colocation(
     cluster: ExplainedCluster,
     links: DependencyGraph,
     missing_parts: Sequence[str],
-    failures: Sequence[Suspect],
+    failed_nodes: set[str],
 ) -> Suspect | None:
-    """Find a mandatory colocation that holds the missing parts of a service on the node of a failure."""
-    failed_nodes: set[str] = set()
-    for failure in failures:
-        failed_nodes.update(failure.nodes)
+    """Find a mandatory colocation that holds the missing parts of a service where they cannot run.
+
+    Two colocations that lead to different nodes are preferred: they keep all that needs the resource down.
+    Otherwise it is one that leads to the node of a failure.
+    """
+    found = []
     for name in _with_stopped_primaries(cluster, links, missing_parts):
         colocations = [
             step for step in links.primaries(name) if step.link.kind == "with" and step.link.is_needed
         ]
         for step in colocations:
-            nodes = _nodes_of_primary(cluster, step)
-            if nodes and nodes <= failed_nodes:
-                return _describe_colocation(cluster, step, colocations)
-    return None
+            if not (nodes := _nodes_of_primary(cluster, step)):
+                continue
+            cause, is_on_failed_node = _describe_colocation(cluster, step, colocations), nodes <= failed_nodes
+            if cause.code == "diverging" or is_on_failed_node:
+                found.append((cause, is_on_failed_node))
+    found.sort(key=lambda entry: (entry[0].code != "diverging", not entry[1]))
+    return found[0][0] if found else None
 
 
 def _with_stopped_primaries(

@@ -11,7 +11,7 @@ from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.comparison import Direction
 from labctl.diagnose.audit.failures import Failures
 from labctl.diagnose.audit.root_causes import CauseKey, cause_key, root_causes
-from labctl.diagnose.audit.rules.rule import RuleBreach
+from labctl.diagnose.audit.rules.rule import LISTED_VALUES, RuleBreach
 from labctl.diagnose.audit.rules.stopped import STOPPED
 from labctl.diagnose.audit.verdicts import ScenarioVerdict, ServiceVerdict
 from labctl.diagnose.audit.waivers import Waiver
@@ -48,6 +48,16 @@ class CauseGroup:
     def is_open(self) -> bool:
         """Whether it counts: it is neither waived nor gone."""
         return self.waived is None and self.change != "better"
+
+    @property
+    def lowers_verdict(self) -> bool:
+        """Whether it is why a service is stopped, or may not survive a single failure."""
+        for weakness in self.weaknesses:
+            if weakness.id == STOPPED or (weakness.breach and weakness.breach.defect):
+                return True
+            if weakness.scenario and not weakness.scenario.is_pair and weakness.id != EVEN_SPLIT:
+                return True
+        return False
 
     @property
     def subjects(self) -> list[str]:
@@ -103,7 +113,9 @@ class CauseGroup:
         first, causes = self.first, self.causes
         if first.breach:
             return first.breach.advice
-        if first.is_by_design:
+        if first.design == "confined":
+            return Text("If that is not intended, allow another node that can really run the service.")
+        if first.design == "auxiliary":
             return Text(
                 "This follows from the design. Repair the failure soon, because the redundancy is gone."
             )
@@ -113,7 +125,7 @@ class CauseGroup:
                 return Text("Take the fence device {device} out of the group.", device=device)
             if all(failure.kind == "fence-device" for failure in self.example):
                 return Text("Check whether the service really has to depend on the fence device.")
-            return Text("Unless an operator is meant to decide, change the operation's on-fail.")
+            return Text("Unless an operator is meant to decide, remove the operation's on-fail.")
         return advice.for_causes(causes)
 
     def _failed_device_in_group(self) -> str:
@@ -130,9 +142,11 @@ class CauseGroup:
         first = self.first
         if first.scenario and first.verdict:
             return self._scenario_message(first.scenario, first.verdict)
-        messages = [breach.message for breach in self.breaches]
-        all_subjects = dict.fromkeys(_subjects_in(message) for message in messages)
-        return _with_subjects(messages[0], listed(list(all_subjects)))
+        message = self.breaches[0].message
+        for placeholder in LISTED_VALUES:
+            names = dict.fromkeys(_value_in(breach.message, placeholder) for breach in self.breaches)
+            message = _with_value(message, placeholder, listed(list(names)))
+        return message
 
     def _scenario_message(self, scenario: ScenarioVerdict, verdict: ServiceVerdict) -> Text:
         """Say what the first scenario does to the services of this finding, and why."""
@@ -181,13 +195,13 @@ def grouped(
 def _connected(groups: Sequence[CauseGroup]) -> list[CauseGroup]:
     """Make each group part of an earlier one that has the same causes, and return the findings.
 
-    An uncertain outcome that a rule explains is no finding by itself; it joins that of the rule.
+    An uncertain outcome that a rule or the design explains is no finding by itself; it joins that finding.
     """
     cause_keys = {group: {cause_key(cause) for cause in group.causes} for group in groups}
     findings: list[CauseGroup] = []
     for group in groups:
         leader = _leader(group, findings, cause_keys)
-        if leader and leader.first.breach and group.first.id == UNCERTAIN:
+        if leader and group.first.id == UNCERTAIN and (leader.first.breach or group.first.design):
             leader.weaknesses += group.weaknesses
             continue
         # Parts are not nested. A stopped service, or a second finding of the same id, stands by itself.
@@ -207,6 +221,8 @@ def _leader(
     for other in earlier:
         if other.change != group.change or other.waived != group.waived:
             continue
+        if group.first.design and group.first.design == other.first.design:
+            return other
         # A rule adds nothing to a scenario that shows its consequence, even if that has further causes.
         if causes == cause_keys[other] or (group.first.breach and causes < cause_keys[other]):
             return other
@@ -218,7 +234,11 @@ def _rank(group: CauseGroup) -> tuple[int, ...]:
     first = group.first
     is_gone, is_waived = group.change == "better", group.waived is not None
     needs_two_failures = bool(first.scenario and first.scenario.is_pair)
-    position_of_id = ORDER_OF_IDS.index(first.id if first.id in ORDER_OF_IDS else OTHER_RULES)
+    defect = first.breach.defect if first.breach else None
+    if defect and defect.kind == "resource" and defect.is_certain:  # as bad as a service that is stopped
+        position_of_id = ORDER_OF_IDS.index(STOPPED)
+    else:
+        position_of_id = ORDER_OF_IDS.index(first.id if first.id in ORDER_OF_IDS else OTHER_RULES)
     severity = SEVERITIES.index(first.severity)
     return is_gone, is_waived, severity, needs_two_failures, position_of_id, -len(group.subjects)
 
@@ -226,26 +246,28 @@ def _rank(group: CauseGroup) -> tuple[int, ...]:
 def _identity(baseline: Baseline, weakness: Weakness) -> Hashable:
     """Return a value that is equal for the weaknesses of one id that belong in the same finding."""
     if breach := weakness.breach:
-        message_without_subjects = str(_with_subjects(breach.message, ""))
-        return message_without_subjects, breach.advice, bool(breach.changes)
+        message = breach.message
+        for placeholder in LISTED_VALUES:
+            message = _with_value(message, placeholder, "")
+        return str(message), breach.advice, bool(breach.changes)
     failures = weakness.scenario.failures if weakness.scenario else ()
-    if weakness.id == EVEN_SPLIT or weakness.is_by_design:  # their causes do not tell them apart
-        return len(failures)
+    if weakness.id == EVEN_SPLIT or weakness.design:  # their causes do not tell them apart
+        return len(failures), weakness.design
     if causes := root_causes(baseline, weakness):
         return len(failures), frozenset(cause_key(cause) for cause in causes)
     # The injected failures are the only cause, so their kinds decide.
     return len(failures), tuple(failure.kind for failure in failures)
 
 
-def _subjects_in(message: str) -> str:
-    """Return the value of the placeholder {subjects} in a message; empty if it has none."""
+def _value_in(message: str, placeholder: str) -> str:
+    """Return the value of a placeholder in a message; empty if it has none."""
     if type(message) is Text:  # its subclasses have no values
-        return str(message.values.get("subjects", ""))
+        return str(message.values.get(placeholder, ""))
     return ""
 
 
-def _with_subjects(message: str, names: str) -> str:
-    """Return a message with these names for its placeholder {subjects}, if it has that."""
-    if isinstance(message, Text) and _subjects_in(message):
-        return message.with_values(subjects=names)
+def _with_value(message: str, placeholder: str, value: str) -> str:
+    """Return a message with another value for a placeholder, if it has that."""
+    if isinstance(message, Text) and _value_in(message, placeholder):
+        return message.with_values(**{placeholder: value})
     return message

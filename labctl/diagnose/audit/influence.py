@@ -9,30 +9,34 @@ from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.controller import ROLE_CHANGES
 from labctl.diagnose.audit.failures import Failures, InjectedFailure, next_failure_bans
 from labctl.diagnose.audit.partition import ClusterSide
+from labctl.diagnose.audit.reasons import unknown_attribute_doubt
 from labctl.diagnose.why.links import Reach
 from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.elements import score
+
+HELD_BY_SCORES = ("with", "diverging")  # the causes that other promotion scores could remove
 
 
 class AgentInfluence:
     """Says where the real agents may do something else than the simulation.
 
     needs: for each service, its primitives and those that it depends on.
+    undescribed_attributes: for each service, the unknown attributes that decide where those run.
     """
 
     def __init__(self, baseline: Baseline) -> None:
         """Find what each service depends on, and the unknown attributes that decide where that runs."""
         self._baseline = baseline
         self.needs: dict[str, set[str]] = {}
-        self._undescribed_attributes: dict[str, list[str]] = {}
+        self.undescribed_attributes: dict[str, list[str]] = {}
         attributes_by_resource = _attributes_in_constraints(baseline)
         for service in baseline.services:
             reach = Reach(baseline.cluster, service.parts)
             reach.extend(baseline.links.primaries)
             needed = set(reach.steps)
             self.needs[service.id] = needed
-            self._undescribed_attributes[service.id] = _undescribed(baseline, needed, attributes_by_resource)
+            self.undescribed_attributes[service.id] = _undescribed(baseline, needed, attributes_by_resource)
         self._scaled_out = [name for name in baseline.agents.behaviors if _is_scaled_out(baseline, name)]
 
     def scale_out_doubts(self, service: str, side: ClusterSide) -> Iterator[Suspect]:
@@ -57,7 +61,7 @@ class AgentInfluence:
         """Yield the doubts about an affected service: unknown attributes, and replicas that may lack data."""
         # Agents change their attributes when an instance changes its role.
         if any(operation in side.finished for operation in ROLE_CHANGES):
-            for attribute in self._undescribed_attributes[service]:
+            for attribute in self.undescribed_attributes[service]:
                 yield unknown_attribute_doubt(attribute)
         started = side.finished.get("start", {})
         for name, node in self._new_primaries(service, side):
@@ -66,6 +70,17 @@ class AgentInfluence:
                     "the replica of {name} restarts without its primary, and may lack data", name=name
                 )
                 yield _promotion_doubt(name, text)
+
+    def score_doubts(self, service: str, causes: Collection[Suspect]) -> list[Suspect]:
+        """Return a doubt for each guessed promotion score, if a service is down because a primary stays."""
+        if not any(cause.code in HELD_BY_SCORES for cause in causes):
+            return []
+        agents = self._baseline.agents
+        promotable = sorted(agents.promotions.keys() & self.needs[service])
+        guessed = [name for name in promotable if not agents.behavior(name).is_described]
+        return [
+            unknown_attribute_doubt(f"master-{name}") for name in guessed if not agents.has_given_score(name)
+        ]
 
     def switchover_doubts(self, service: str, side: ClusterSide, failures: Failures) -> Iterator[Suspect]:
         """Yield a doubt for a replica that refuses its first promotion after an address has failed.
@@ -180,9 +195,3 @@ def _has_changed_role(side: ClusterSide, name: str) -> bool:
 def _promotion_doubt(primitive: str, text: Text) -> Suspect:
     """Create a doubt about the promotion score of a primitive."""
     return Suspect("attribute", text, edits=(), resources=(primitive,), id=f"master-{primitive}")
-
-
-def unknown_attribute_doubt(attribute: str) -> Suspect:
-    """Create the doubt that an outcome depends on an attribute that an unknown agent sets."""
-    text = Text("it depends on the node attribute {name}, which an unknown agent sets", name=attribute)
-    return Suspect("attribute", text, edits=(), id=attribute)

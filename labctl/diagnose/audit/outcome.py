@@ -12,8 +12,8 @@ from labctl.diagnose.audit.baseline import AuditedService
 from labctl.diagnose.audit.bmc import depends_on_bmc
 from labctl.diagnose.audit.causes import DownCauses
 from labctl.diagnose.audit.double_activity import risk_verdict
-from labctl.diagnose.audit.influence import AgentInfluence, unknown_attribute_doubt
-from labctl.diagnose.audit.reasons import reason
+from labctl.diagnose.audit.influence import AgentInfluence
+from labctl.diagnose.audit.reasons import reason, unknown_attribute_doubt
 from labctl.diagnose.audit.scenario import PlayedScenario, ScenarioEnding
 from labctl.diagnose.audit.ties import equal_nodes
 from labctl.diagnose.audit.timing import Span, last_of
@@ -41,6 +41,8 @@ class ScenarioJudge:
         if earlier:
             return earlier
         causes, is_certain = self._causes.explain(service)
+        if doubts := self._influence.score_doubts(service.id, causes):
+            return replace(verdict, outcome="uncertain", causes=(*causes, *doubts))
         return replace(verdict, outcome="down" if is_certain else "uncertain", causes=causes)
 
     def outcome(self, service: AuditedService) -> ServiceVerdict:

@@ -17,6 +17,12 @@ def fencing_disabled(setup: FenceSetup) -> Suspect:
     return Suspect("fencing-disabled", Text("fencing is disabled"), edits=(), id=setup.switch)
 
 
+def unknown_attribute_doubt(attribute: str) -> Suspect:
+    """Create the doubt that an outcome depends on an attribute that an unknown agent sets."""
+    text = Text("it depends on the node attribute {name}, which an unknown agent sets", name=attribute)
+    return Suspect("attribute", text, edits=(), id=attribute)
+
+
 UNKNOWN_CAUSE = reason("unknown", Text("the cause is unknown"))
 FENCE_RACE = Suspect(
     "race",

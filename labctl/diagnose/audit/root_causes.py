@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TypeAlias
 
 from labctl.diagnose.audit.baseline import Baseline
-from labctl.diagnose.audit.failures import Failures
+from labctl.diagnose.audit.failures import Failures, InjectedFailure
 from labctl.diagnose.audit.reasons import fencing_disabled
 from labctl.diagnose.audit.weaknesses import Weakness
 from labctl.diagnose.why.suspect import Suspect
@@ -25,9 +25,16 @@ def root_causes(baseline: Baseline, weakness: Weakness) -> Sequence[Suspect]:
     # Nothing recovers without fencing, so other causes would only distract from these two.
     if unfenceable := [cause for cause in causes if cause.code == "unfenceable"]:
         return unfenceable
-    if not baseline.fencer.setup.enabled and all(failure.kind == "stop" for failure in failures):
+    if not baseline.fencer.setup.enabled and all(_needs_fencing(baseline, failure) for failure in failures):
         return [fencing_disabled(baseline.fencer.setup)]
     return causes
+
+
+def _needs_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
+    """Tell whether only fencing recovers from a failure. Without it, Pacemaker stops or blocks a resource."""
+    if failure.kind == "stop":
+        return True
+    return failure.is_operation and failure.on_fail(baseline, failure.kind) == "fence"
 
 
 def _is_injected(cause: Suspect, failures: Failures) -> bool:
@@ -50,4 +57,6 @@ def cause_key(cause: Suspect) -> CauseKey:
         return cause.code, cause.id, *cause.nodes
     if cause.code in ("failed", "unmanaged", "disabled", "limit"):
         return cause.code, cause.id, *cause.resources
+    if cause.code == "diverging":  # it does not matter which of the two stays behind
+        return cause.code, *sorted(cause.resources)
     return cause.code, cause.id

@@ -10,9 +10,9 @@ from functools import cached_property
 
 from labctl.base.text import Measured, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
-from labctl.diagnose.audit.auxiliary import auxiliary_services
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.batches import BatchScheduler
+from labctl.diagnose.audit.designs import ServiceDesigns, service_designs
 from labctl.diagnose.audit.failovers import failover_placements, failures_after_failover
 from labctl.diagnose.audit.failures import Failures, InjectedFailure, scenario_key
 from labctl.diagnose.audit.influence import AgentInfluence
@@ -38,7 +38,8 @@ class AuditRun:
     ) -> None:
         self.baseline, self.scheduler = baseline, scheduler
         self.verdicts: dict[Failures, ScenarioVerdict] = {}
-        self._influences = {baseline: AgentInfluence(baseline)}
+        self.influence = AgentInfluence(baseline)
+        self._influences = {baseline: self.influence}
         self._original = original
         self._original_verdicts: dict[str, ScenarioVerdict] = {}
         if original:
@@ -55,9 +56,9 @@ class AuditRun:
         return stopped_services(self.baseline, self.scheduler.runner)
 
     @cached_property
-    def auxiliary(self) -> set[str]:
-        """The services that only support another one."""
-        return auxiliary_services(self.baseline)
+    def designs(self) -> ServiceDesigns:
+        """The services that are auxiliary, or confined to one node."""
+        return service_designs(self.baseline)
 
     @cached_property
     def failover_failures(self) -> list[InjectedFailure]:
@@ -99,7 +100,8 @@ class AuditRun:
     def down_before(self, failures: Failures) -> dict[str, ServiceVerdict]:
         """Return, by service, the verdicts `down` that a scenario had before the fix, and that can be reused.
 
-        The causes of an auxiliary service decide whether it has an error, so they must be searched again.
+        The causes of an auxiliary or confined service decide whether it has an error, so they must be
+        searched again.
         """
         # A failing resource may have been on another node, so the scenario is looked up by its key.
         scenario = self._original_verdicts.get(scenario_key(failures))
@@ -108,7 +110,7 @@ class AuditRun:
         return {
             verdict.service: verdict
             for verdict in scenario.services
-            if verdict.outcome == "down" and verdict.service not in self._original.auxiliary
+            if verdict.outcome == "down" and verdict.service not in self._original.designs
         }
 
     def _examine_in_parallel(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:

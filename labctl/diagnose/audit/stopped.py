@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from labctl.diagnose.audit.baseline import AuditedService, Baseline
-from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason
+from labctl.diagnose.audit.reasons import UNKNOWN_CAUSE, reason, unknown_attribute_doubt
 from labctl.diagnose.why.answer import merged
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import HELD
@@ -16,7 +16,7 @@ from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.constraints import LocationScores
 from labctl.pacemaker.cib.schema import CommandRunner
 
-StopKind = Literal["broken", "not-judged", "intended"]
+StopKind = Literal["broken", "uncertain", "not-judged", "intended"]
 
 
 @dataclass(frozen=True)
@@ -25,6 +25,7 @@ class StoppedService:
 
     name: the service; if a part of it runs, its first member that is stopped.
     is_unpromoted: it only lacks a primary.
+    kind: "uncertain" if it runs once an unknown agent sets the attributes that its causes name.
     """
 
     id: str
@@ -75,27 +76,40 @@ def _explain(baseline: Baseline, inquiry: Inquiry, goal: Goal) -> tuple[StopKind
         causes = [reason("unknown", finding.error) if finding.error else UNKNOWN_CAUSE]
     if any(cause.code in ("disabled", "target-role") for cause in causes):
         return "intended", causes
-    if finding.error or any(_may_run_in_reality(baseline, cause.obstacles) for cause in finding.causes):
+    if finding.error or any(_may_run_later(baseline, cause.obstacles) for cause in finding.causes):
         return "not-judged", causes
+    for cause in finding.causes:
+        if attributes := _missing_attributes(baseline, cause.obstacles):
+            return "uncertain", [unknown_attribute_doubt(attribute) for attribute in attributes]
     return "broken", causes
 
 
-def _may_run_in_reality(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
-    """Tell whether a service with these obstacles may run on the real cluster, at another site, or later."""
+def _may_run_later(baseline: Baseline, obstacles: Sequence[Suspect]) -> bool:
+    """Tell whether a service with these obstacles may run at another site, or at another time."""
     if not baseline.cluster.nodes:
         return True
     # An unmanaged agent has not been started, so it has set none of its attributes either.
     if any(obstacle.code in (*HELD, "ticket") for obstacle in obstacles):
         return True
-    locations = baseline.suspects.locations
-    undecidable_rules = {location.id for location in locations if _is_undecidable(baseline, location)}
+    return any(rule.depends_on_date for rule in _undecidable_rules(baseline, obstacles))
+
+
+def _missing_attributes(baseline: Baseline, obstacles: Sequence[Suspect]) -> list[str]:
+    """Return the node attributes whose unknown values decide whether all these obstacles apply."""
+    return baseline.unknown_attributes(_undecidable_rules(baseline, obstacles))
+
+
+def _undecidable_rules(baseline: Baseline, obstacles: Sequence[Suspect]) -> list[LocationScores]:
+    """Return the location rules behind these obstacles; none if any obstacle certainly applies."""
     # An obstacle that only follows from others goes away with them.
-    root_obstacles = [obstacle for obstacle in obstacles if not obstacle.follows]
-    return bool(root_obstacles) and all(obstacle.id in undecidable_rules for obstacle in root_obstacles)
+    ids = {obstacle.id for obstacle in obstacles if not obstacle.follows}
+    locations = [location for location in baseline.suspects.locations if location.id in ids]
+    rules = [location for location in locations if _is_undecidable(baseline, location)]
+    return rules if ids == {rule.id for rule in rules} else []
 
 
 def _is_undecidable(baseline: Baseline, location: LocationScores) -> bool:
     """Tell whether a location rule depends on the date, or on an attribute whose value the file lacks."""
-    if location.constraint.find(".//date_expression") is not None:
+    if location.depends_on_date:
         return True
-    return not baseline.has_status and any(map(baseline.unknown_agent_may_set, location.attributes))
+    return not baseline.has_status and bool(baseline.unknown_attributes([location]))

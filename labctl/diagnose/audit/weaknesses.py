@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
+from labctl.diagnose.audit.designs import LOCATION_CAUSES, ServiceDesign, ServiceDesigns
 from labctl.diagnose.audit.rules import (
     agents,
     clones,
@@ -32,7 +33,9 @@ DOWN = "service.down"
 AT_RISK = "service.at_risk"
 BY_HARM = (UNCERTAIN, EVEN_SPLIT, DOWN, AT_RISK)  # from bad to worse
 SEVERITIES = ("error", "warning", "info")
-CONSTRAINT_CAUSES = ("apart", "constraint", "with")
+# The causes that only hit a service because it has no other node: its constraints, endless starts on its
+# node, and a fence race that its node may lose.
+DESIGN_CAUSES = ("apart", "with", *LOCATION_CAUSES, "retries", "race")
 RULES = [
     *fencing.RULES,
     *fence_targets.RULES,
@@ -54,7 +57,7 @@ RULES = [
 class Weakness:
     """It has either a rule's breach and source, or a scenario and the verdict on one service.
 
-    is_by_design: a constraint keeps an auxiliary service down.
+    design: set if the service is auxiliary or confined, and is meant to be missing in the scenario.
     """
 
     id: str
@@ -64,7 +67,7 @@ class Weakness:
     source: str = ""
     scenario: ScenarioVerdict | None = None
     verdict: ServiceVerdict | None = None
-    is_by_design: bool = False
+    design: ServiceDesign | None = None
 
     @property
     def key(self) -> tuple[str, str]:
@@ -86,23 +89,37 @@ class Weakness:
 
 def weaknesses(run: AuditRun) -> Iterator[Weakness]:
     """Yield the weaknesses that the examined scenarios show, then those that the rules find."""
-    yield from scenario_weaknesses(run.verdicts.values(), run.auxiliary)
+    yield from scenario_weaknesses(run.verdicts.values(), run.designs)
     for rule in RULES:
         for breach in rule.check(run):
             yield Weakness(rule.id, breach.severity, breach.subject, breach, rule.source)
 
 
-def scenario_weaknesses(
-    scenarios: Iterable[ScenarioVerdict], auxiliary: Collection[str]
-) -> Iterator[Weakness]:
+def scenario_weaknesses(scenarios: Iterable[ScenarioVerdict], designs: ServiceDesigns) -> Iterator[Weakness]:
     """Yield a weakness for each service that does not survive one of these scenarios."""
     for scenario in scenarios:
         for verdict in scenario.services:
             if verdict.outcome not in SURVIVED:
-                yield _from_scenario(scenario, verdict, is_auxiliary=verdict.service in auxiliary)
+                yield _from_scenario(scenario, verdict, _explaining_design(scenario, verdict, designs))
 
 
-def _from_scenario(scenario: ScenarioVerdict, verdict: ServiceVerdict, *, is_auxiliary: bool) -> Weakness:
+def _explaining_design(
+    scenario: ScenarioVerdict, verdict: ServiceVerdict, designs: ServiceDesigns
+) -> ServiceDesign | None:
+    """Return the design by which a service is meant to be missing in a scenario, if there is one."""
+    design = designs.get(verdict.service)
+    causes = {(cause.code, cause.id) for cause in verdict.causes if cause.code in DESIGN_CAUSES}
+    if design == "confined":
+        for other in scenario.services:
+            has_same_cause = any((cause.code, cause.id) in causes for cause in other.causes)
+            if has_same_cause and other.outcome == "down" and other.service not in designs:
+                return None  # it takes down a service that could run elsewhere
+    return design if causes else None
+
+
+def _from_scenario(
+    scenario: ScenarioVerdict, verdict: ServiceVerdict, design: ServiceDesign | None
+) -> Weakness:
     """Create the weakness of a service that does not survive a scenario."""
     if verdict.outcome == "at-risk":
         finding_id = AT_RISK
@@ -110,14 +127,9 @@ def _from_scenario(scenario: ScenarioVerdict, verdict: ServiceVerdict, *, is_aux
         finding_id = UNCERTAIN
     else:
         finding_id = EVEN_SPLIT if scenario.is_even_split else DOWN
-    # A service that only supports another one is meant to give way when a constraint says so.
-    is_by_design = is_auxiliary and any(cause.code in CONSTRAINT_CAUSES for cause in verdict.causes)
-    is_error = finding_id in (DOWN, AT_RISK) and not scenario.is_pair and not is_by_design
-    return Weakness(
-        finding_id,
-        "error" if is_error else "warning",
-        verdict.service,
-        scenario=scenario,
-        verdict=verdict,
-        is_by_design=is_by_design,
-    )
+    severity: Severity = "warning"
+    if design == "auxiliary":
+        severity = "info"
+    elif finding_id in (DOWN, AT_RISK) and not scenario.is_pair and design is None:
+        severity = "error"
+    return Weakness(finding_id, severity, verdict.service, scenario=scenario, verdict=verdict, design=design)

@@ -69,12 +69,18 @@ class AgentBehavior:
     can_be_cloned: bool = True
     fatal_configuration: bool = False
     needs_promotion: bool = False
+    needs_fencing: bool = False
     switchover_needs_address: bool = False
     most_nodes: int | None = None
     is_address: bool = False
     timeouts: Mapping[str, int] = field(default_factory=dict)
     provides: tuple[str, ...] = ()
     uses: tuple[str, ...] = ()
+
+    @property
+    def is_described(self) -> bool:
+        """Whether the facts are about this very agent, so that an error can rest on them."""
+        return bool(self.source) and not self.borrowed_from
 
     @property
     def all_attributes(self) -> dict[str, StateValues]:

@@ -110,6 +110,7 @@ class AgentCatalog:
             can_be_cloned=facts.can_be_cloned,
             fatal_configuration=facts.fatal_configuration,
             needs_promotion=facts.needs_promotion,
+            needs_fencing=facts.needs_fencing,
             switchover_needs_address=facts.switchover_needs_address,
             most_nodes=facts.most_nodes,
             is_address=facts.is_address,

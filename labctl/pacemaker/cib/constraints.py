@@ -15,7 +15,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.cib.elements import INFINITY, PROMOTED, UNPROMOTED, is_true, score
-from labctl.pacemaker.cib.rules import RuleContext
+from labctl.pacemaker.cib.rules import BUILT_IN_ATTRIBUTES, RuleContext
 
 # The ids of the constraints that `pcs resource ban` and `move` make, and `pcs resource clear` removes.
 BY_COMMAND = ("cli-ban-", "cli-prefer-", "cli-standby-")
@@ -28,7 +28,7 @@ class LocationScores:
     element: the constraint, or the rule if it has several.
     scores: for the nodes that it selects, or may select if `is_certain` is false.
     role: "", "promoted" or "unpromoted".  rule: its condition in the syntax of pcs; empty for one node.
-    attributes: the node attributes that the rule reads.
+    attributes: the node attributes that the rule reads, without the built-in ones.
     """
 
     constraint: ET.Element
@@ -43,6 +43,10 @@ class LocationScores:
     @property
     def id(self) -> str:
         return self.constraint.get("id", "")
+
+    @property
+    def depends_on_date(self) -> bool:
+        return self.constraint.find(".//date_expression") is not None
 
 
 @dataclass(frozen=True, eq=False)
@@ -121,7 +125,7 @@ def locations(
                 is_certain and None not in (*verdicts.values(), *weights.values()),
                 _role(rule.element.get("role") or role),
                 str(rule),
-                tuple(name for name in dict.fromkeys(read) if not name.startswith("#")),
+                tuple(name for name in dict.fromkeys(read) if name not in BUILT_IN_ATTRIBUTES),
             )
 
 

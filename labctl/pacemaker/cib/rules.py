@@ -20,6 +20,10 @@ COMPARISONS = {
     "eq": operator.eq, "ne": operator.ne, "lt": operator.lt, "lte": operator.le, "gt": operator.gt,
     "gte": operator.ge,
 }  # fmt: skip
+# Pacemaker Explained, "Built-in node attributes". Agents set other names with "#", such as #health-cpu.
+BUILT_IN_ATTRIBUTES = (
+    "#uname", "#id", "#kind", "#is_dc", "#cluster-name", "#site-name", "#role", "#feature-set", "#ra-version",
+)  # fmt: skip
 # Like strtoll() and strtod(), Pacemaker ignores the text after a number.
 NUMBERS: dict[str, tuple[str, Callable[[str], float]]] = {
     "integer": (r"\s*[-+]?[0-9]{1,18}", int),

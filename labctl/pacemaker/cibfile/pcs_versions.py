@@ -55,6 +55,8 @@ def _respelled(call: PcsCall, *, is_new: bool) -> PcsCall:
     options = call.options
     match words:
         case ["constraint", "colocation", "add", *rest]:
+            if len(rest) > 1 and "with" not in rest:  # pcs 0.9 accepts two names without it
+                rest.insert(1, "with")
             rest = _with_score(_with_new_roles(rest), is_new=is_new)
             words = ["constraint", "colocation", "add", *rest]
         case ["constraint", "location", "add", *rest]:

@@ -124,8 +124,8 @@ def on_fail(lab, name, policy):
     return lab
 
 
-def only_on(lab, *nodes):
-    return lab.add(*(location("vip", node) for node in NODES if node not in nodes))
+def only_on(lab, *nodes, score="-INFINITY"):
+    return lab.add(*(location("vip", node, score) for node in NODES if node not in nodes))
 
 
 def watchdog(lab, timeout="20s"):
@@ -216,7 +216,7 @@ PLANTED = {
         "fencing-disabled",
     ),
     "no wait for fencing": (lambda lab: lab.set("vip", requires="quorum"), CUT, "at-risk", "requires"),
-    "pinned": (lambda lab: only_on(lab, NODE2), POWER, "down", "constraint"),
+    "avoids the others": (lambda lab: only_on(lab, NODE2, score=-50), POWER, "down", "constraint"),
     "forgotten bans": (leftover_bans, POWER, "down", "ban"),
     "pinned dependency": (behind_a_pinned_disk, POWER, "down", "constraint"),
     "others in standby": (in_standby, POWER, "down", "standby"),
@@ -464,7 +464,7 @@ def test_a_restart_in_every_transition_hides_no_other_weakness(audit, started):
     """The scheduler restarts vip each time, because the instance of b-clone on its node cannot start."""
     lab = AuditedLab(3).add(*(clone(f"{name}-clone", primitive(name), interleave="true") for name in "ab"))
     lab.add(order("a-clone", "b-clone"), order("b-clone", "vip"))
-    started(lab.add(primitive("pinned", monitor()), location("pinned", NODE1), location("pinned", NODE2)))
+    started(lab.add(primitive("pinned", monitor()), *(location("pinned", node, -50) for node in NODES[:2])))
     result = audit(lab.add(location("a-clone", NODE2)), "node")
     assert verdict(result, f"node:{NODE3}", "pinned") == ("down", {"constraint"})
     assert verdict(result, f"node:{NODE3}") == ("uncertain", {"unstable"})
@@ -515,7 +515,7 @@ def test_the_rules(audit, started):
             "fencing.unknown_device", "resource.no_monitor", "constraint.leftover", "resource.stopped",
             "node.unavailable", "constraint.missing",
         }),
-        (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link"}),
+        (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link", "resource.agent_requirement"}),
         (AuditedLab(3).remove_device("node3"), {"fencing.unfenceable"}),
         (watchdog(AuditedLab(2, two_node=1), "5s"), {"sbd.watchdog_timeout", "sbd.no_quorum"}),
         (AuditedLab(2, two_node=1, wait_for_all=0), {"fencing.no_delay", "quorum.two_node"}),
@@ -595,7 +595,7 @@ def test_the_documented_example(family):
 
 
 def test_one_cause_is_one_finding_and_a_waiver_can_cover_a_part(audit, tmp_path):
-    lab, file = only_on(AuditedLab(3), NODE2, NODE4), tmp_path / "waivers.yaml"
+    lab, file = only_on(AuditedLab(3), NODE2, NODE4, score=-50), tmp_path / "waivers.yaml"
     finding = finding_of(audit(lab, junit=tmp_path / "audit.xml"), POWER)
     cases = {case.get("name") for case in ET.parse(tmp_path / "audit.xml").findall(".//testcase[failure]")}
     assert {failure.key for failure in finding.failures} == cases == {POWER, CUT, "start:vip", "stop:vip"}

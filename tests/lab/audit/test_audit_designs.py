@@ -18,8 +18,8 @@ pytestmark = pytest.mark.minutes(4)
 
 WARNINGS = {
     "sap-hana": {"fencing.no_delay", "fencing.shared_power"},
-    "sap-hana-nfs": {"network.unwatched", "service.down"},
-    "sap-enqueue": {"network.unwatched", "service.down"},
+    "sap-hana-nfs": {"network.unwatched"},
+    "sap-enqueue": {"network.unwatched"},
     "pgsql": {"network.unwatched"},
     "redis": {"network.unwatched"},
 }

@@ -150,6 +150,11 @@ def test_a_missing_agent_gets_a_monitor_of_the_promoted_role_only_if_it_has_that
     assert [operation.get("role") for operation in root.iter("op")] == roles
 
 
+def test_a_colocation_of_pcs_0_9_needs_no_keyword():
+    call = PcsCall.parse(["constraint", "colocation", "add", "web", "vip", "INFINITY"])
+    assert pcs_versions.arguments(call, is_new=False)[4:] == ["web", "with", "vip", "INFINITY"]
+
+
 def test_a_resource_may_be_called_master():
     call = PcsCall.parse(["constraint", "colocation", "add", "master", "with", "master", "db", "-5"])
     assert pcs_versions.arguments(call, is_new=True)[4:] == ["master", "with", "Promoted", "db", "score=-5"]

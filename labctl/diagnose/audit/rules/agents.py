@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
+from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.baseline import Baseline
+from labctl.diagnose.audit.reasons import fencing_disabled
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cannot_work, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.pacemaker.cib.changes import SetMeta
@@ -22,6 +24,7 @@ def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
     for name in baseline.agents.behaviors:
         yield from _missing_clone_options(baseline, name)
         yield from _wrong_kind_of_resource(baseline, name)
+        yield from _missing_fencing(baseline, name)
         yield from _short_timeouts(baseline, name)
 
 
@@ -88,6 +91,16 @@ def _wrong_kind_of_resource(baseline: Baseline, name: str) -> Iterator[RuleBreac
         )
         fix = Text("Run it on one node, or use storage that is made for sharing.")
         yield cannot_work(baseline, name, RuleBreach(name, text, fix))
+
+
+def _missing_fencing(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
+    """Report a primitive whose agent refuses to start while fencing is disabled."""
+    setup = baseline.fencer.setup
+    if baseline.agents.behaviors[name].needs_fencing and not setup.enabled:
+        text = Text("The agent of {subjects} refuses to start while fencing is disabled.", subjects=name)
+        causes = (fencing_disabled(setup),)
+        changes = tuple(remedies.enable_fencing(baseline))
+        yield cannot_work(baseline, name, RuleBreach(name, text, advice.for_causes(causes), changes, causes))
 
 
 def _short_timeouts(baseline: Baseline, name: str) -> Iterator[RuleBreach]:

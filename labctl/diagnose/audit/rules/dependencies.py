@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.diagnose.audit.baseline import Baseline
 from labctl.diagnose.audit.rules.loose_parts import late_storage, loose_parts
 from labctl.diagnose.audit.rules.relations import colocated, has_order, linked_pairs, started_before
@@ -39,8 +39,17 @@ def _storage_with_known_users(baseline: Baseline) -> set[str]:
     used: set[str] = set()
     for user in baseline.agents.behaviors:
         for prefix in _used_prefixes(baseline, user, providers):
-            used.update(providers[prefix])
+            # All DRBD disks have the same prefix, so that does not show which of them are used.
+            used.update(name for name in providers[prefix] if not baseline.cluster.most_promoted(name))
+            used.add(_likely_provider(baseline, user, providers[prefix]))
     return used
+
+
+def _likely_provider(baseline: Baseline, user: str, providers: Sequence[str]) -> str:
+    """Choose among the providers of a path the one that is best tied to its user."""
+    if len(providers) == 1:
+        return providers[0]
+    return min(providers, key=lambda provider: len(_missing_constraints(baseline, user, provider)))
 
 
 def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
@@ -48,14 +57,13 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
     providers = _providers_by_prefix(baseline)
     for user in baseline.agents.behaviors:
         for prefix in _used_prefixes(baseline, user, providers):
-            missing = {name: _missing_constraints(baseline, user, name) for name in providers[prefix]}
-            # Of several providers, the one that is best tied to the user is probably meant.
-            provider = min(missing, key=lambda name: len(missing[name]))
-            if not missing[provider]:
+            provider = _likely_provider(baseline, user, providers[prefix])
+            missing = _missing_constraints(baseline, user, provider)
+            if not missing:
                 continue
             is_only_provider = len(providers[prefix]) == 1
             breach = _missing_constraint_breach(
-                baseline, user, provider, missing[provider], is_provider_certain=is_only_provider
+                baseline, user, provider, missing, is_provider_certain=is_only_provider
             )
             if is_only_provider and (failure := _certain_failure(baseline, user, provider)):
                 yield cannot_work(baseline, user, breach._replace(message=failure))
@@ -65,6 +73,8 @@ def _untied_path_users(baseline: Baseline) -> Iterator[RuleBreach]:
 
 def _certain_failure(baseline: Baseline, user: str, provider: str) -> Text | None:
     """Say why a primitive lacks the provider of its path even without a failure; None if it may find it."""
+    if not baseline.agents.behavior(user).source:
+        return None  # an unknown agent may not need the path when it starts
     values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
     if user in started_before(baseline, provider).steps:
         return Text("{subjects} cannot work without {other}, but starts before it.", **values)
@@ -193,20 +203,33 @@ def _missing_constraint_breach(
 ) -> RuleBreach:
     """Report that a primitive lacks constraints with its provider, and propose them if that is safe."""
     cluster = baseline.cluster
-    values = {"subjects": user, "other": _provider_in_words(baseline, provider)}
-    lacks_colocation = isinstance(missing[0], AddColocation)  # it is listed before the ordering
-    if lacks_colocation:
-        text = Text("{subjects} cannot work without {other}, but may be placed on another node.", **values)
+    is_promotable = bool(cluster.most_promoted(provider))
+    if any(isinstance(change, AddColocation) for change in missing):
+        text = Text("{subjects} cannot work without {providers}, but may be placed on another node.")
+        if is_promotable:
+            text = Text("{subjects} cannot work without {providers}, but may be placed beside a replica.")
+    elif is_promotable:
+        text = Text("{subjects} cannot work without {providers}, but may start before the promotion.")
     else:
-        text = Text(
-            "{subjects} cannot work without {other}, but may start before it and stop after it.", **values
-        )
+        text = Text("{subjects} cannot work without {providers}, but may start earlier and stop later.")
+    text = text.with_values(subjects=user, providers=provider)
     if cluster.top(user) == cluster.top(provider):
         return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
     # A second constraint in the opposite direction would form a loop.
     is_safe = is_provider_certain and not _depends_on(baseline, cluster.top(provider), cluster.top(user))
-    fix = Text("Tie them with a mandatory colocation and ordering.")
-    return RuleBreach(user, text, fix, missing if is_safe else ())
+    advice = Joined(" ", [_advice_for(change, is_promotable=is_promotable) for change in missing])
+    return RuleBreach(user, text, advice, missing if is_safe else ())
+
+
+def _advice_for(missing: CibChange, *, is_promotable: bool) -> Text:
+    """Name a missing colocation or ordering, with the role or action that it needs."""
+    if isinstance(missing, AddColocation):
+        if is_promotable:
+            return Text("Add a mandatory colocation with the promoted role of the clone.")
+        return Text("Add a mandatory colocation.")
+    if is_promotable:
+        return Text("Add a mandatory ordering after the clone's action promote; its start is not enough.")
+    return Text("Add a mandatory ordering.")
 
 
 def _depends_on(baseline: Baseline, dependent: str, primary: str) -> bool:

@@ -30,9 +30,13 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
     }
     applications = [service for service in baseline.services if _is_application(baseline, service)]
     for service in baseline.services:
-        if service.is_cloned or not neighbors[service] <= addresses | storage:
+        if not neighbors[service] <= addresses | storage:
             continue
-        if addresses.intersection(service.parts):
+        if service.is_cloned:
+            # A service can have several replicated disks, so any of them may lack this one.
+            if applications and _is_lone_replica(baseline, service, used_storage):
+                yield _lone_replica(service, applications)
+        elif addresses.intersection(service.parts):
             owners = [other for other in applications if addresses.isdisjoint(neighbors[other])]
             if not applications and neighbors[service] <= addresses:  # e.g. for a server outside the cluster
                 owners = [
@@ -43,7 +47,7 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
             # constraint.role reports the address of a primary.
             if owners and not started_before(baseline, service.id).promoted:
                 yield _lone_address(baseline, service, owners)
-        elif service.id not in run.auxiliary and _is_unclaimed(baseline, service, used_storage):
+        elif run.designs.get(service.id) != "auxiliary" and _is_unclaimed(baseline, service, used_storage):
             owners = [other for other in applications if storage.isdisjoint(neighbors[other])]
             if owners:
                 yield _lone_storage(service, owners)
@@ -108,6 +112,13 @@ def _is_unclaimed(baseline: Baseline, storage: AuditedService, used_storage: Col
     return all(_is_supporting(baseline, name) for name in baseline.linked([storage.id]))
 
 
+def _is_lone_replica(baseline: Baseline, clone: AuditedService, used_storage: Collection[str]) -> bool:
+    """Tell whether a clone of storage is usable on one node only, and nothing is tied to it."""
+    if clone.most_promoted != 1 or clone.parts[-1] in used_storage:
+        return False
+    return baseline.linked([clone.id]).issubset(clone.parts)
+
+
 def _lone_address(
     baseline: Baseline, address: AuditedService, owners: Sequence[AuditedService]
 ) -> RuleBreach:
@@ -124,6 +135,21 @@ def _lone_address(
     defect = Defect("resource", address.id, likely_owners=frozenset(likely_owners))
     return RuleBreach(
         address.id, text, Text("Colocate or group the address with its service."), defect=defect
+    )
+
+
+def _lone_replica(clone: AuditedService, owners: Sequence[AuditedService]) -> RuleBreach:
+    """Report replicated storage without a constraint, with the services that may need it."""
+    names = [service.id for service in owners]
+    text = Text(
+        "No constraint ties the storage {subjects} to a service, so it can be promoted on a node without"
+        " {names}.",
+        subjects=clone.id,
+        names=listed(names, 3),
+    )
+    fix = Text("Colocate its service with the promoted role, and order the service after the promotion.")
+    return RuleBreach(
+        clone.id, text, fix, defect=Defect("resource", clone.id, likely_owners=frozenset(names))
     )
 
 

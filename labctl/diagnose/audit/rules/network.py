@@ -25,7 +25,9 @@ def _unwatched(run: AuditRun) -> Iterator[RuleBreach]:
     if len(baseline.members) < 2:
         return
     services = [
-        service for service in baseline.services if not service.is_cloned and _addresses(baseline, service)
+        service
+        for service in baseline.services
+        if not service.is_cloned and _addresses(baseline, service) and not _may_be_watched(run, service)
     ]
     behaviors = baseline.agents.behaviors
     if watchers := [name for name, behavior in behaviors.items() if behavior.measures == "connectivity"]:
@@ -38,6 +40,11 @@ def _unwatched(run: AuditRun) -> Iterator[RuleBreach]:
 def _addresses(baseline: Baseline, service: AuditedService) -> list[str]:
     """Return the parts of a service that are IP addresses."""
     return [part for part in service.parts if baseline.agents.behavior(part).is_address]
+
+
+def _may_be_watched(run: AuditRun, service: AuditedService) -> bool:
+    """Tell whether a service follows a rule on an unknown attribute, which may measure the network."""
+    return bool(run.influence.undescribed_attributes[service.id])
 
 
 def _without_watcher(baseline: Baseline, service: AuditedService) -> Iterator[RuleBreach]:

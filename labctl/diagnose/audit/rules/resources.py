@@ -11,7 +11,7 @@ from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, explained
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.why.resource import HELD
 from labctl.diagnose.why.suspect import Suspect
-from labctl.pacemaker.cib.constraints import BY_COMMAND, LocationScores
+from labctl.pacemaker.cib.constraints import BY_COMMAND
 
 RULES = RuleList()
 
@@ -43,23 +43,13 @@ def _permanent_scores(baseline: Baseline) -> dict[str, dict[str, int]]:
     cluster = baseline.cluster
     totals: dict[str, dict[str, int]] = {}
     for location in baseline.suspects.locations:
-        if not location.scores or not _is_permanent(baseline, location):
+        if not location.scores or not baseline.is_permanent(location):
             continue
         for name in location.resources:
             by_node = totals.setdefault(cluster.top(name), dict.fromkeys(cluster.nodes, 0))
             for node, score in location.scores.items():
                 by_node[node] += score
     return totals
-
-
-def _is_permanent(baseline: Baseline, location: LocationScores) -> bool:
-    """Tell whether a location constraint is part of the design, and its scores do not change."""
-    if not location.is_certain or location.id.startswith(BY_COMMAND):
-        return False
-    for attribute in location.attributes:
-        if attribute in baseline.agents.setters or baseline.unknown_agent_may_set(attribute):
-            return False
-    return True
 
 
 @RULES.rule("resource.unmanaged", explained("Monitoring Resources When Administration is Disabled"))

@@ -13,6 +13,7 @@ from labctl.diagnose.why.suspect import Suspect
 from labctl.pacemaker.cib.changes import CibChange
 
 Severity = Literal["error", "warning", "info"]
+LISTED_VALUES = ("subjects", "providers")  # the placeholders for which a finding lists several names
 
 
 @dataclass(frozen=True)
@@ -38,7 +39,7 @@ class RuleBreach(NamedTuple):
     """One place at which a cluster breaks a rule.
 
     subject: a name from the CIB; empty for the cluster.
-    message: breaches whose messages differ only in the value `subjects` become one finding.
+    message: breaches whose messages differ only in LISTED_VALUES become one finding.
     changes: a fix that remains to be proven.
     causes: connect it with the scenarios that have the same ones.
     failures: those that show its harm.
@@ -86,11 +87,12 @@ def may_not_work(resource: str, breach: RuleBreach) -> RuleBreach:
 def cannot_work(baseline: Baseline, primitive: str, breach: RuleBreach) -> RuleBreach:
     """Mark a breach as an error that keeps a primitive from working, unless other evidence disagrees.
 
-    It remains a warning if the status shows the real agent running, if the agent only has the description
-    of another provider's, or if the primitive is not started anyway.
+    It remains a warning if the status shows the real agent running, if the agent has no description of its
+    own, or if the primitive is not started anyway.
     """
-    is_contradicted = primitive in baseline.seen_running or baseline.agents.behavior(primitive).borrowed_from
-    if is_contradicted or not baseline.side.nodes(primitive):
+    if primitive in baseline.seen_running or not baseline.side.nodes(primitive):
+        return may_not_work(primitive, breach)
+    if not baseline.agents.behavior(primitive).is_described:
         return may_not_work(primitive, breach)
     return breach._replace(severity="error", defect=Defect("resource", primitive, is_certain=True))
 

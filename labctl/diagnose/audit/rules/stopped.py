@@ -19,12 +19,14 @@ def stopped_breaches(run: AuditRun) -> Iterator[RuleBreach]:
     """Report the enabled services that do not run, or have no promoted instance."""
     for service in run.stopped:
         values = {"subjects": service.name, "cause": advice.clauses(service.causes)}
-        if service.is_unpromoted:
+        if service.kind == "uncertain":
+            text = Text("Whether {subjects} can run is uncertain: {cause}.", **values)
+        elif service.is_unpromoted:
             text = Text("Even without a failure, no instance of {subjects} is promoted: {cause}.", **values)
         else:
             text = Text("Even without a failure, {subjects} cannot run: {cause}.", **values)
         fix = advice.for_causes(service.causes)
-        if service.kind == "not-judged" and not run.baseline.has_status:
+        if service.kind in ("uncertain", "not-judged") and not run.baseline.has_status:
             fix = advice.SUPPLY_STATUS
         changes: list[CibChange] = []
         for cause in service.causes:

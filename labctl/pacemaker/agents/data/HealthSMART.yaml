@@ -1,0 +1,6 @@
+agent: HealthSMART
+providers: [pacemaker]
+source: Pacemaker, ocf:pacemaker:HealthSMART
+measures: health
+attributes:
+  "#health-smart": {started: green}

@@ -21,11 +21,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from ci.corpus import incident_cases
+from ci.corpus import incident_cases, log_variants
 from ci.corpus.incident_cases import FORMAT, Document, Score, kind_of, make_case
 from ci.corpus.incident_lab import IncidentLab, new_lab, save_answer
 from labctl import Context, Lab, LabError
 from labctl.api.why_report import why_report
+from labctl.base.files import write
 
 WANTED_SHARE = 0.9
 OF_CAUSES = ("why", "why --report")
@@ -81,7 +82,10 @@ def run_cases(
 
 
 def score_case(path: Path) -> dict[str, Score]:
-    """By command; empty if the case has not run. Saves the answer of `why --report` as report.json."""
+    """By command; empty if the case has not run.
+
+    Saves the answer of `why --report` as report.json, and the variants with other causes in differences.txt.
+    """
 
     def read(name: str) -> Document:
         return dict(json.loads((path / f"{name}.json").read_text()))
@@ -91,6 +95,9 @@ def score_case(path: Path) -> dict[str, Score]:
     archives = sorted(path.glob("*.tar.bz2"))
     save_answer(path / "report.json", lambda: why_report(Context(), archives, family=case["family"]))
     scores: dict[str, Score | None] = {"why --report": incident_cases.score_incidents(case, read("report"))}
+    differences = list(log_variants.differences(log_variants.read_logs(archives)))
+    write(path / "differences.txt", "".join(f"{line}\n" for line in differences))
+    scores["variants of the logs"] = "wrong" if differences else "right"
     if (path / "why.json").exists():
         scores["why"] = incident_cases.score_incidents(case, read("why"))
         scores["why RESOURCE"] = incident_cases.score_resource(case, read("why-resource"))
@@ -110,7 +117,7 @@ def report_scores(directory: Path) -> bool:
             totals.setdefault(command, Counter())[score] += 1
     print(f"\n| {len(paths)} incidents | right | unknown | wrong |\n| --- | ---: | ---: | ---: |")
     for command, counts in totals.items():
-        print(f"| `{command}` | {counts['right']} | {counts['unknown']} | {counts['wrong']} |")
+        print(f"| {command} | {counts['right']} | {counts['unknown']} | {counts['wrong']} |")
     is_enough = all(
         totals[command]["right"] >= WANTED_SHARE * len(paths) > 0
         for command in OF_CAUSES

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -116,9 +116,7 @@ class IncidentLab:
             with self._step("heal"):
                 self._heal(incident, victim, other)
         with self._step("crm_report"):
-            self._on_all(REPORT, "sh", *(LOG_FILES if case.has_log_files else ()))
-            for node in self._nodes:
-                (directory / f"{node.name}.tar.bz2").write_bytes(node.read_bytes(ARCHIVE))
+            save_reports(self._nodes, directory, LOG_FILES if case.has_log_files else ())
         facts = {
             "format": FORMAT, "family": self._family, **caused[-1], "earlier": caused[:-1],
             "seconds": self.seconds,
@@ -146,7 +144,7 @@ class IncidentLab:
                 first.run("crm_attribute", "--name=stonith-timeout", "--update=5s")
             elif kind in SERVICES:
                 first.run("sh", "-ec", SERVICES[kind].setup, resource, first.hostname, timeout=SECONDS)
-        _until(first, IDLE)
+        run_until(first, IDLE)
 
     def _nodes_for(self, incident: PlannedIncident) -> list[Node]:
         """The nodes, beginning with the one that runs the resource. Also prepares the incident."""
@@ -156,12 +154,12 @@ class IncidentLab:
         host = first.run("crm_resource", "--locate", "--quiet", "-r", incident.resource).stdout.strip()
         if incident.kind == "start-failure":
             first.run("sh", "-c", ON_OTHER["disable"], incident.resource)
-            _until(first, IDLE)
+            run_until(first, IDLE)
         elif incident.kind == "pause":
             first.run(
                 "crm_resource", "-r", f"fence-{short(host)}", "-p", "pcmk_delay_base", "-v", FENCE_DELAY
             )
-            _until(first, IDLE)
+            run_until(first, IDLE)
         position = self.hostnames.index(host)
         return [*self._nodes[position:], *self._nodes[:position]]
 
@@ -211,27 +209,27 @@ class IncidentLab:
         # Without --verbose, it lists only the last success.
         history = f"stonith_admin --history={victim.hostname} --verbose --output-as=xml"
         if incident.kind == "failed-fencing":
-            _until(other, f"""{history} | grep -q 'status="failed"'""")
+            run_until(other, f"""{history} | grep -q 'status="failed"'""")
             return  # the cluster keeps trying
         if incident.kind == "failed-unfencing":
-            _until(other, f"""{history} | grep -q 'status="failed"' && {DC_IDLE}""")
+            run_until(other, f"""{history} | grep -q 'status="failed"' && {DC_IDLE}""")
             return  # the cluster has given up
         if incident.kind == "failed-request":  # the fencer keeps trying after its client has given up
-            _until(other, f"""{history} | grep -q 'status="failed"'""")
+            run_until(other, f"""{history} | grep -q 'status="failed"'""")
             for node in self._nodes:
-                _until(node, "! pgrep fence_ipmilan")
+                run_until(node, "! pgrep fence_ipmilan")
         elif incident.kind in (*REBOOTING, "power-off", "cut"):
-            _until(other, f"""{history} | grep -q 'status="success"'""")
+            run_until(other, f"""{history} | grep -q 'status="success"'""")
         elif incident.kind in ("monitor-failure", "monitor-timeout", "start-failure", *SERVICES):
-            _until(other, f"cibadmin --query --scope=status | grep -q 'fail-count-{incident.resource}#'")
+            run_until(other, f"cibadmin --query --scope=status | grep -q 'fail-count-{incident.resource}#'")
         elif incident.kind == "quorum-loss":
-            _until(other, """cibadmin --query | grep -q 'have-quorum="0"'""")
+            run_until(other, """cibadmin --query | grep -q 'have-quorum="0"'""")
         elif incident.kind == "controller-crash":
             time.sleep(3)  # pacemakerd respawns it, and the node may be fenced nevertheless
-        _until(other, IDLE)
+        run_until(other, IDLE)
         if incident.kind in (*REBOOTING, "controller-crash"):
             self._lab.wait_for_node(victim.name, timeout=SECONDS)
-            _until(other, IDLE)
+            run_until(other, IDLE)
         elif incident.kind == "cut":
             self._lab.wait_for_node(victim.name, state="booted", timeout=SECONDS)
 
@@ -243,13 +241,20 @@ class IncidentLab:
         if incident.kind in ("power-off", "cut", "quorum-loss", "failed-fencing", "shutdown"):
             for node in self._nodes:
                 self._lab.wait_for_node(node.name, timeout=SECONDS)
-            _until(other, IDLE)
+            run_until(other, IDLE)
         if incident.kind == "start-failure":
             self._on_all('rm "/run/fail-$0-start"', incident.resource)
 
 
-def _until(node: Node, condition: str) -> None:
+def run_until(node: Node, condition: str) -> None:
     node.run("sh", "-c", f"until {condition}; do sleep 0.4; done", timeout=SECONDS)
+
+
+def save_reports(nodes: Sequence[Node], directory: Path, options: Sequence[str]) -> None:
+    """Run crm_report with these options on each node, and copy its archive into the directory."""
+    in_parallel(lambda node: node.run("sh", "-ec", REPORT, "sh", *options, timeout=SECONDS), nodes)
+    for node in nodes:
+        (directory / f"{node.name}.tar.bz2").write_bytes(node.read_bytes(ARCHIVE))
 
 
 def save_answer(path: Path, ask: Callable[[], Result]) -> None:

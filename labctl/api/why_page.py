@@ -8,7 +8,7 @@ from datetime import timedelta
 from typing import NamedTuple
 
 from labctl.api.why_result import Overview
-from labctl.api.why_text import THEN, OverviewText, TextSection, by_impact, shown
+from labctl.api.why_text import THEN, OverviewText, TextSection, change_lists, faults_of, shown, stopped_line
 from labctl.base import html_page
 from labctl.base.context import Context, current
 from labctl.base.host_names import short
@@ -75,13 +75,14 @@ def _body(overview: Overview) -> Iterator[str]:
     for reason in overview.reasons:
         yield f"<p>{_text(reason.message)} <code>{_text(reason.hint)}</code></p>"
     yield from (f"<p>{_text(line)}</p>" for line in text.answer(overview))
+    if stopped := stopped_line(overview):
+        yield f"<p>{_text(stopped)}</p>"
     if len(overview.incidents) > 1:
-        heading = Text("{count} incidents, the worst first", count=len(overview.incidents))
-        yield f'<h2>{_text(heading)}</h2>\n<ol class="worst">'
-        for number, incident in by_impact(overview):
-            link = f'<a href="#incident-{number}">{text.time(incident.time)}</a>'
-            yield f'<li value="{number}">{link} {_text(incident.summary)}</li>'
-        yield "</ol>"
+        if faults := faults_of(overview):
+            heading = Text("{count} incidents, the worst first", count=len(faults))
+            yield from _incident_list(text, heading if len(faults) > 1 else Text("Incident"), faults)
+        for label, changes in change_lists(overview).items():
+            yield from _incident_list(text, label, changes)
         yield from _timeline_of_all(text, overview.incidents)
     for number, incident in enumerate(overview.incidents, 1):
         yield f'<section id="incident-{number}">'
@@ -90,6 +91,16 @@ def _body(overview: Overview) -> Iterator[str]:
         yield from (_section(section, "h3") for section in text.sections(incident))
         yield "</section>"
     yield from (_section(section, "h2") for section in text.closing_sections(overview))
+
+
+def _incident_list(
+    text: OverviewText, heading: str, incidents: Sequence[tuple[int, Incident]]
+) -> Iterator[str]:
+    yield f'<h2>{_text(heading)}</h2>\n<ol class="worst">'
+    for number, incident in incidents:
+        link = f'<a href="#incident-{number}">{text.time(incident.time)}</a>'
+        yield f'<li value="{number}">{link} {_text(incident.summary)}</li>'
+    yield "</ol>"
 
 
 def _section(section: TextSection, heading: str) -> str:

@@ -14,14 +14,14 @@ from labctl.api.why_result import MissingFile, Overview, Reason, Source, lines_r
 from labctl.base.context import Context
 from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
-from labctl.base.text import Text, printable
+from labctl.base.text import Text, listed, printable
 from labctl.diagnose.incidents.inputs import ClusterFiles, NamedInput
 from labctl.diagnose.incidents.review import review
 from labctl.diagnose.why.saved import SavedCluster
 from labctl.labfile.family import AUTO, load_family
 from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
-from labctl.pacemaker.logs.records import LogSource
-from labctl.pacemaker.report import Report, open_report
+from labctl.pacemaker.logs.records import LogSource, ParsedLog
+from labctl.pacemaker.report import Report, ReportGap, open_report
 from labctl.pacemaker.report.logs import log_sources
 
 if TYPE_CHECKING:
@@ -64,24 +64,19 @@ def why_report(
             ),
             name,
         )
+        unread = _unread_logs(result.logs.files)
         if name and name not in result.names:
             raise unknown(Text("file, resource or node"), name, result.names, code="why.not_found")
         missing = [
             MissingFile(code=gap.code, message=gap.message, node=gap.node, file=gap.file)
-            for gap in report.gaps
+            for gap in (*report.gaps, *unread)
         ]
-    not_judged = NotJudged(
-        code="report.not_understood",
-        message=Text("Not judged: the files have no known fault, and do not show a cluster at work."),
-        fix=Text(
-            "Run `{command}` on a node, with a time before the outage, and pass its archive.", command=COLLECT
-        ),
-    )
     return Overview(
         incidents=result.incidents,
         other_faults=result.faults,
         warnings=result.warnings,
-        not_judged=None if result.is_understood else not_judged,
+        cluster_at_work=result.is_at_work,
+        not_judged=None if result.is_understood else _not_judged(result.logs.files),
         files=lines_read(result.logs),
         logs=node_logs(result.logs),
         missing=missing,
@@ -100,6 +95,37 @@ def why_transition(context: Context, file: Path | str, *, family: str = AUTO) ->
         stopped=saved.stopped(),
         cib=Source(file=str(file), family=family, notes=saved.notes),
     )
+
+
+def _unread_logs(logs: Sequence[ParsedLog]) -> list[ReportGap]:
+    """List the files that were taken for logs, but have no line in a known format.
+
+    Raises BadFile if that is so for all of them.
+    """
+    unread = [log.file for log in logs if not log.has_readable_line]
+    text = Text("No line of {paths} is in a log format that labctl reads.")
+    if logs and len(unread) == len(logs):
+        raise BadFile(
+            text.with_values(paths=listed([printable(file) for file in unread])),
+            fix=Text("Name an archive of crm_report, `crm report` or sos, or a log file."),
+            code="report.empty",
+        )
+    return [
+        ReportGap("report.unreadable", text.with_values(paths=printable(file)), file=file) for file in unread
+    ]
+
+
+def _not_judged(logs: Sequence[ParsedLog]) -> NotJudged:
+    """Say why files that show neither a fault nor a working cluster have no answer."""
+    if logs:
+        message = Text("Not judged: the logs have no known fault, and do not show a cluster at work.")
+        fix = Text(
+            "Run `{command}` on a node, with a time before the outage, and pass its archive.", command=COLLECT
+        )
+    else:
+        message = Text("Not judged: there is no log, and a CIB alone is not searched for incidents.")
+        fix = Text("Run `labctl why --cib FILE` for the state in a CIB, or add the nodes' logs.")
+    return NotJudged(code="report.not_understood", message=message, fix=fix)
 
 
 def _logs(report: Report) -> list[LogSource]:

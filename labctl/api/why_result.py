@@ -162,6 +162,9 @@ class Overview(Result):
     warnings: list[Evidence] = Field(
         default=[], description="Further rare warnings, of an excerpt or of logs without an incident."
     )
+    cluster_at_work: bool = Field(
+        default=False, description="Whether the files show operations, transitions, quorum or a status."
+    )
     not_judged: NotJudged | None = optional(description="Only if nothing in the files was understood.")
     files: list[LinesRead] = Field(default=[])
     logs: list[NodeLog] = Field(default=[])

@@ -16,6 +16,7 @@ from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.sentences import clause, names, node_name
 from labctl.diagnose.incidents.symptoms import MEANINGS, UNKNOWN_ERRORS
 from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import LogRecord
 
 PLAIN_CODES: dict[type[events.LoggedEvent], str] = {
@@ -80,9 +81,11 @@ class CauseReader:
     def _of_quorum_loss(self, record: LogRecord) -> LoggedCause:
         """Describe a loss of quorum that no loss of a node precedes."""
         question = Text("No leaving node was read for that time. Check the quorum device and expected_votes.")
-        return LoggedCause(
-            "quorum-lost", clause(record), record.host, unknown=self._unless_explained(question)
-        )
+        # All members of a partition lose it together, and log that in any order.
+        losses = [other for other in self.draft.of(events.QuorumLost) if other.at - record.at <= SKEW_SECONDS]
+        nodes = sorted({other.host for other in losses})
+        text = Text("{node} lost quorum", node=names(nodes))
+        return LoggedCause("quorum-lost", text, _single(nodes), unknown=self._unless_explained(question))
 
     def _of_failed_unfencing(self, record: LogRecord) -> LoggedCause:
         """Describe a failed unfencing, with the device's last failure as proof."""

@@ -21,6 +21,7 @@ MOST_RESOURCES = 3  # whose stop or move is examined
 MOST_PLANS = 20  # among which those inputs are chosen
 MOST_OBSTACLES = 4  # that are named for a resource that stays down
 DISRUPTIVE = frozenset({"fence", "recover", "restart", "stop", "move", "demote"})
+UNPLANNED = ("failed", "multiple-active", "promotion", "offline", "health", "quorum", "no-fencing")
 OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
 """The cluster in a transition's input; None if that is missing or unreadable."""
 
@@ -29,10 +30,12 @@ OpenPlan = Callable[[LoggedPlan], SavedCluster | None]
 class SchedulerVerdict:
     """What the scheduler says about an incident.
 
-    cause: of an intended change.  remedies: commands that undo it, or let a stopped resource run.
+    cause: of a change without a failure.  remedies: commands that undo it, or let a stopped resource run.
+    is_reaction: that change follows from the cluster's state, and nobody has asked for it.
     """
 
     is_confirmed: bool = False
+    is_reaction: bool = False
     cause: IncidentCause | None = None
     findings: list[str] = field(default_factory=list)
     remedies: list[tuple[str, ...]] = field(default_factory=list)
@@ -256,6 +259,10 @@ def _cause_of_action(
     subject, suspect = on_its_node[0] if on_its_node else causes[0]
     if suspect.argv:
         verdict.remedies.append(suspect.argv)
+    # A rule that protects, such as one on connectivity, has no command that removes it.
+    is_protection = suspect.code in ("constraint", "preference") and not suspect.argv
+    if is_protection or suspect.code in UNPLANNED:
+        verdict.is_reaction = True
     node = action.node if action.node in suspect.nodes else next(iter(suspect.nodes), "")
     return IncidentCause(code=suspect.code, message=suspect.text, resource=subject, node=node)
 

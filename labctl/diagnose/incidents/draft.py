@@ -21,6 +21,8 @@ FAULTS = (events.OperationFailed, events.FenceRequested, events.UnfencingFailed,
 # The cluster's reactions, and the events that they can react to.
 REACTIONS = (events.FenceDecided, events.QuorumLost, *CHANGES)
 TRIGGERS = (*FAULTS, events.PeerLost, events.DaemonFailed, events.ShutdownRequested)
+# None of these happens in an orderly change.
+DISORDER = (*FAULTS, events.FencingEvent, events.QuorumLost, events.DaemonFailed)
 SIMULTANEOUS_SECONDS = 3.0
 MOST_SIMULTANEOUS = 200  # steps among which the first cause is looked for
 
@@ -116,6 +118,11 @@ class IncidentDraft:
     def is_intended(self) -> bool:
         """Whether its first cause is a stop, move or shutdown, and no fault."""
         return isinstance(self.origin.event, INTENDED)
+
+    @property
+    def has_fault(self) -> bool:
+        """Whether any step is a failure, a fencing or a loss of quorum, whatever the first cause is."""
+        return any(isinstance(step.event, DISORDER) for step in self.steps)
 
     @property
     def origin(self) -> IncidentStep:

@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta, timezone
 
 from labctl.base.text import Text
 from labctl.diagnose.incidents.causes import CauseReader
-from labctl.diagnose.incidents.confirm import SchedulerVerdict
+from labctl.diagnose.incidents.confirm import UNPLANNED, SchedulerVerdict
 from labctl.diagnose.incidents.consequences import ListedStep, listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, reports, resource_of
@@ -65,6 +65,9 @@ class IncidentFormatter:
         warnings = _without_reasons(context, reasons)
         logged_cause = self._logged_cause(draft, reasons, warnings)
         cause = verdict.cause or logged_cause
+        is_intended = draft.is_restore or _is_orderly(draft, cause.code, reasons, verdict)
+        if is_intended and cause.code != "unknown":  # it needs no further explanation
+            reasons, warnings = [], []
         message = with_reason(cause.message, draft, reasons)
         steps = listed_steps(draft, self.devices)
         consequences = [self._consequence(entry, zone) for entry in steps]
@@ -73,8 +76,6 @@ class IncidentFormatter:
         findings = [*verdict.findings, *map(_stayed_down, obstacles)]
         proof = [*logged_cause.proof, *obstacles, *last_agent_lines(draft, reasons, self.index)]
         advice = prevention(draft, cause.code, reasons, self.corosync, self.devices)
-        # A symptom or an earlier failure shows that nobody has asked for the change.
-        is_intended = draft.is_restore or (draft.is_intended and not reasons and cause.code != "failed")
         open_questions = [] if verdict.cause else logged_cause.unknown
         return Incident(
             time=stamp(draft.fault_at or draft.origin.since, zone),
@@ -199,6 +200,20 @@ class IncidentFormatter:
         """Quote a record's line. is_context: it was only logged nearby."""
         text = self.mask(record.text.decode(errors="replace"))
         return Evidence(file=record.file, line=record.line, node=record.host, text=text, context=is_context)
+
+
+def _is_orderly(
+    draft: IncidentDraft, code: str, reasons: Sequence[StepReason], verdict: SchedulerVerdict
+) -> bool:
+    """Whether an incident whose cause has this code is a stop, move or shutdown without any fault."""
+    if draft.has_fault or verdict.is_reaction or code in UNPLANNED:
+        return False
+    losses = [step.loss for step in draft.steps if step.loss]
+    if any(loss.kind != "node-left" for loss in losses):
+        return False
+    if code == "shutdown":  # also if only corosync has logged it
+        return True
+    return draft.is_intended and not reasons  # a symptom shows that nobody has asked for the change
 
 
 def _without_reasons(context: Sequence[ContextLine], reasons: Sequence[StepReason]) -> list[ContextLine]:

@@ -22,13 +22,6 @@ from labctl.pacemaker.logs.records import LogRecord
 Occurrence = NodeLoss | LoggedPlan | LogRecord
 # The records of these events are combined into occurrences of their own.
 COMBINED = (events.OperationFailed, events.PeerLost, events.PeerJoined, events.ActionPlanned)
-FAULTS = (
-    events.FencingEvent,
-    events.QuorumLost,
-    events.OperationFailed,
-    events.DaemonFailed,
-    events.SelfReset,
-)
 
 
 def find_incidents(
@@ -56,7 +49,7 @@ class _Linker:
         self._graph = IncidentGraph()
         tracker = OutageTracker(index, devices, clones)
         conditions: dict[str, NodeConditions] = defaultdict(NodeConditions)
-        self._nodes = NodeLinker(self._graph, tracker, conditions)
+        self._nodes = NodeLinker(self._graph, tracker, index, conditions)
         self._fencing = FenceLinker(self._graph, tracker, conditions)
         self._resources = ResourceLinker(self._graph, tracker, index, conditions, devices)
 
@@ -125,11 +118,6 @@ def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:
 
 def _matters(draft: IncidentDraft) -> bool:
     """Whether a draft is an incident. A shutdown or another change that touches no service is none."""
-    if not draft.is_intended or draft.outages:
+    if not draft.is_intended or draft.has_fault or draft.outages:
         return True
-    for step in draft.steps:
-        if isinstance(step.event, FAULTS):
-            return True
-        if isinstance(step.event, events.OperationSucceeded) and step.event.operation in ("stop", "demote"):
-            return True
-    return False
+    return any(record.event.operation in ("stop", "demote") for record in draft.of(events.OperationSucceeded))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 
 from labctl.diagnose.incidents.draft import CauseLink, IncidentStep, link_by, link_by_time
@@ -32,7 +33,7 @@ class NodeConditions:
     crash: until it restarts or rejoins.  failure: its latest failed operation, until the DC is idle.
     fence_requests: its unfinished fencings by client, or CLUSTER.  fence_result: that of its last fencing.
     fenced: until it rejoins.  unfencing: its last failed one.  start: its last one.
-    is_running: its cluster software has not stopped in order.
+    is_running: its cluster software has not stopped in order.  stopped_at: when its corosync last did.
     """
 
     loss: IncidentStep | None = None
@@ -46,6 +47,7 @@ class NodeConditions:
     unfencing: IncidentStep | None = None
     start: LogRecord | None = None
     is_running: bool = False
+    stopped_at: float = -math.inf
 
     def link_to_absence(self, at: float) -> CauseLink | None:
         """Link to why the node is out of the cluster, or about to be: a fencing, a loss or a shutdown."""
@@ -104,6 +106,14 @@ class NodeConditions:
     def loss_reports(self) -> NodeLoss | None:
         """All reports of the loss from which the node has not returned."""
         return self.loss.loss if self.loss else None
+
+    @property
+    def has_left_in_order(self) -> bool:
+        """Whether it is out of the cluster only because it was told to shut down."""
+        if self.loss is None or self.loss.link is None or self.fenced:
+            return False
+        has_announced_leave = self.loss.loss is not None and self.loss.loss.kind == "node-left"
+        return has_announced_leave and self.loss.link.cause is self.shutdown
 
     @property
     def is_cut_off(self) -> bool:

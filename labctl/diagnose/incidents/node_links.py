@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from labctl.diagnose.incidents.draft import CauseLink, IncidentGraph, IncidentStep, link_by, link_by_time
-from labctl.diagnose.incidents.index import node_of, with_event
+from labctl.diagnose.incidents.index import RecordIndex, node_of, with_event
 from labctl.diagnose.incidents.losses import QUORUM_SECONDS, SAME_LOSS_SECONDS, NodeLoss
 from labctl.diagnose.incidents.node_conditions import (
     COPY_SECONDS,
@@ -18,6 +18,7 @@ from labctl.diagnose.incidents.node_conditions import (
 )
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.pacemaker.logs import events
+from labctl.pacemaker.logs.clocks import SKEW_SECONDS
 from labctl.pacemaker.logs.records import LogRecord
 
 
@@ -25,15 +26,21 @@ class NodeLinker:
     """Adds what happens to nodes to the incidents, in the order of time, and keeps `nodes` up to date."""
 
     def __init__(
-        self, graph: IncidentGraph, tracker: OutageTracker, nodes: Mapping[str, NodeConditions]
+        self,
+        graph: IncidentGraph,
+        tracker: OutageTracker,
+        index: RecordIndex,
+        nodes: Mapping[str, NodeConditions],
     ) -> None:
-        self._graph, self._tracker, self._nodes = graph, tracker, nodes
+        self._graph, self._tracker, self._index, self._nodes = graph, tracker, index, nodes
         self._last_loss: IncidentStep | None = None  # of nodes or of quorum
         self._last_shutdown: IncidentStep | None = None
         self._last_restart: IncidentStep | None = None
 
     def on_loss(self, loss: NodeLoss) -> None:
-        """Add the loss of nodes. Their resources end with it, unless it is a partition."""
+        """Add the loss of nodes. Their resources end with it, unless it is a partition or a shutdown."""
+        if loss.kind == "node-left":
+            self._add_simultaneous_shutdowns(loss)
         link = self._cause_of_loss(loss)
         # An orderly leave is the end of a known shutdown or fault, and no new event to react to.
         is_orderly = loss.kind == "node-left" and link is not None
@@ -41,9 +48,21 @@ class NodeLinker:
         step.loss = loss
         self._last_loss = step
         for name in loss.affected:
-            self._nodes[name].loss = step
-            if not loss.is_partition:
+            node = self._nodes[name]
+            node.loss = step
+            if node.has_left_in_order:
+                self._tracker.node_left(name, loss.since, step)
+            elif not loss.is_partition:
                 self._tracker.node_died(name, loss.since, step)
+
+    def _add_simultaneous_shutdowns(self, loss: NodeLoss) -> None:
+        """Add the requests to shut down that are only sorted after their node's leaving.
+
+        An idle node stops within a second, and corosync's log has no fractions of a second.
+        """
+        for request in self._index.between(loss.at, loss.at + SKEW_SECONDS, events.ShutdownRequested):
+            if node_of(request) in loss.affected:
+                self.on_shutdown(request)
 
     def _cause_of_loss(self, loss: NodeLoss) -> CauseLink | None:
         """Find the step that has taken one of the affected nodes out of the cluster, if any."""
@@ -92,8 +111,10 @@ class NodeLinker:
 
         if link := _reason_to_restart(node, at):
             # If an incident begins with a restart, nothing shows when the node's resources ended.
-            if not isinstance(link.cause.incident.origin.event, events.NodeStarted):
-                self._tracker.node_died(name, at, link.cause)  # no resource outlasts a restart
+            is_end_unknown = isinstance(link.cause.incident.origin.event, events.NodeStarted)
+            may_keep_resources = node.has_left_in_order and isinstance(record.event, events.CorosyncStarted)
+            if not is_end_unknown and not may_keep_resources:
+                self._tracker.node_died(name, at, link.cause)
             self._graph.add(record, link)
         elif was_running and not node.link_to_shutdown(at):
             # Nodes that restart together are one incident.
@@ -103,7 +124,10 @@ class NodeLinker:
 
     def on_resource_start(self, record: LogRecord) -> None:
         """End the absence of a node that starts a resource: it is back, although no log may say so."""
-        self._nodes[record.host].is_running = True
+        writer = self._nodes[record.host]
+        # Another file's line of the same second can be sorted after corosync's last one.
+        if record.at - writer.stopped_at > SKEW_SECONDS:
+            writer.is_running = True
         node = self._nodes[node_of(record)]
         absence = node.fenced
         if absence is None and node.loss_reports and not node.loss_reports.is_partition:
@@ -116,7 +140,8 @@ class NodeLinker:
 
     def on_corosync_stop(self, record: LogRecord) -> None:
         """Note an orderly stop, after which the node's next start is no fault."""
-        self._nodes[record.host].is_running = False
+        node = self._nodes[record.host]
+        node.is_running, node.stopped_at = False, record.at
 
     def on_crash(self, record: LogRecord) -> None:
         """Add the crash of a daemon, a node's reset of itself, or its news of its own fencing."""
@@ -145,18 +170,28 @@ class NodeLinker:
         node.is_running = False
         if node.link_to_absence(at) or node.link_to_crash(at):
             return
-        link = link_by_time(self._last_shutdown, at, SAME_LOSS_SECONDS)  # as by `pcs cluster stop --all`
+        link, previous = None, self._last_shutdown
+        if previous and self._nodes[node_of(previous.record)].shutdown is previous:  # it has not returned
+            link = link_by_time(previous, at, SAME_LOSS_SECONDS)  # as by `pcs cluster stop --all`
         node.shutdown = self._last_shutdown = self._graph.add(record, link, is_trigger=True)
 
     def on_quorum_lost(self, record: LogRecord) -> None:
         """Add a loss of quorum to the loss of nodes before it. A node that shuts down is ignored."""
         node, at = self._nodes[record.host], record.at
-        if node.link_to_shutdown(at):
+        if node.link_to_shutdown(at) or self._stops_with_its_peers(record):
             return
         link = link_by("membership", if_recent(node.loss, at, QUORUM_SECONDS))
         if link is None:
             link = link_by_time(self._last_loss, at, QUORUM_SECONDS)
         self._last_loss = self._graph.add(record, link, is_trigger=True)
+
+    def _stops_with_its_peers(self, quorum_loss: LogRecord) -> bool:
+        """Whether a node loses quorum only because the others' corosync has stopped just before its own."""
+        at, loss = quorum_loss.at, self._last_loss.loss if self._last_loss else None
+        if loss and loss.kind != "node-left":
+            return False
+        start, end = at - SKEW_SECONDS, at + SKEW_SECONDS
+        return bool(self._index.between(start, end, events.CorosyncStopped, quorum_loss.host))
 
     def on_idle(self, record: LogRecord) -> None:
         """Forget what an idle DC has dealt with: its fencings, and the failures and returns that it knew."""

@@ -90,6 +90,12 @@ class _Notability:
             return self._is_notice_notable(record)
         if code == "multiple-active":  # after a failed probe, the resource only counts as active there
             return not has_failed_probe(self._index, record)
+        if code == "fencing-unconfigured":  # a new cluster logs it until its first device is created
+            return not self._aftermath.has_started_any_after(record.at)
+        if code == "waiting-for-all" and self._aftermath.has_gained_quorum_after(record):
+            return False
+        if code == "high-load" and self._aftermath.has_worked:
+            return False  # it can explain a fault, but is none
         if self._is_side_effect(record):
             return False
         if code in PEER_EFFECTS:  # no node has left, so the connection itself has failed

@@ -52,9 +52,13 @@ class OutageTracker(RoleTracker[IncidentStep]):
             died_at, cause = self._dead[node]
             self.mark_inactive(role, node, died_at, cause)
 
+    def node_left(self, node: str, at: float, cause: IncidentStep) -> None:
+        """Note that a node has left. What it has not stopped keeps running, as in maintenance."""
+        self._dead.setdefault(node, (at, cause))
+
     def node_died(self, node: str, at: float, cause: IncidentStep) -> None:
         """End all roles that are active on a node."""
-        self._dead.setdefault(node, (at, cause))
+        self.node_left(node, at, cause)
         for role, states in list(self._active.items()):
             if states.get(node):
                 self.mark_inactive(role, node, at, cause)

@@ -17,7 +17,7 @@ from labctl.diagnose.incidents.draft import (
 )
 from labctl.diagnose.incidents.failures import RECOVERY_SECONDS, FailureRecord
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
-from labctl.diagnose.incidents.node_conditions import STALE_SECONDS, NodeConditions
+from labctl.diagnose.incidents.node_conditions import COPY_SECONDS, STALE_SECONDS, NodeConditions
 from labctl.diagnose.incidents.outages import OutageTracker
 from labctl.diagnose.incidents.plans import LoggedPlan
 from labctl.pacemaker.logs import events
@@ -344,7 +344,7 @@ class ResourceLinker:
             self._completed_causes, self._completed_at = self._pending_causes, record.at
             self._pending_causes = {}
             for resource, link in self._completed_causes.items():
-                if not _has_planned_after(dc, link.cause):  # this DC has not reacted to it yet
+                if not self._has_reacted(dc, link.cause):
                     self._pending_causes[resource] = link
 
         # The transition is complete, so its starts have happened by now at the latest.
@@ -352,6 +352,13 @@ class ResourceLinker:
             if self._is_outside_log(start, record.at):
                 self._tracker.mark_active(role, start.node, record.at, is_exact=False)
         self._planned_starts.clear()
+
+    def _has_reacted(self, dc: str, step: IncidentStep) -> bool:
+        """Whether a DC has planned for a step's incident since the step, or for anything well after it."""
+        plan = self._graph.last_plan
+        if plan and plan.host == dc and plan.at - step.at > COPY_SECONDS:
+            return True
+        return _has_planned_after(dc, step)
 
 
 def _has_planned_after(dc: str, step: IncidentStep) -> bool:

@@ -56,7 +56,7 @@ class IncidentReview:
 
     warnings: the other rare ones; if there are incidents, only those after which the cluster has not gone on.
     notes: what limits the answer.  names: all resources and nodes that the files mention.
-    is_understood: the logs have a fault, or show a cluster at work.
+    is_at_work: the logs show a working cluster.  is_understood: they do, or they have a fault.
     """
 
     incidents: list[Incident]
@@ -65,6 +65,7 @@ class IncidentReview:
     logs: MergedLogs
     notes: list[str]
     names: list[str]
+    is_at_work: bool
     is_understood: bool
 
 
@@ -119,6 +120,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
         logs=logs,
         notes=[*_clock_notes(logs), *_limit_notes(logs, len(wanted_drafts), len(faults)), *inputs.notes],
         names=_all_names(configuration, index),
+        is_at_work=_is_at_work(index),
         is_understood=bool(all_drafts) or _has_known_fault(all_faults) or _is_at_work(index),
     )
 
@@ -160,6 +162,9 @@ def _formatted_incidents(
     newest = reversed(drafts[-MOST_CONFIRMED:])
     worst = sorted(drafts, key=lambda draft: impact(incidents[draft]), reverse=True)[:MOST_WORST]
     for draft in dict.fromkeys([*newest, *worst]):
+        is_planned_shutdown = incidents[draft].intended and incidents[draft].cause.code == "shutdown"
+        if is_planned_shutdown and draft is not drafts[-1]:
+            continue  # the logs leave no doubt about it, and only the newest one is shown in full
         verdict = inputs.verdict(draft)
         if verdict != SchedulerVerdict():
             incidents[draft] = formatter.incident(draft, reasons[draft], context[draft], verdict)
@@ -174,7 +179,7 @@ def _other_warnings(
 ) -> list[ContextLine]:
     """Select the last rare warnings that are neither an incident's evidence nor a fault with a known meaning.
 
-    Beside incidents, those are left out after which the cluster has gone on, or that belong to a startup.
+    Beside incidents, those are left out after which the cluster has gone on, started or stopped.
     """
     cited: set[tuple[str, int]] = set()
     for incident in incidents:

@@ -102,8 +102,12 @@ def _is_notable(index: RecordIndex, aftermath: Aftermath, error: WeighedError) -
         return False  # other programs log errors in a healthy cluster, too
     if aftermath.has_started_up(record.host, record.at):
         return False  # it belongs to a startup that has succeeded
-    if incidents := aftermath.incidents_near(record.at):
+    if aftermath.has_shut_down(record.host, record.at):
+        return False  # daemons log errors in an orderly shutdown, too
+    if incidents := aftermath.faults_near(record.at):
         return error.weight >= WARNING and not _follows_from_incident(index, error, incidents)
+    if aftermath.has_worked and record.event.code == "other-error":
+        return False  # nothing ties this program to a cluster that shows no fault
     if aftermath.is_during_startup(record.host, record.at):
         return error.weight >= ERROR and not _is_routine_warning(error)
     # If the cluster has done nothing since, even a warning may tell why.
@@ -134,7 +138,7 @@ def _is_unreported_link(index: RecordIndex, aftermath: Aftermath, error: Weighed
         return False  # every start logs it, before the links are up
     nearby = index.between(record.at - LOOKBACK_SECONDS, record.at + LOOKBACK_SECONDS, Symptom)
     is_reported = any(symptom.event.code == "link-down" for symptom in nearby)
-    return not is_reported and bool(aftermath.incidents_near(record.at))
+    return not is_reported and bool(aftermath.faults_near(record.at))
 
 
 def _as_link_down(error: WeighedError) -> WeighedError:

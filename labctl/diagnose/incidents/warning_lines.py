@@ -24,6 +24,16 @@ ACCOMPANYING = re.compile(
     r"|Stonith/shutdown of|Our (?:DC|peer on the DC)|Input I_\w+ |Blind faith"
     r"|downlist left_list|Token has not|Connection to the CPG API"
 )
+# A first start has no saved CIB, and a node that lacks it gets that of its peers (cib/based_io.c).
+NO_SAVED_CIB = re.compile(
+    r"/cib\.xml(?:\.sig)?(?: not found)?: No such file|Continuing with an empty configuration"
+    r"|Primary configuration corrupt or unusable"
+)
+# The rest of these messages of systemd is a unit's description, which can have words such as "crash".
+UNIT_PROGRESS = re.compile(
+    r"(?:Start|Stopp|Mount|Unmount)(?:ing|ed) |Listening on |Reached target |Finished |Closed "
+    r"|.* (?:was|being) skipped"
+)
 
 
 def warning_lines(
@@ -83,5 +93,9 @@ def _after_startup(index: RecordIndex, node: str, fault: FaultWindow) -> float:
 
 
 def _is_new(line: ContextLine) -> bool:
-    """Whether a warning may be missing from the answer. The cluster's own events are steps or faults."""
+    """Whether a line may add to the answer. The cluster's own events are steps or faults already."""
+    if line.program == "systemd" and UNIT_PROGRESS.match(line.message):
+        return False
+    if NO_SAVED_CIB.search(line.message):
+        return False
     return isinstance(event_of(line.program, line.message), Symptom | None)

@@ -92,6 +92,11 @@ class ParsedLog:
     nodes: dict[str, str] = field(default_factory=dict)
     warnings: WarningStore = field(default_factory=WarningStore)
 
+    @property
+    def has_readable_line(self) -> bool:
+        """Whether any line has a time in a known format, or is a known message or a warning."""
+        return bool(self.records or self.status_lines) or any(self.warnings)
+
     def move_near(self, moment: float) -> None:
         """Give the undated records the years that put the last one nearest to this moment."""
         years = years_until(self.undated[-1].at, moment)

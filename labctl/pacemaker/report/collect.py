@@ -81,7 +81,14 @@ class Collection:
                     "{path} is neither a log nor a CIB, and was skipped.", path=printable(member.name)
                 )
                 self.add_gap(ReportGap("report.unreadable", message, file=member.name))
-        if kind in (FileKind.OTHER, FileKind.UNKNOWN):
+        if kind is FileKind.STATUS_XML:
+            message = Text(
+                "{path} is the XML output of crm_mon or a related tool, which is not read. Pass the text of"
+                " `pcs status --full` instead.",
+                path=printable(member.name),
+            )
+            self.add_gap(ReportGap("report.unreadable", message, file=member.name))
+        if kind in (FileKind.OTHER, FileKind.UNKNOWN, FileKind.STATUS_XML):
             return
         if len(self.files) == MAX_KEPT:
             raise BadFile(

@@ -25,6 +25,7 @@ class FileKind(Enum):
     HOST_NAME = auto()
     CLOCK = auto()  # says something about the time zone
     BINARY_JOURNAL = auto()
+    STATUS_XML = auto()  # not read
     UNKNOWN = auto()  # its content decides
     OTHER = auto()
 
@@ -59,6 +60,8 @@ DAEMON_LINE = re.compile(
     rb"(?:pacemakerd|pacemaker[-_][a-z]+|crmd|pengine|stonith-ng|lrmd|attrd|cib|corosync)"
     rb" {0,20}(?:\[[0-9A-Z]|:)"
 )
+# The roots of `crm_mon --output-as xml` and of its predecessor --as-xml; the other tools share the first.
+STATUS_XML = re.compile(rb"<(?:pacemaker-result|crm_mon)[\s>]")
 TIME_STAMP = re.compile(rb"[0-9]:[0-9]{2}:[0-9]{2}")
 
 
@@ -108,6 +111,8 @@ def kind_by_content(head: bytes, *, is_named: bool, is_in_host_tree: bool) -> Fi
         return FileKind.CIB
     if is_named and re.search(rb"(?m)^[ \t]*totem[ \t]*\{", head):
         return FileKind.COROSYNC_CONF
+    if is_named and STATUS_XML.search(head, 0, 4096) and not DAEMON_LINE.search(head):
+        return FileKind.STATUS_XML
     if (TIME_STAMP if is_named else DAEMON_LINE).search(plain_text(head)):
         return FileKind.LOG
     start = head if is_named else head[:2048]

@@ -1,0 +1,21 @@
+"""A day of ordinary operation in a real lab (docs/development/measuring.md#uneventful-days)."""
+
+import pytest
+
+from ci.corpus import log_variants
+from ci.corpus.ordinary_day import record_day
+from labctl.api.why_report import why_report
+from labctl.base.context import Context
+from tests.rig.driver import Driver
+
+pytestmark = pytest.mark.minutes(6)
+
+
+def test_the_reports_of_an_ordinary_day_have_only_planned_changes(image, tmp_path):
+    family = image.rpartition(":")[2]
+    record_day(Driver("t-ordinary-day").name, family, tmp_path)
+    archives = sorted(tmp_path.glob("*.tar.bz2"))
+    answer = why_report(Context(), archives, family=family)
+    assert (all(incident.intended for incident in answer.incidents), answer.other_faults) == (True, [])
+    assert {incident.cause.code for incident in answer.incidents} == {"shutdown", "standby", "preference"}
+    assert list(log_variants.differences(log_variants.read_logs(archives))) == []

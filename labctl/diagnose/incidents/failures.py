@@ -69,7 +69,7 @@ def _has_same_resource_and_node(key: tuple[str, str, str], others: Iterable[tupl
 
 def _position_before_reaction(index: RecordIndex, failure: FailureRecord) -> int:
     """Place a failure before the DC's reaction, which logs with whole seconds can merge ahead of it."""
-    decisions = _decisions(index, failure.at, failure.at)
+    decisions = _decisions(index, math.floor(failure.at), failure.at)
     if not _is_acted_on(failure, decisions):
         return failure.position
     first_decision = min(decision.position for decision in decisions)

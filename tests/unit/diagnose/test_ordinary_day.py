@@ -83,6 +83,12 @@ def test_neither_changes_the_causes_of_an_incident(name):
     assert list(log_variants.differences(logs)) == []
 
 
+def test_a_failure_with_a_precise_time_precedes_the_reaction_in_its_second(tmp_path):
+    of_dc = log_text((-2, "b", MOVE, transition(1)), (0, "b", to_fence("a", "db failed there")))
+    of_node = log_text((0.06, "a", result("stop", "db", "a", "error")))
+    assert len(overview_of(tmp_path, of_dc, of_node).incidents) == 1
+
+
 @pytest.mark.parametrize(("start_at", "has_crashed"), [(0.9, False), (60, True)])
 def test_only_a_later_start_shows_that_a_stopped_node_ran_again(tmp_path, start_at, has_crashed):
     messages = log_text((-900, "a", BOOT), (0, "a", EXIT), (5000, "a", BOOT))

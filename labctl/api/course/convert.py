@@ -41,7 +41,7 @@ def exercise_list(
             hints=history.hints,
             solved=history.solved,
             needs=needs.unmet(exercise, description) if description else "",
-            unsupported=needs.beyond_host(exercise),
+            unsupported=needs.beyond_host(exercise) or None,
             machines=needs.needs_vms(exercise),
             path=exercise.path,
             stage=exercise.stage if exercise.path else None,
@@ -174,7 +174,7 @@ def unavailable(
             needs=lacking,
             lab=other.name,
             command=command,
-            unsupported=needs.beyond_host(exercise),
+            unsupported=needs.beyond_host(exercise) or None,
         )
 
     return [entry(exercise) for exercise in exercises]

@@ -35,7 +35,7 @@ class ExerciseInfo(Result):
     hints: int = Field(description="Number of hints used.")
     solved: bool = Field(description="Whether the learner ran or read the reference solution.")
     needs: EnglishMessage = Field(description="What the lab lacks for this exercise; empty if nothing.")
-    unsupported: Message = Field(default="", description="Why no lab on this host can run it, if none can.")
+    unsupported: Message | None = optional(description="Why no lab on this host can run it.")
     machines: bool = internal(False)  # it needs virtual machines
     path: int | None = Field(description="Rank on the beginners' path.")
     minutes: int | None
@@ -118,7 +118,7 @@ class Unavailable(Result):
     needs: Message
     lab: str = Field(description="The name of the second lab.")
     command: str = Field(description="Creates a second lab and starts the exercise there.")
-    unsupported: Message = Field(default="", description="Why that is impossible on this host, if it is.")
+    unsupported: Message | None = optional(description="Why that is impossible on this host.")
 
 
 class LabOffer(Result):

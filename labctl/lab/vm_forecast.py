@@ -14,8 +14,8 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS, measured_timeouts
 
 EMULATED_BOOT_SECONDS = 3.0  # of the test VM on a server's core
-# `ci/bench.py vm`: the base disk takes half a minute, and `up` 155 s at a timeout factor of 10.
-BASE_SECONDS, SECONDS_PER_FACTOR = 30, 15
+# Day 3's lab takes about 450 s at a timeout factor of 19. `ci/bench.py gfs2` measures it.
+BASE_SECONDS, SECONDS_PER_FACTOR = 30, 20
 SLOW_HOST = 3
 
 

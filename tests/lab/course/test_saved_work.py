@@ -144,6 +144,8 @@ def test_a_full_disk_has_a_way_out(lab, work):
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
         run(["dd", "if=/dev/zero", f"of={lab.paths.logs}/rest", "bs=4k"], timeout=60, check=False)
 
+    # Only the largest snapshots are listed.
+    lab.on("node1", "dd", "if=/dev/zero", "of=/var/tmp/data", "bs=1M", "count=20")
     labctl(lab, "snapshot", "create", "mine")
     fill()
     status = labctl(lab, "status", check=False)

@@ -68,7 +68,7 @@ ON_TERMINAL = {
     "ctrl-z": AT_PROMPT
     + 'shell.sendcontrol("z"); shell.expect("ready> "); print(run("jobs")); run("fg", "hacluster")\n'
     + 'print(run("wrong-password").split()[-8:], run("echo $?"))',
-    "width": 'shell.setwinsize(24, 50); print(run("pcs resource describe ocf:pacemaker:Dummy"))',
+    "width": 'run("stty cols 50"); print(run("pcs resource describe ocf:pacemaker:Dummy"))',
 }
 NEEDING_THE_TERMINAL = {
     "editor": 'open("ed", "w").write("echo editing >/dev/tty")\n'

@@ -49,7 +49,7 @@ def restart_from_copy(context: Context, arguments: Sequence[str]) -> None:
         context.warn(_without_copy(copies, str(reason).splitlines()[-1]))
         return
     inherited = os.environ.get("PYTHONPATH", "")
-    if inherited.startswith(str(copy)):  # restarted in vain, e.g. because the path has a colon
+    if inherited.startswith(str(copy)):  # the restart had no effect, e.g. the path has a colon
         context.warn(_without_copy(copies, f"PYTHONPATH={inherited}"))
         return
     search_path = os.pathsep.join(filter(None, (str(copy), inherited)))

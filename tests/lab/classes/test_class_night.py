@@ -88,7 +88,7 @@ def test_a_copy_of_the_state_directory_has_the_work_and_its_snapshots(host):
 
     copy = state.with_name(f"{state.name}-copy")
     command = page("how-to/class.md").section("Backing up and moving a class").command("rsync")
-    command = command.replace(f"root@new-host:{DEFAULT_STATE}", str(copy)).replace(DEFAULT_STATE, str(state))
+    command = command.replace(DEFAULT_STATE, str(state)).replace(f"root@new-host:{state}", str(copy))
     try:
         run(command.removeprefix("sudo ").split(), timeout=900)
         host.reboot()

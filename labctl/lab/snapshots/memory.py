@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, LabError, TimedOut
+from labctl.base.errors import LabError, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
@@ -113,7 +113,7 @@ def _set_clock(engine: Engine, name: str, say: ProgressCallback) -> None:
         nonlocal reason
         try:
             engine.node(name).run(["date", "--set", f"@{time.time():.3f}"], timeout=CLOCK_SECONDS)
-        except ActionFailed as error:
+        except LabError as error:
             reason = error.message
             return False
         return True

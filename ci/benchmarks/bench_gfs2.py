@@ -26,7 +26,7 @@ def measure(home: Subject, family: str) -> Figures:
         figures[IN_CONTAINER] = _pcs_status(home)
         home.on_lab("down", "--keep")
         figures["exercise"] = _step(machines, home, "exercise start", EXERCISE, "--other-lab", machines.lab)
-        figures["solve"] = _step(machines, home, "solve", "--yes")
+        figures["solve"] = _step(machines, home, "solve")
         figures["check"] = _step(machines, home, "check")
         figures[IN_MACHINE] = _pcs_status(machines)
         figures["memory"] = machines.memory()

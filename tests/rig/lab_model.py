@@ -189,5 +189,12 @@ def finish(state):
     yield from reset(state, Content(state.content.edition), None)
 
 
+def after_check(state, command):
+    """A teacher's command grades the open exercise first."""
+    stages = list(check(state))
+    yield from stages
+    yield from command(stages[-1])
+
+
 def unchanged(state):
     yield state

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import tempfile
 import uuid
+from dataclasses import replace
 from pathlib import Path
 
 from labctl import Context, Lab
@@ -49,6 +50,10 @@ class RebootableHost:
         }
         self._boot = contextlib.ExitStack()
         self._pid = 0
+
+    def log_in_as(self, student):
+        self.context = replace(self.context, student=student)
+        self._variables["LABCTL_STUDENT"] = student
 
     def lab(self, name):
         """For looking at a lab. Changes go through labctl()."""

@@ -146,8 +146,8 @@ def _arguments() -> argparse.Namespace:
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
     if unknown := set(arguments.parts) - set(known):
         parser.error(f"{arguments.what} has no part {min(unknown)}; parts {choices}")
-    if arguments.what == "compare" and "check" in arguments.parts and arguments.nodes != 4:
-        parser.error("the part check needs four nodes; select the others with --parts")
+    if arguments.what == "compare" and {"check", "saving"} & set(arguments.parts) and arguments.nodes != 4:
+        parser.error("the parts check and saving need four nodes; select the others with --parts")
     arguments.rounds = arguments.rounds or (1 if arguments.what in ("image", "gfs2") else 5)
     return arguments
 

@@ -11,12 +11,12 @@ from ci.benchmarks.bench_subject import CHANGED, FIRST, REPEATED, REPEATS, Figur
 from labctl import Lab
 from labctl.api.cib_reset import record_baseline, reset_cib
 
-PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "restore", "check", "plain")
-OF_BOTH = {"start", "commands", "idle", "pcsd", "restore", "check"}  # the rest need only this checkout
+PARTS = ("start", "status", "commands", "idle", "pcsd", "reset", "restore", "check", "saving", "plain")
+OF_BOTH = {"start", "commands", "idle", "pcsd", "restore", "check", "saving"}  # the rest need only this one
 IDLE_SECONDS = 60.0  # the monitor interval of the fence devices
 READY, PCS, CHECK = "up until pcsd answers", "pcs status in a node", "check --quick"
 RESET, RESTORE, PLAIN, IDLE = "CIB reset", "restore", "plain sequence", "idle lab"
-RESTORE_COMMAND = "snapshot restore"
+RESTORE_COMMAND, RESTART = "snapshot restore", "restart of an unfinished exercise"
 GUI = "status request of pcsd's GUI"
 CURL = ("curl", "-fskm", "60", "-H", "X-Requested-With: XMLHttpRequest", "-b", "/run/jar", "-c", "/run/jar")
 PCSD = "https://localhost:2224"
@@ -59,6 +59,7 @@ GOALS = (
     Goal(RESET, 0.2, RESTORE),
     *(Goal(name, NO_SLOWER) for name in (READY, FIRST, REPEATED, RESTORE_COMMAND, CHECK, *COMMANDS)),
     *(Goal(name, NO_SLOWER, unit="cpu") for name in (READY, GUI)),
+    Goal(RESTART, 1.1),  # it saves the work
     Goal(IDLE, 1.0, unit="cores"),
     Goal(IDLE, 1.05, unit="memory"),
 )
@@ -84,6 +85,9 @@ def measure(
             figures |= _reset(subject)
         if "restore" in parts:
             figures[RESTORE_COMMAND] = subject.repeated("snapshot restore", "fresh")
+        if "saving" in parts:
+            subject.on_lab("exercise", EXERCISE)
+            figures[RESTART] = subject.repeated("exercise", EXERCISE, "--reset")
         if "check" in parts:
             subject.on_lab("exercise", EXERCISE, "--reset")
             subject.on_lab("solve")

@@ -97,11 +97,13 @@ def start_exam(
     seed: int | None = None,
     minutes: int | None = None,
     again: bool = False,
+    discard: bool = False,
     dry_run: bool = False,
 ) -> Outcomes:
     """Start an exam in these students' labs. Raises BadFile, UsageError.
 
     seed: each student's is this plus their id; by default each gets a random one.
+    discard: as for ReplacingTask.
     """
     store = Store(name)
     record = store.load()
@@ -111,7 +113,8 @@ def start_exam(
 
     def start(student: Student) -> JsonValue:
         paper = random_seed() if seed is None else (seed + int(student.id)) % (MAX_SEED + 1)
-        return place.run(record, student, StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again))
+        task = StartExamTask(exam=exam, seed=paper, minutes=minutes, again=again, discard=discard)
+        return place.run(record, student, task)
 
     if dry_run:
         done = [outcome(record, student, "exam") for student in chosen]

@@ -57,19 +57,23 @@ class Start(Model):
         return family
 
 
-class StartExerciseTask(Model):
+class ReplacingTask(Model):
+    """discard: do not save the work that it replaces. Otherwise, a lack of space for that is an error."""
+
+    # Sent only if it is set, because an instance may run an older version.
+    discard: bool = Field(default=False, exclude_if=not_)
+
+
+class StartExerciseTask(ReplacingTask):
     """A student who is working on it continues, unless `restart` is set.
 
     resume: a student who has saved work on it returns to that.
-    discard: do not save the work that it replaces. Otherwise, a lack of space for that is an error.
     """
 
     task: Literal["exercise"] = "exercise"
     name: str
     restart: bool = False
-    # Sent only if they are set, because an instance may run an older version.
     resume: bool = Field(default=False, exclude_if=not_)
-    discard: bool = Field(default=False, exclude_if=not_)
 
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         course = lab.course(spec.courses)
@@ -84,7 +88,7 @@ class StartExerciseTask(Model):
         return graded
 
 
-class StartExamTask(Model):
+class StartExamTask(ReplacingTask):
     """It carries the exam, so an instance needs no file. A student who has had it is left alone."""
 
     task: Literal["exam"] = "exam"
@@ -96,7 +100,12 @@ class StartExamTask(Model):
     def run(self, lab: Lab, spec: ClassLabSpec) -> JsonValue:
         graded = _grade_last(lab, spec)
         lab.exam(spec.courses).assign(
-            self.exam, seed=self.seed, minutes=self.minutes, again=self.again, lock_timeout=LOCK_SECONDS
+            self.exam,
+            seed=self.seed,
+            minutes=self.minutes,
+            again=self.again,
+            save=not self.discard,
+            lock_timeout=LOCK_SECONDS,
         )
         return graded if in_exam(lab) else None
 
@@ -121,7 +130,7 @@ class SubmitExamTask(Model):
             lab.exam().submit(lock_timeout=GRADING_SECONDS)
 
 
-class Reset(Model):
+class Reset(ReplacingTask):
     """Back to the start of the open exam or the active exercise, or else to the state of a new lab."""
 
     task: Literal["reset"] = "reset"
@@ -133,11 +142,13 @@ class Reset(Model):
             lab.down(lock_timeout=LOCK_SECONDS)
             Start().run(lab, spec)
         elif in_exam(lab):
-            lab.exam().start(reset=True, lock_timeout=LOCK_SECONDS)
+            lab.exam().start(reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS)
         elif not exercise:
-            lab.restore_snapshot(INITIAL_SNAPSHOT, lock_timeout=LOCK_SECONDS)
+            lab.restore_snapshot(INITIAL_SNAPSHOT, save=not self.discard, lock_timeout=LOCK_SECONDS)
         if exercise:
-            lab.course(spec.courses).start(exercise, reset=True, lock_timeout=LOCK_SECONDS)
+            lab.course(spec.courses).start(
+                exercise, reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS
+            )
         return graded
 
 

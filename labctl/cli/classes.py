@@ -211,6 +211,7 @@ def exam(
         bool, typer.Option("--again", help="Also restart it for students who have already had it.")
     ] = False,
     submit: Annotated[bool, typer.Option("--submit", help="End and grade the open exams instead.")] = False,
+    no_save: NoSaveOption = False,
     students: StudentOption = None,
     name: ClassOption = DEFAULT_CLASS,
     dry_run: DryRun = False,
@@ -224,12 +225,20 @@ def exam(
     from labctl.classroom.tasks import SubmitExamTask
 
     if submit:
-        if again or _given(file=file, seed=seed, minutes=minutes):
+        if again or no_save or _given(file=file, seed=seed, minutes=minutes):
             raise UsageError(Text("--submit takes no other settings."), fix="labctl class exam --submit")
         return _act(name, students, SubmitExamTask(), dry_run=dry_run, as_json=as_json)
     with showing_progress("labctl class exam", quiet=as_json) as context:
         result = labs.start_exam(
-            context, name, students or (), file, seed=seed, minutes=minutes, again=again, dry_run=dry_run
+            context,
+            name,
+            students or (),
+            file,
+            seed=seed,
+            minutes=minutes,
+            again=again,
+            discard=no_save,
+            dry_run=dry_run,
         )
     return class_output.outcomes(result, as_json=as_json)
 
@@ -273,13 +282,14 @@ def reset(
     recreate: Annotated[
         bool, typer.Option("--recreate", help="Remove the lab with its snapshots, and create it again.")
     ] = False,
+    no_save: NoSaveOption = False,
     dry_run: DryRun = False,
     as_json: JsonOption = False,
 ) -> int:
     """Reset a student's lab to the start of their exercise. Their grades and their link are kept."""
     from labctl.classroom.tasks import Reset
 
-    return _act(name, students, Reset(recreate=recreate), dry_run=dry_run, as_json=as_json)
+    return _act(name, students, Reset(recreate=recreate, discard=no_save), dry_run=dry_run, as_json=as_json)
 
 
 def copy(

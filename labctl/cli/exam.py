@@ -22,7 +22,7 @@ from labctl.cli.options import (
     mention_power_off,
     showing_progress,
 )
-from labctl.cli.work_questions import YesOption, may_restart_exam
+from labctl.cli.work_questions import NoSaveOption, YesOption, may_restart_exam, replacing_work
 
 if TYPE_CHECKING:
     from labctl.api.exam.results import ExamStatus
@@ -63,6 +63,7 @@ def start(
             "--reset", help="Save your work on the open exam, and start again. The clock keeps running."
         ),
     ] = False,
+    no_save: NoSaveOption = False,
     yes: YesOption = False,
     lab: LabOption = DEFAULT_LAB,
     wait: WaitOption = 0,
@@ -73,9 +74,13 @@ def start(
     """Reset the lab to bare nodes, start the clock, and show the tasks. An open exam continues."""
     if reset and not (yes or as_json) and not may_restart_exam(lab):
         return FAILED
-    with showing_progress("labctl exam start", quiet=as_json) as context:
-        exam = _open(lab, lang, context, course)
-        result = exam.start(file, seed=seed, minutes=minutes, reset=reset, lock_timeout=wait)
+
+    def start_exam(save: bool | None) -> ExamStatus:
+        with showing_progress("labctl exam start", quiet=as_json) as context:
+            exam = _open(lab, lang, context, course)
+            return exam.start(file, seed=seed, minutes=minutes, reset=reset, save=save, lock_timeout=wait)
+
+    result = replacing_work(start_exam, no_save=no_save, can_ask=console.can_ask() and not (yes or as_json))
     _show(result, as_json=as_json)
     return OK
 

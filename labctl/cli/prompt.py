@@ -70,7 +70,7 @@ ALLOWED = {
     "solve": "show",
     "debrief": "name",
     "finish": "no_save",
-    "exam start": "seed minutes reset yes",
+    "exam start": "seed minutes reset no_save yes",
     "exam status": "",
     "exam submit": "yes",
     "progress show": "",

@@ -21,7 +21,6 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 ANSWER_SECONDS = 60.0
-NO_SPACE = ("exercise.cannot_save", "snapshot.no_space", "snapshot.disk_full")
 
 YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")]
 NoSaveOption = Annotated[
@@ -81,7 +80,9 @@ def replacing_work(command: Callable[[bool | None], T], *, no_save: bool, can_as
     try:
         return command(True)
     except LabError as error:
-        if error.code not in NO_SPACE:
+        from labctl.api.full_disk import NO_SPACE_FOR_COPY
+
+        if error.code not in NO_SPACE_FOR_COPY:
             raise
         console.warning(error.message)
         if not console.confirm(Text("Discard the lab's current state to make room?"), default=False):

@@ -321,12 +321,15 @@ class StartExam(PageAction):
     seed: int | None = None
     minutes: int | None = None
     reset: bool = False
+    save: bool = True
 
     def words(self) -> list[str]:
-        return [*super().words(), *_options(seed=self.seed, minutes=self.minutes, reset=self.reset)]
+        options = _options(seed=self.seed, minutes=self.minutes, reset=self.reset, no_save=not self.save)
+        return [*super().words(), *options]
 
     def run(self, lab: Lab, course: Course) -> Result:
-        return lab.exam(course.directories).start(seed=self.seed, minutes=self.minutes, reset=self.reset)
+        exam = lab.exam(course.directories)
+        return exam.start(seed=self.seed, minutes=self.minutes, reset=self.reset, save=self.save)
 
 
 class SubmitExam(PageAction):

@@ -70,12 +70,13 @@ class LabExam:
         seed: int | None = None,
         minutes: int | None = None,
         reset: bool = False,
+        save: bool | None = None,
         lock_timeout: float = 0,
     ) -> ExamStatus:
         """Reset the lab, and start the clock. An exam that is open, or whose lab was removed, continues.
 
         file: a teacher's exam.  seed: selects the paper; random by default.  minutes: instead of the exam's.
-        reset: discard the work on the open exam; its paper and its clock stay.
+        reset: start the open exam again; its paper and its clock stay.  save: as for Course.start().
         """
         require_valid(seed, minutes)
         with self._exclusive(lock_timeout):
@@ -83,25 +84,25 @@ class LabExam:
             if current is None:
                 exam, lost = read_exam(file, self.directories), self._interrupted()
                 if lost and _is_asked_for(lost, exam.id, seed, minutes):
-                    self._continue(exam, lost, lock_timeout)
+                    self._continue(exam, lost, save, lock_timeout)
                 elif lost and (lost.assigned or (file is None and seed in (None, lost.seed))):
                     raise self._in_progress(lost) if lost.exam == exam.id else self._file_needed(lost)
                 else:
                     seed = random_seed() if seed is None else seed
-                    self._begin(exam, seed, minutes, assigned=False, lock_timeout=lock_timeout)
+                    self._begin(exam, seed, minutes, assigned=False, save=save, lock_timeout=lock_timeout)
             else:
                 name = read_exam(file, self.directories).id if file else current.paper.id
                 if not _is_asked_for(current.sitting, name, seed, minutes):
                     raise self._in_progress(current.sitting)
                 if reset:
                     refuse_after_submission(self.lab)
-                    self._prepare(current.paper, current.student, lock_timeout)
+                    self._prepare(current.paper, current.student, save, lock_timeout)
                     open_exam.save(self.lab.paths, current.model_copy(update={"lost_at_boot": ()}))
         return self.status()
 
     @operation
     def assign(
-        self, exam: Exam, *, seed: int, minutes: int | None, again: bool, lock_timeout: float = 0
+        self, exam: Exam, *, seed: int, minutes: int | None, again: bool, save: bool, lock_timeout: float = 0
     ) -> None:
         """Start an exam for a teacher, in place of the student's own.
 
@@ -112,9 +113,9 @@ class LabExam:
             sittings = students.load(selection.student_of(self.lab)).exams
             earlier = [sitting for sitting in sittings if sitting.assigned and sitting.exam == exam.id]
             if again or not earlier:
-                self._begin(exam, seed, minutes, assigned=True, lock_timeout=lock_timeout)
+                self._begin(exam, seed, minutes, assigned=True, save=save, lock_timeout=lock_timeout)
             elif open_exam.load(self.lab.paths) is None and self._interrupted() == earlier[-1]:
-                self._continue(exam, earlier[-1], lock_timeout)
+                self._continue(exam, earlier[-1], save, lock_timeout)
 
     @operation
     def hand_in(self, at: float, *, lock_timeout: float = 0) -> None:
@@ -160,10 +161,17 @@ class LabExam:
         return status.sitting if status.state == "interrupted" else None
 
     def _begin(
-        self, exam: Exam, seed: int, minutes: int | None, *, assigned: bool, lock_timeout: float
+        self,
+        exam: Exam,
+        seed: int,
+        minutes: int | None,
+        *,
+        assigned: bool,
+        save: bool | None,
+        lock_timeout: float,
     ) -> None:
         student, paper = selection.student_of(self.lab), self._paper(exam, seed)
-        self._prepare(paper, student, lock_timeout)
+        self._prepare(paper, student, save, lock_timeout)
         now = time.time()  # the preparation does not count
         sitting = Sitting(
             exam=paper.id,
@@ -177,9 +185,9 @@ class LabExam:
         )
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper))
 
-    def _continue(self, exam: Exam, sitting: Sitting, lock_timeout: float) -> None:
+    def _continue(self, exam: Exam, sitting: Sitting, save: bool | None, lock_timeout: float) -> None:
         student, paper = selection.student_of(self.lab), self._paper(exam, sitting.seed)
-        self._prepare(paper, student, lock_timeout)
+        self._prepare(paper, student, save, lock_timeout)
         now = timestamp(time.time())
         open_exam.save(self.lab.paths, OpenExam(student=student, sitting=sitting, paper=paper, continued=now))
 
@@ -197,12 +205,12 @@ class LabExam:
             )
         return paper
 
-    def _prepare(self, paper: Exam, student: str, lock_timeout: float) -> None:
+    def _prepare(self, paper: Exam, student: str, save: bool | None, lock_timeout: float) -> None:
         from labctl.api.course import saving  # slow to import
 
         lab, exercise = self.lab, paper.as_exercise()
         with saving.locked(lab, f"labctl exam start{lab.flag}", lock_timeout):
-            record, replacement = selection.load_record(lab), saving.Replacement(lab, save=None)
+            record, replacement = selection.load_record(lab), saving.Replacement(lab, save)
             previous = None if replacement.label else selection.find_previous(lab, self.directories, record)
             with replacement.running(), connected(lab) as env:
                 try:

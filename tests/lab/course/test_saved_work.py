@@ -5,10 +5,16 @@ import signal
 
 import pytest
 
-from labctl.base.errors import BUSY, FAILED, HOST_LACKS, INTERRUPTED
+from labctl.api.exam.session import read_exam
+from labctl.base.errors import BUSY, FAILED, HOST_LACKS, INTERRUPTED, HostLacks
 from labctl.base.run import run
+from labctl.classroom import tasks
+from labctl.classroom.local import student_lab
+from labctl.classroom.record import LabSettings
 from labctl.course import student
 from tests.rig.driver import LABCTL, ROOT, Driver, refused
+from tests.rig.errors import raises_code
+from tests.rig.exam import small_exam, write_exam
 from tests.rig.small_course import EXERCISE, IS_BLOCKED, UNBLOCK, write_course
 from tests.rig.terminal import CTRL_C, on_terminal
 from tests.rig.web import serving
@@ -138,7 +144,7 @@ def test_down_names_the_exercise_and_asks(lab, work):
     assert work()
 
 
-def test_a_full_disk_has_a_way_out(lab, work):
+def test_a_full_disk_has_a_way_out(lab, work, tmp_path):
     def fill():
         lab.disconnect()
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
@@ -152,9 +158,15 @@ def test_a_full_disk_has_a_way_out(lab, work):
     assert "/root/filler" in status.stderr
     for words in (["exec", "node1", "--", "true"], ["snapshot", "restore", "mine"]):
         refused(labctl(lab, *words, check=False), HOST_LACKS, "/root/filler", "snapshot delete mine")
-    with terminal(lab, "exercise", OTHER, "--reset") as asking:
-        asking.answer("n\n")
-        assert asking.end() == HOST_LACKS
+    exam = write_exam(tmp_path, small_exam(nodes=["node1", "node2"]))
+    for words in (["exercise", OTHER, "--reset"], ["exam", "start", exam]):
+        with terminal(lab, *words) as asking:
+            asking.answer("n\n")
+            assert asking.end() == HOST_LACKS
+    of_class = tasks.ClassLabSpec(settings=LabSettings(), courses=(lab.log,), language="en")
+    for task in (tasks.Reset(), tasks.StartExamTask(exam=read_exam(exam), seed=1)):
+        with raises_code("exercise.cannot_save", HostLacks):
+            task.run(student_lab(NAME, of_class), of_class)
     labctl(lab, "ssh", "node1", "--", "rm", "/root/filler")
     assert work()
 

@@ -71,6 +71,7 @@ function Start({ exam }) {
         ),
         verb: t("Start"),
         kind: "primary",
+        saves: true,
       },
     );
   }
@@ -112,6 +113,7 @@ function Interrupted({ exam: { sitting } }) {
         text: t("The lab is reset to the start of the exam. The clock keeps running."),
         verb: t("Continue"),
         kind: "primary",
+        saves: true,
       },
     );
   return html`
@@ -133,9 +135,10 @@ function Paper({ exam: { title, intro, tasks, sitting, handed_in: handedIn, stat
     confirm(
       { action: "exam.start", reset: true },
       {
-        title: t("Discard your work?"),
+        title: t("Start the exam again?"),
         text: t("The lab is reset to the start of the exam. The clock keeps running."),
         verb: t("Restart"),
+        saves: true,
       },
     );
   const submit = () =>
@@ -151,7 +154,7 @@ function Paper({ exam: { title, intro, tasks, sitting, handed_in: handedIn, stat
     <${Clock} sitting=${sitting} />
     <${IconButton}
       icon="restart"
-      label=${t("Discard your work?")}
+      label=${t("Start the exam again?")}
       data-do="reset-exam"
       disabled=${unavailable}
       onClick=${reset}

@@ -69,12 +69,13 @@ def main() -> int:
     # One supply for both: a start that a reboot has asked for must not survive a BMC's power-off.
     sever = partial(_cut_everywhere, engine) if settings.machines else cut
     supply = PowerSupply(settings, engine, keeper, sever)
+    faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
+    supply.around_boot = faults.booting
     tracer = ResetTracer(containers, supply, settings.addresses)
     threading.Thread(target=watch_resets, args=(containers, supply, tracer, stop), daemon=True).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, supply, stop), daemon=True).start()
     threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
-    faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
     threading.Thread(target=faults.serve, daemon=True).start()
     threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
     peer_filter = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))

@@ -31,7 +31,7 @@ class PowerSupply:
     """Power control through the engine, with the boot delay of a real server.
 
     A node starts only when its BootGate opens. Its power state is reported as on during the delay, so a fence
-    agent can finish the reboot that the gate waits for.
+    agent can finish the reboot that the gate waits for. around_boot: encloses each start of a node.
     """
 
     def __init__(
@@ -61,6 +61,7 @@ class PowerSupply:
         # requests must not show before it happens.
         self._off_by_bmc: set[str] = set()
         self._lock = threading.Lock()
+        self.around_boot: Callable[[str], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
     def is_on(self, name: str) -> bool:
         if name in self._without_machine and name in self._engine.observe():
@@ -132,7 +133,9 @@ class PowerSupply:
             while delay := gate.delay():
                 if cancelled.wait(host_seconds(delay)):
                     return
-            if self._boot(name, cancelled) and self._keeper is not None:
+            with self.around_boot(name):
+                is_running = self._boot(name, cancelled)
+            if is_running and self._keeper is not None:
                 self._keeper.attach(name)
         finally:
             with self._lock:

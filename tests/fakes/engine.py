@@ -123,6 +123,12 @@ class FakeEngine:
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
         self._call("set_carrier", name, network, present)
 
+    def port(self, name: str, interface: str, network: str) -> str | None:
+        return None
+
+    def create_ports(self, name: str) -> None:
+        self._call("create_ports", name)
+
     def node(self, name: str) -> FakeNode:
         return FakeNode(self, name)
 

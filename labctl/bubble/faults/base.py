@@ -128,5 +128,8 @@ class FaultType(ABC):
     def resume(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (optional hook)
         """Called if the lab's daemon restarts while the fault is active."""
 
+    def before_boot(self, fault: ActiveFault, lab: DaemonAccess, node: str) -> None:  # noqa: B027
+        """Called before any node is powered on while the fault is active. Raises LabError."""
+
     def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: B027 (optional hook)
-        """Called every second while the fault is active. Raises LabError."""
+        """Called every second and after each power-on, while the fault is active. Raises LabError."""

@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import asdict
 from typing import Any
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text
-from labctl.bubble.faults import nft
+from labctl.bubble.faults import flows, nft
 from labctl.bubble.faults.base import DISK_CHECKS, DaemonAccess, FaultType, LabConnection
+from labctl.bubble.faults.flows import Cable, Flow
 from labctl.bubble.faults.network import FrameFilter
-from labctl.bubble.faults.nft import Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import File
-from labctl.nodes.engine.container import mac
 from labctl.nodes.storage.base import CONFIG, LIO, PROGRAM, TARGET
 
 REDUCED_CONFIG = "/run/labctl-without.json"
@@ -62,11 +60,8 @@ class TargetGone(FrameFilter):
         """With the lio driver, the host keeps the containers' sessions, which bypass the lab's network."""
         if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
             return {"sessions": True}
-        address = (mac(TARGET, "eth0"),)
-        return {
-            "flows": [asdict(flow) for flow in (Flow(address, ()), Flow((), address))],
-            "action": nft.DROP,
-        }
+        target = (Cable(TARGET, "eth0", connection.lab.storage.network),)
+        return {**flows.to_plan([Flow(target, ()), Flow((), target)]), "action": nft.DROP}
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         if lab.sessions and "sessions" in fault.plan:

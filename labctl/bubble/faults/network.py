@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.bubble.faults import amount, nft
+from labctl.bubble.faults import amount, flows, nft
 from labctl.bubble.faults.base import (
     DISK_CHECKS,
     LINK_CHECKS,
@@ -21,9 +21,8 @@ from labctl.bubble.faults.base import (
     LabConnection,
     Unsupported,
 )
-from labctl.bubble.faults.nft import Flow
+from labctl.bubble.faults.flows import Cable, Flow
 from labctl.bubble.faults.record import ActiveFault, Fault
-from labctl.nodes.engine.container import mac
 
 if TYPE_CHECKING:
     from labctl.labfile.model import Interface, NodeSpec
@@ -52,10 +51,7 @@ class FrameFilter(FaultType):
         self._interfaces: dict[str, list[tuple[int, str]]] = {}  # as of each fault's last rule update
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        return {
-            "flows": [asdict(flow) for flow in flows(connection, fault)],
-            "action": self.action(fault),
-        }
+        return {**flows.to_plan(flows_of(connection, fault)), "action": self.action(fault)}
 
     def action(self, fault: Fault) -> str:
         """Return the nft statements that apply to the affected frames.
@@ -68,16 +64,20 @@ class FrameFilter(FaultType):
         """Different network faults can be combined; only an identical one conflicts."""
         return replace(other, seconds=fault.seconds) == fault
 
-    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
-        broken = [Flow(tuple(flow["senders"]), tuple(flow["receivers"])) for flow in fault.plan["flows"]]
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         interfaces = socket.if_nameindex()
-        nft.break_links(fault.id, broken, fault.plan["action"])
+        nft.break_links(fault.id, flows.on_ports(fault.plan, lab.engine), fault.plan["action"])
         self._interfaces[fault.id] = interfaces
 
+    def before_boot(self, fault: ActiveFault, lab: DaemonAccess, node: str) -> None:
+        if node in flows.machines(fault.plan):
+            self.maintain(fault, lab)  # its address now stands in for the ports that it has lost
+            lab.engine.create_ports(node)
+            self.maintain(fault, lab)
+
     def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        """Reinstall netdev rules, which are bound to bridge ports: a restarted node has new ports."""
-        on_ports = "flows" in fault.plan and nft.link_family() == "netdev"
-        if on_ports and self._interfaces.get(fault.id) != socket.if_nameindex():
+        """Install the rules again when the ports have changed: a restarted node has new ones."""
+        if flows.machines(fault.plan) and self._interfaces.get(fault.id) != socket.if_nameindex():
             self.inject(fault, lab)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:  # noqa: ARG002
@@ -94,7 +94,7 @@ class Cut(FrameFilter):
 
 
 class Unplug(FrameFilter):
-    """A node that boots has a carrier until maintain() runs; the rules keep it isolated meanwhile."""
+    """A node that boots has a carrier for a moment; the rules keep it isolated meanwhile."""
 
     name = "unplug"
     description = Text("Pull the node's network cables, so that its interfaces lose their carrier.")
@@ -215,14 +215,13 @@ class Delay(FaultType):
                 lab.engine.node(node).run(argv, timeout=SECONDS, check=False)  # may not exist
 
 
-def flows(connection: LabConnection, fault: Fault) -> list[Flow]:
+def flows_of(connection: LabConnection, fault: Fault) -> list[Flow]:
     """Return the traffic flows that the fault affects. Raises UsageError."""
     if fault.between:
-        left, right = (_mac_addresses(connection, fault, side) for side in sides(connection, fault))
-        current = Flow(left, right)
-        return [current] if fault.one_way else [current, Flow(right, left)]
-    addresses = _mac_addresses(connection, fault, fault.nodes)
-    return [Flow(addresses, ())] if fault.one_way else [Flow(addresses, ()), Flow((), addresses)]
+        left, right = (_cables(connection, fault, side) for side in sides(connection, fault))
+    else:
+        left, right = _cables(connection, fault, fault.nodes), ()
+    return [Flow(left, right)] if fault.one_way else [Flow(left, right), Flow(right, left)]
 
 
 def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
@@ -242,10 +241,12 @@ def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
     return found
 
 
-def _mac_addresses(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tuple[str, ...]:
-    """Return the MAC addresses of the nodes in the fault's networks. Raises UsageError."""
+def _cables(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tuple[Cable, ...]:
+    """Return the nodes' connections to the fault's networks. Raises UsageError."""
     return tuple(
-        mac(node, interface.name) for node in nodes for interface in _interfaces(connection, fault, node)
+        Cable(node, interface.name, interface.network)
+        for node in nodes
+        for interface in _interfaces(connection, fault, node)
     )
 
 

@@ -1,35 +1,39 @@
 """nftables rules for network faults. Each fault has its own table, so it can be removed atomically.
 
-Frames are matched by MAC address, which survives a restart of the machine (see container.mac()).
-Broadcast and multicast frames must be matched by bridge port, which changes on restart, so the rules learn
-the ports from incoming frames (nft(8), set statement).
-
-A kernel without the bridge family (WSL2) gets the same rules in the netdev family, on the bridge ports.
+Frames are matched by bridge port, as in a switch, so their addresses do not matter. A kernel without the
+bridge family (WSL2) gets the same rules in the netdev family, on the ports.
 """
 
 from __future__ import annotations
 
 import functools
 import json
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from labctl.base.errors import HostLacks
 from labctl.base.run import run
 from labctl.base.text import Text
 
 SECONDS = 15.0
-MULTICAST = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00"  # broadcast and multicast, IEEE 802
 DROP = "drop"
-NETDEV_HOOKS = {"prerouting": "ingress", "forward": "egress", "postrouting": "egress"}
+NETDEV_HOOKS = {"prerouting": "ingress", "postrouting": "egress"}
 
 
-@dataclass(frozen=True)
-class Flow:
-    """Traffic between two sets of MAC addresses. An empty set matches every address."""
+class PortGroup(NamedTuple):
+    """One end of a flow. An empty group stands for everything.
 
-    senders: tuple[str, ...]
-    receivers: tuple[str, ...]
+    ports: the indexes of bridge ports.  addresses: the MAC addresses of machines that have no port yet,
+    because the kernel answers for a container as soon as its port exists.
+    """
+
+    ports: tuple[int, ...] = ()
+    addresses: tuple[str, ...] = ()
+
+
+class PortFlow(NamedTuple):
+    senders: PortGroup
+    receivers: PortGroup
 
 
 @functools.cache
@@ -40,10 +44,10 @@ def link_family() -> str:
     return "bridge" if accepted else "netdev"
 
 
-def break_links(name: str, flows: Sequence[Flow], action: str) -> None:
+def break_links(name: str, flows: Sequence[PortFlow], action: str) -> None:
     """Install or replace a fault's rules in one step. Raises HostLacks."""
     family = link_family()
-    put(_deletion(family, name) + links(name, flows, action, _ports() if family == "netdev" else ()))
+    put(_deletion(family, name) + links(name, flows, action, _ports() if family == "netdev" else None))
 
 
 def _ports() -> list[str]:
@@ -78,34 +82,37 @@ def closed_ports(name: str, ports: Sequence[int]) -> str:
     return f"table inet {_table(name)} {{\n{_hook('input', [rule])}}}\n"
 
 
-def links(name: str, flows: Sequence[Flow], action: str = DROP, devices: Sequence[str] = ()) -> str:
+def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[str] | None = None) -> str:
     """Build the ruleset of a network fault.
 
     action: the nft(8) statements to apply to each flow.
-    devices: the bridge ports for the netdev family; empty for the bridge family.
+    devices: the bridge ports for the netdev family; None for the bridge family.
     """
+    # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h).
+    marked = sorted({port for flow in flows for port in flow.senders.ports})
+    incoming = [f"iif {port} meta mark set {port}" for port in marked]
+    outgoing: list[str] = []
     parts: list[str] = []
-    learn: list[str] = []
-    dropped: list[str] = []  # applied on ingress, after the port has been learned
-    hooks: dict[str, list[str]] = {"prerouting": learn, "forward": [], "postrouting": []}
     for number, flow in enumerate(flows):
-        chain, ports = f"flow{number}", f"ports{number}"
-        parts.append(f"chain {chain} {{\n{action}\n}}\n")
-        sent = f"ether saddr {_set(flow.senders)} " if flow.senders else ""
-        if not flow.receivers:
-            dropped.append(f"{sent}jump {chain}")
-            continue
-        parts.append(f"set {ports} {{\ntype iface_index\nsize 4096\nflags dynamic\n}}\n")
-        learn.append(f"ether saddr {_set(flow.receivers)} add @{ports} {{ iif }}")
-        # Frames sent by the bridge itself only pass postrouting.
-        hook = hooks["forward" if flow.senders else "postrouting"]
-        hook += [
-            f"{sent}ether daddr {_set(flow.receivers)} jump {chain}",
-            f"{sent}{MULTICAST} oif @{ports} jump {chain}",
-        ]
-    learn += dropped
-    parts += [_hook(hook, rules, devices) for hook, rules in hooks.items() if rules]
-    return f"table {'netdev' if devices else 'bridge'} {_table(name)} {{\n{''.join(parts)}}}\n"
+        parts.append(f"chain flow{number} {{\n{action}\n}}\n")
+        for sent in _matches(flow.senders, "meta mark", "ether saddr"):
+            for received in _matches(flow.receivers, "oif", "ether daddr"):
+                rule = f"{sent} {received} jump flow{number}".strip()
+                if not received.startswith("oif"):
+                    incoming.append(rule)
+                # A new port has no netdev hooks yet, so its address is also matched on the other ports.
+                if received or sent.startswith("ether"):
+                    outgoing.append(rule)
+    if devices is None or devices:
+        hooks = {"prerouting": incoming, "postrouting": outgoing}
+        parts += [_hook(hook, rules, devices or ()) for hook, rules in hooks.items() if rules]
+    return f"table {'bridge' if devices is None else 'netdev'} {_table(name)} {{\n{''.join(parts)}}}\n"
+
+
+def _matches(group: PortGroup, of_port: str, of_address: str) -> list[str]:
+    """The expressions that together match a group; an empty one matches every frame."""
+    by_key = {of_port: group.ports, of_address: group.addresses}
+    return [f"{key} {_set(values)}" for key, values in by_key.items() if values] or [""]
 
 
 def _hook(hook: str, rules: Sequence[str], devices: Sequence[str] = ()) -> str:
@@ -115,8 +122,8 @@ def _hook(hook: str, rules: Sequence[str], devices: Sequence[str] = ()) -> str:
     return "\n".join([f"chain {hook} {{", f"type filter hook {where} priority 0;", *rules, "}", ""])
 
 
-def _set(words: Sequence[str]) -> str:
-    return f"{{ {', '.join(words)} }}"
+def _set(elements: Iterable[object]) -> str:
+    return f"{{ {', '.join(map(str, elements))} }}"
 
 
 def _table(name: str) -> str:

@@ -14,8 +14,9 @@ import json
 import logging
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import asdict, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -69,6 +70,21 @@ class FaultServer:
                         self._try_heal(record)
                     else:
                         self._maintain(record, KINDS[record.fault.kind].maintain)
+
+    @contextlib.contextmanager
+    def booting(self, node: str) -> Iterator[None]:
+        """For a block that powers a node on, so that the active faults apply to it from its first moment."""
+        with self._lock:
+            for record in self._in_effect():
+                self._maintain(record, partial(KINDS[record.fault.kind].before_boot, node=node))
+        yield
+        with self._lock:
+            for record in self._in_effect():
+                self._maintain(record, KINDS[record.fault.kind].maintain)
+
+    def _in_effect(self) -> list[ActiveFault]:
+        records = active(self._paths)
+        return [record for record in records if record.stage == "active" and record.boot == self._boot]
 
     def _maintain(self, record: ActiveFault, action: Callable[[ActiveFault, DaemonAccess], None]) -> None:
         try:

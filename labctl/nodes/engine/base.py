@@ -200,6 +200,14 @@ class Engine(Protocol):
         """Pull or plug in a node's cable to a network, until it loses power. No error when it is off."""
         ...
 
+    def port(self, name: str, interface: str, network: str) -> str | None:
+        """The name of the bridge port of a machine's interface. While it is off, None or a missing port."""
+        ...
+
+    def create_ports(self, name: str) -> None:
+        """Give a node that is off the ports of its next boot, if it would otherwise send as they appear."""
+        ...
+
     def node(self, name: str) -> NodeAccess:
         """The handle to act inside a node."""
         ...

@@ -23,6 +23,7 @@ from labctl.nodes.engine import agent, domain, pending, preloaded_pcs
 from labctl.nodes.engine.appliance_boot import appliance_files
 from labctl.nodes.engine.archive import pack
 from labctl.nodes.engine.base import Appliance, File, ObservedMachine, State
+from labctl.nodes.engine.container import bridge_name
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.guest_files import (
     cluster_timeout_files,
@@ -199,6 +200,12 @@ class LibvirtEngine(LibvirtConnection):
         with self._errors(Text("libvirt failed to change a link of {node}.", node=name)):
             for interface in domain.relinked(found.XMLDesc(), network, "up" if present else "down"):
                 found.updateDeviceFlags(interface, binding().VIR_DOMAIN_AFFECT_LIVE)
+
+    def port(self, name: str, interface: str, network: str) -> str | None:
+        return domain.port_name(name, domain.DomainNic(bridge_name(network), interface))
+
+    def create_ports(self, name: str) -> None:
+        """QEMU's start creates them, seconds before the guest has a network."""
 
     def keep_memory(self, name: str, file: Path) -> None:
         """Save a paused machine's memory and device state to a file. It stays paused.

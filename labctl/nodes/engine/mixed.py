@@ -67,6 +67,12 @@ class MixedEngine:
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
         self._of(name).set_carrier(name, network, present=present)
 
+    def port(self, name: str, interface: str, network: str) -> str | None:
+        return self._of(name).port(name, interface, network)
+
+    def create_ports(self, name: str) -> None:
+        self._of(name).create_ports(name)
+
     def node(self, name: str) -> NodeAccess:
         return self._of(name).node(name)
 

@@ -13,7 +13,7 @@ import os
 import re
 import signal
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -51,6 +51,7 @@ MAKING = "_making"  # the suffix of a container's name until it has its files; i
 PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
 RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI )")
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
+INITIALIZED = "initialized"  # after podman-init(1): it has its network, but runs nothing yet
 
 
 class PodmanEngine:
@@ -183,8 +184,11 @@ class PodmanEngine:
 
     def running_container(self, name: str) -> RunningContainer | None:
         """The current boot of a container, frozen or not; None if it is off."""
+        return self._container(name, STATES)
+
+    def _container(self, name: str, states: Collection[str]) -> RunningContainer | None:
         document = self._inspect(name)
-        if document is None or document["State"]["Status"] not in STATES:
+        if document is None or document["State"]["Status"] not in states:
             return None
         proc = self._proc()
         return RunningContainer.of(document, proc.parent if proc else INSIDE)
@@ -244,6 +248,13 @@ class PodmanEngine:
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
         if running := self.running_container(name):
             running.set_carrier(container.bridge_name(network), present=present)
+
+    def port(self, name: str, interface: str, network: str) -> str | None:  # noqa: ARG002 (one per network)
+        connected = self._container(name, (*STATES, INITIALIZED))
+        return connected.port(container.bridge_name(network)) if connected else None
+
+    def create_ports(self, name: str) -> None:
+        self._api.call("POST", f"/containers/{name}/init", accept=(304,))
 
     # -- inside ---------------------------------------------------------------------------
 

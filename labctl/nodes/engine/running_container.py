@@ -78,6 +78,9 @@ class RunningContainer:
         except LabError as error:  # fencing must succeed all the same
             log.warning("cannot disconnect container %.12s before killing it: %s", self.id, error)
 
+    def port(self, bridge: str) -> str | None:
+        return next((port for port, link in self._ports().items() if link["master"] == bridge), None)
+
     def set_carrier(self, bridge: str, *, present: bool) -> None:
         """A veth interface has a carrier while its peer is up (veth(4))."""
         for port, link in self._ports().items():

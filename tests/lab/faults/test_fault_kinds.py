@@ -17,6 +17,7 @@ from labctl.faults import active
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, heard_by_client, inject, tables
+from tests.rig.fault_victims import *  # noqa: F403
 
 pytestmark = pytest.mark.minutes(11)
 

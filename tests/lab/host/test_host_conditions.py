@@ -22,6 +22,11 @@ from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this 
     test_a_part_of_all_packets_is_lost,
     test_a_split_brain_ends_with_one_side,
 )
+from tests.rig.fault_victims import (  # noqa: F401
+    test_a_network_fault_reaches_every_victim,
+    test_a_node_that_reboots_during_a_cut_gets_no_packet,
+    victims,
+)
 
 pytestmark = pytest.mark.minutes(3)
 

@@ -14,10 +14,9 @@ from labctl.base.errors import FAILED, HOST_LACKS, USAGE, ActionFailed, LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.wait import wait_until
-from labctl.bubble.faults import amount, client, nft
+from labctl.bubble.faults import amount, client, flows
 from labctl.bubble.faults.base import DaemonAccess, LabConnection
 from labctl.bubble.faults.disks import without
-from labctl.bubble.faults.network import flows
 from labctl.bubble.faults.record import ActiveFault, Fault, save
 from labctl.bubble.faults.registry import ALL, kind_of
 from labctl.bubble.faults.server import FaultServer
@@ -321,18 +320,23 @@ def test_every_kind_has_a_description_and_an_example() -> None:
         assert kind.description.endswith(".")
 
 
-def test_a_link_between_groups(connection: LabConnection) -> None:
-    both = flows(connection, Fault("cut", between="node1/node2,node3", networks=("internal",)))
-    isolated, others = (mac("node1", "eth1"),), (mac("node2", "eth1"), mac("node3", "eth1"))
-    assert [(flow.senders, flow.receivers) for flow in both] == [(isolated, others), (others, isolated)]
-    [current] = flows(connection, Fault("cut", between="node1/node2", one_way=True, networks=("internal",)))
-    assert current.senders == isolated
+def test_the_daemon_of_an_older_lab_finds_its_addresses_in_a_plan(connection: LabConnection) -> None:
+    def planned(**options):
+        return kind_of("cut").plan(connection, Fault("cut", networks=("internal",), **options))["flows"]
+
+    isolated, others = [mac("node1", "eth1")], [mac("node2", "eth1"), mac("node3", "eth1")]
+    there, back = {"senders": isolated, "receivers": others}, {"senders": others, "receivers": isolated}
+    assert planned(between="node1/node2,node3") == [there, back]
+    assert planned(between="node1/node2,node3", one_way=True) == [there]
+    assert planned(nodes=("node1",), one_way=True) == [{"senders": isolated, "receivers": []}]
 
 
-def test_each_fault_has_its_own_nft_table() -> None:
-    text = nft.links("cut-3", [nft.Flow(("52:54:00:00:00:01",), ("52:54:00:00:00:02",))])
-    assert text.startswith("table bridge labctl-cut-3 {")
-    assert "ether saddr { 52:54:00:00:00:01 } ether daddr { 52:54:00:00:00:02 } jump flow0" in text
+def test_a_machine_without_a_port_is_matched_by_its_address(connection, engine, monkeypatch) -> None:
+    monkeypatch.setattr(engine, "port", lambda name, *_: {"node1": "lo", "node2": "missing"}.get(name))
+    fault = Fault("cut", between="node1/node2,node3", one_way=True, networks=("internal",))
+    [flow] = flows.on_ports(kind_of("cut").plan(connection, fault), engine)
+    assert flow.senders == ((1,), ())
+    assert flow.receivers == ((), (mac("node2", "eth1"), mac("node3", "eth1")))
 
 
 def test_a_target_without_a_disk(connection: LabConnection) -> None:

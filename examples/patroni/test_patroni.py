@@ -32,26 +32,20 @@ def install(lab):
     for name in ("db1", "db2"):
         lab.node(name).run("tee", "/etc/patroni_env.conf", stdin=PATRONI.format(name=name))
         lab.node(name).run("systemctl", "enable", "--now", "patroni")
-    app = lab.node("app")
-    app.put(HERE / "writer.py", "/root/writer.py")
-    wait_for("a standby", lambda: member(app, "Sync Standby"))
+    lab.node("app").put(HERE / "writer.py", "/root/writer.py")
+    has_standby(lab)
 
 
-pytestmark = pytest.mark.lab(file="lab.yaml", setup=install)
+def has_standby(lab):
+    lab.wait_for(lambda: member(lab.node("app"), "Sync Standby"), "a standby", timeout=180)
 
 
-def wait_for(what, condition, seconds=180):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(1)
-    return result
+pytestmark = pytest.mark.lab(file="lab.yaml", setup=install, ready=has_standby)
 
 
 def member(app, role):
     """The name of the node that has this role, or None."""
-    listed = app.run("patronictl", "-c", CONFIG, "list", "--format=json", check=False)
-    members = json.loads(listed.stdout) if listed.ok else []
+    members = json.loads(app.run("patronictl", "-c", CONFIG, "list", "--format=json").stdout)
     return next((entry["Member"] for entry in members if entry["Role"] == role), None)
 
 
@@ -60,28 +54,27 @@ def acknowledged(app):
 
 
 def stored(node):
-    query = "SELECT number FROM writes"
-    return set(node.run("runuser", "-u", "postgres", "--", "psql", "-At", "-c", query).stdout.split())
+    return set(node.run("psql", "-At", "-c", "SELECT number FROM writes", user="postgres").stdout.split())
 
 
 def test_no_acknowledged_write_is_lost_with_the_leader(lab):
     app = lab.node("app")
     app.run("touch", ACKNOWLEDGED)
     app.run("systemd-run", "--unit=writer", "sh", "-c", f"exec python3 /root/writer.py >{ACKNOWLEDGED}")
-    wait_for("the first writes", lambda: acknowledged(app))
-    standby = wait_for("a standby", lambda: member(app, "Sync Standby"))
+    lab.wait_for(lambda: acknowledged(app), "the first writes")
+    standby = lab.wait_for(lambda: member(app, "Sync Standby"), "a standby")
     leader = member(app, "Leader")
 
     # Replication stalls just before the failure. An asynchronous standby would miss the last writes.
     with lab.fault("cut", between=f"{leader}/{standby}"):
         time.sleep(2)
         lab.inject_fault("power-off", leader)
-    wait_for("the failover", lambda: member(app, "Leader") == standby)
+    lab.wait_for(lambda: member(app, "Leader") == standby, "the failover", timeout=180)
 
     before = acknowledged(app)
-    wait_for("the client to write again", lambda: acknowledged(app) > before, seconds=60)
+    lab.wait_for(lambda: acknowledged(app) > before, "the client to write again", timeout=60)
     lost = acknowledged(app) - stored(lab.node(standby))
     assert not lost, f"{len(lost)} acknowledged writes are lost"
 
     lab.heal_faults()
-    wait_for("the old leader to rejoin", lambda: member(app, "Sync Standby") == leader)
+    lab.wait_for(lambda: member(app, "Sync Standby") == leader, "the old leader to rejoin", timeout=180)

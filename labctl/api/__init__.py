@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from labctl.api import (
         agents,
+        argument_types,
         down,
         families,
         faults,
@@ -22,14 +23,15 @@ if TYPE_CHECKING:
         status,
         terminal,
         validate,
+        wait_attempts,
         waits,
         why,
     )
 
 # The modules that Lab and the command line reach as attributes, e.g. api.logs.
 __all__ = [
-    "agents", "down", "families", "faults", "forward", "logs", "node", "power", "snapshots", "ssh_access",
-    "status", "terminal", "validate", "waits", "why",
+    "agents", "argument_types", "down", "families", "faults", "forward", "logs", "node", "power",
+    "snapshots", "ssh_access", "status", "terminal", "validate", "wait_attempts", "waits", "why",
 ]  # fmt: skip
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name

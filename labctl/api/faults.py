@@ -9,6 +9,7 @@ from typing import Protocol, Self, TypedDict, Unpack
 
 from pydantic import Field
 
+from labctl.api.argument_types import require_type
 from labctl.api.exam_rules import refuse_after_submission
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Message, Result, internal
@@ -196,6 +197,11 @@ def _heal_if_active(lab: LabHandle, fault_id: str) -> None:
 def _specification(kind: str, nodes: Sequence[str | Named], options: FaultOptions) -> Fault:
     if unexpected := sorted(options.keys() - FaultOptions.__annotations__.keys()):
         raise TypeError(f"unexpected keyword argument {unexpected[0]!r}")
+    for name in ("between", "daemon", "disk", "amount"):
+        require_type(name, options.get(name), "str | None")
+    require_type("duration", options.get("duration"), "float | str | None")
+    for node in nodes:
+        require_type("node", getattr(node, "name", node), "str")
     networks = options.get("networks", ())
     return Fault(
         kind=kind,

@@ -30,7 +30,7 @@ Partial = TypeVar("Partial", "Audit", "DrillResult")
 
 
 class _LazyMethod:
-    """Replaces itself on first use by the function that `load` returns."""
+    """Replaces itself on first use by the function that `load` returns, with a check of its arguments."""
 
     def __init__(self, load: Callable[[], Any]) -> None:
         self._load = load
@@ -39,7 +39,9 @@ class _LazyMethod:
         self._owner, self._name = owner, name
 
     def __get__(self, instance: object, owner: type | None = None) -> Any:
-        function = self._load()
+        from labctl.api.argument_types import checked
+
+        function = checked(self._load())
         setattr(self._owner, self._name, function)
         return function.__get__(instance, owner)
 
@@ -108,6 +110,7 @@ class Lab(LabHandle):
 
     # Waits. The default timeout is 120 s times the lab's timeout factor.
 
+    wait_for = _method(lambda: api.wait_attempts.wait_for)
     wait_for_resource = _method(lambda: api.waits.wait_for_resource)
     wait_for_node = _method(lambda: api.waits.wait_for_node)
     wait_for_quorum = _method(lambda: api.waits.wait_for_quorum)
@@ -118,6 +121,7 @@ class Lab(LabHandle):
     def node(self, name: str) -> Node:
         """A node by its short or fully qualified name."""
         require_root()
+        api.argument_types.require_type("name", name, "str")
         return api.node.Node(self, self.description().node(name))
 
     @property

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import Literal
 
 from labctl.api.handle import LabHandle, operation
@@ -10,7 +11,7 @@ from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
-from labctl.lab.transport import Transport
+from labctl.lab.transport import Transport, podman_client
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.storage.base import NONE, TARGET
@@ -22,7 +23,7 @@ UNTIL_END_OF_INPUT = 'exec 3<&0; { cat <&3; kill $$; } >/dev/null 2>&1 & exec "$
 
 
 class Log(Result):
-    """The last lines of one log. `error` says why a node's journal could not be read."""
+    """The last lines of one log. `error` says why a node did not answer."""
 
     name: str
     source: Literal["file", "journal", "console", "unavailable"]
@@ -63,7 +64,7 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
         ]
     journalctl = _journalctl(unit, lines) if has_journal else None
     with lab.engine() as engine:
-        sections += in_parallel(lambda name: _read(engine, name, journalctl, lines), names)
+        sections += in_parallel(lambda name: _read(lab, engine, name, journalctl, lines), names)
     return Logs(lab=lab.name, logs=sections)
 
 
@@ -84,7 +85,7 @@ def follow(lab: LabHandle, node: str | None, *, unit: str | None = None, lines: 
     return run.attach(transport.command(description.node(node), argv), silent=True)
 
 
-def _read(engine: Engine, name: str, journalctl: list[str] | None, lines: int) -> Log:
+def _read(lab: LabHandle, engine: Engine, name: str, journalctl: list[str] | None, lines: int) -> Log:
     problem = None
     if journalctl:
         try:
@@ -92,10 +93,28 @@ def _read(engine: Engine, name: str, journalctl: list[str] | None, lines: int) -
             return Log(name=name, source="journal", text=journal.rstrip())
         except LabError as error:
             problem = error.message
+        with contextlib.suppress(LabError):
+            if journal := _stored_journal(lab, engine, name, journalctl):
+                return Log(name=name, source="journal", text=journal.rstrip(), error=problem)
     try:
         return Log(name=name, source="console", text=_last_lines(engine.console(name), lines), error=problem)
     except LabError as error:
         return Log(name=name, source="unavailable", text="", error=problem or error.message)
+
+
+def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[str]) -> str:
+    """Read the journal of a container that does not answer, in a temporary one with its volumes.
+
+    The host may have no journalctl, or one that is too old for the files. Raises LabError.
+    """
+    machine = engine.observe().get(name)
+    if machine is None or lab.description().node(name).mode == "vm":
+        return ""
+    options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
+    argv = podman_client(
+        lab.paths, "run", *options, machine.image, *journalctl, "--directory=/var/log/journal"
+    )
+    return run.run(argv, timeout=JOURNAL_SECONDS).stdout
 
 
 def _journalctl(unit: str | None, lines: int) -> list[str]:

@@ -1,16 +1,18 @@
-"""One node of a lab: commands, files, journal and power."""
+"""One node of a lab: commands, waits, files, journal and power."""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from labctl.api.argument_types import checked, require_type
 from labctl.api.handle import LabHandle, operation
 from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Context
-from labctl.base.deadline import WallSeconds, scaled
+from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
@@ -23,6 +25,20 @@ if TYPE_CHECKING:
 
 COMMAND_SECONDS = 120.0
 COPY_SECONDS = 600.0
+LAST_TRY_SECONDS = 10.0  # of a command that starts just before its wait's deadline
+CONNECT_SECONDS = 2.0
+IN_HOME = 'cd 2>/dev/null || cd /; exec "$@"'
+CONNECT = """
+import socket, sys
+seconds, port, *hosts = sys.argv[1:]
+for host in hosts:
+    try:
+        socket.create_connection((host, int(port)), float(seconds)).close()
+        sys.exit(0)
+    except OSError as error:
+        print(f"{host}:{port}: {error}")
+sys.exit(1)
+"""
 
 
 class Node:
@@ -34,6 +50,12 @@ class Node:
 
     def __repr__(self) -> str:
         return f"Node({self.name!r}, lab={self._lab.name!r})"
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Node) and (other.name, other._lab.paths) == (self.name, self._lab.paths)
+
+    def __hash__(self) -> int:
+        return hash((self.name, self._lab.name))
 
     @property
     def context(self) -> Context:
@@ -56,10 +78,17 @@ class Node:
 
     @operation
     def run(
-        self, *argv: str, stdin: str | None = None, timeout: float | None = None, check: bool = True
+        self,
+        *argv: str,
+        stdin: str | bytes | None = None,
+        user: str | None = None,
+        env: Mapping[str, str] | None = None,
+        timeout: float | None = None,
+        check: bool = True,
     ) -> RunResult:
-        """Run a command as root, without a shell. The result has `rc`, `stdout`, `stderr` and `ok`.
+        """Run a command without a shell. The result has `rc`, `stdout`, `stderr` and `ok`.
 
+        user: instead of root; it starts in their home directory.  env: additional variables.
         timeout: seconds, by default 120 times the lab's timeout factor. The command is killed when it
         expires, and when the operation is cancelled.
         Raises TimedOut, ActionFailed if the node is not running, and with `check` CommandFailed.
@@ -69,10 +98,13 @@ class Node:
                 Text("Pass the command and each of its arguments as a separate string."),
                 code="exec.no_command",
             )
+        require_type("stdin", stdin, "str | bytes | None")
+        require_type("user", user, "str | None")
+        require_type("timeout", timeout, "float | None")
         argv = tuple(map(str, argv))
         timeout = scaled(COMMAND_SECONDS, self._lab.resolved()) if timeout is None else timeout
         try:
-            done = self._execute(argv, stdin, timeout)
+            done = self._execute(_in_session(argv, user, env), stdin, timeout)
         except TimedOut as error:
             raise TimedOut(
                 Text(
@@ -91,7 +123,7 @@ class Node:
             raise CommandFailed(failed, details=result.describe())
         return result
 
-    def _execute(self, argv: tuple[str, ...], stdin: str | None, timeout: float) -> RunResult:
+    def _execute(self, argv: tuple[str, ...], stdin: str | bytes | None, timeout: float) -> RunResult:
         transport = transport_of(self._lab)
         command, kill = marked(argv)
         if not transport.reaches(self._spec):
@@ -120,16 +152,70 @@ class Node:
                 code="node.not_running",
             )
 
+    def wait_for_command(
+        self,
+        *argv: str,
+        output: str = "",
+        user: str | None = None,
+        env: Mapping[str, str] | None = None,
+        timeout: float | None = None,
+    ) -> RunResult:
+        """Repeat a command until it exits with 0 and has printed `output`. Returns that result.
+
+        Raises TimedOut, with the last exit code and output.
+        """
+        from labctl.api.wait_attempts import NotYet, wait_for
+
+        require_type("output", output, "str")
+        require_type("timeout", timeout, "float | None")
+        limit = scaled(COMMAND_SECONDS, self._lab.resolved()) if timeout is None else timeout
+        deadline = Deadline.fixed(limit)
+
+        def succeeded() -> RunResult:
+            seconds = max(deadline.remaining, scaled(LAST_TRY_SECONDS, self._lab.resolved()))
+            result = self.run(*argv, user=user, env=env, timeout=seconds, check=False)
+            if not result.ok or output not in result.stdout:
+                raise NotYet(result.describe())
+            return result
+
+        what = Text("{tool} to succeed on {node}", tool=argv[0] if argv else "", node=self.name)
+        return wait_for(self._lab, succeeded, what, timeout=limit)
+
+    @checked
+    def wait_for_port(self, port: int, host: str | None = None, *, timeout: float | None = None) -> None:
+        """Wait until this node can connect to a TCP port of `host`; by default, to one of its own.
+
+        Raises TimedOut, with the last error of the connection.
+        """
+        from labctl.api.wait_attempts import NotYet, wait_for
+
+        if not 0 < port < 2**16:
+            raise UsageError(Text("{port} is not a port number.", port=port), code="wait.invalid_port")
+        hosts = [host] if host else ["127.0.0.1", *self.addresses.values()]
+
+        def connects() -> bool:
+            seconds = scaled(CONNECT_SECONDS, self._lab.resolved())
+            result = self.run("python3", "-ISc", CONNECT, str(seconds), str(port), *hosts, check=False)
+            if not result.ok:
+                raise NotYet(result.stdout.strip() or result.describe())
+            return True
+
+        what = Text("port {port} of {node}", port=port, node=host or self.name)
+        wait_for(self._lab, connects, what, timeout=timeout)
+
+    @checked
     @operation
     def put(self, local: str | Path, remote: str) -> None:
         """Copy a file or directory from the host to the node. Raises CommandFailed."""
         self._copy(_on_host(local), CopyEndpoint(self._spec, remote))
 
+    @checked
     @operation
     def get(self, remote: str, local: str | Path) -> None:
         """Copy a file or directory from the node to the host. Raises CommandFailed."""
         self._copy(CopyEndpoint(self._spec, remote), _on_host(local))
 
+    @checked
     @operation
     def read_bytes(self, path: str) -> bytes:
         """The exact content of a file in the node. Raises ActionFailed."""
@@ -140,8 +226,9 @@ class Node:
     def _copy(self, source: CopyEndpoint, target: CopyEndpoint) -> None:
         run.run(transport_of(self._lab).copy(source, target), timeout=COPY_SECONDS)
 
+    @checked
     def journal(self, *, unit: str | None = None, lines: int = 100) -> str:
-        """The last lines of the node's journal, or of its console if it does not answer."""
+        """The last lines of the node's journal; of its console for a virtual machine that does not answer."""
         from labctl.api.logs import logs
 
         return logs(self._lab, self.name, unit=unit, lines=lines).logs[0].text
@@ -151,6 +238,34 @@ class Node:
         from labctl.api.power import power
 
         return power(self._lab, action, self.name)
+
+
+def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] | None) -> tuple[str, ...]:
+    """The command as this user, with these variables. Raises TypeError."""
+    if not isinstance(env, Mapping | None) or any(
+        not isinstance(key, str) or "=" in key for key in env or ()
+    ):
+        raise TypeError(f"env must map the names of variables to their values, not {env!r:.80}")
+    if not user and not env:
+        return argv
+    as_user = ("runuser", "--user", user, "--") if user else ()
+    variables = (f"{name}={value}" for name, value in (env or {}).items())
+    # env(1) would take a program whose name has an equals sign for a variable.
+    return (
+        *as_user,
+        "sh",
+        "-c",
+        IN_HOME,
+        "sh",
+        "env",
+        "--",
+        *variables,
+        "sh",
+        "-c",
+        'exec "$@"',
+        "sh",
+        *argv,
+    )
 
 
 def _on_host(path: str | Path) -> CopyEndpoint:

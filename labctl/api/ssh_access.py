@@ -171,7 +171,7 @@ def host_variables(lab: LabHandle, node: str) -> HostVariables | None:
 
 
 def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[str, list[str]]:
-    """Groups by mode and, unless all nodes form one cluster, by cluster and by role."""
+    """The lab file's groups, those by mode and, unless all nodes form one cluster, by cluster and by role."""
     nodes = [node for node in description.nodes if node.name in reachable]
     groups = {
         "nodes": [node.name for node in nodes],
@@ -183,5 +183,8 @@ def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[s
             groups[view.cluster.name.replace("-", "_")] = [node.name for node in view.nodes]
         for node in description.others:
             groups.setdefault(node.role, []).append(node.name)
+    for node in nodes:
+        for name in node.groups:
+            groups[name] = list(dict.fromkeys([*groups.get(name, ()), node.name]))
     # Hosts and groups share one namespace in Ansible.
     return {f"{name}_nodes" if name in reachable else name: hosts for name, hosts in groups.items() if hosts}

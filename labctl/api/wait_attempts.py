@@ -1,4 +1,4 @@
-"""Repeats a test of the cluster's state until it passes.
+"""Repeats a test of the lab's state until it passes.
 
 Pacemaker needs a few seconds to notice that a node has lost power. A cluster status that lists such a node as
 online is out of date, and no wait accepts it.
@@ -12,11 +12,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TypeVar
 
-from labctl.api.handle import LabHandle
+from labctl.api.handle import LabHandle, operation
 from labctl.base import internal_failures
 from labctl.base.deadline import Deadline
-from labctl.base.errors import LabError
-from labctl.base.text import Text
+from labctl.base.errors import LabError, UsageError
+from labctl.base.text import Joined, Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import LabSpec
@@ -69,8 +69,31 @@ class WaitAttempt:
         return view
 
 
+@operation
+def wait_for(
+    lab: LabHandle, condition: Callable[[], T | None], what: str = "", *, timeout: float | None = None
+) -> T:
+    """Call a function until it returns a true value, and return that. what: completes "waiting for …".
+
+    A failed assertion or command in it counts as false. TimedOut shows that failure, or the last value.
+    """
+    if not callable(condition):
+        raise TypeError(f"condition must be a function such as `lambda: …`, not {condition!r:.80}")
+
+    def attempt(_: WaitAttempt) -> T:
+        try:
+            value = condition()
+        except AssertionError as error:
+            raise NotYet(str(error) or repr(error)) from None
+        if not value:
+            raise NotYet(repr(value))
+        return value
+
+    return repeat(lab, what or getattr(condition, "__name__", repr(condition)), attempt, timeout)[0]
+
+
 def repeat(
-    lab: LabHandle, what: Text, attempt: Callable[[WaitAttempt], T], timeout: float | None
+    lab: LabHandle, what: str, attempt: Callable[[WaitAttempt], T], timeout: float | None
 ) -> tuple[T, float]:
     """Repeat the attempt until it no longer raises NotYet; its result, and the seconds that took."""
     lab.require_running()
@@ -85,8 +108,10 @@ def repeat(
                 return (attempt(WaitAttempt(engine, description, on)),)
             except NotYet as found:
                 seen = found.args[0]
+            except UsageError:
+                raise
             except LabError as error:  # a node may lose power during a command
-                seen = error.message
+                seen = Joined("\n", filter(None, (error.message, error.details)))
             return None
 
         (result,) = wait_until(

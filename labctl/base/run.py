@@ -88,14 +88,14 @@ def run(
     *,
     timeout: float,
     check: bool = True,
-    stdin: str | Path | None = None,
+    stdin: str | bytes | Path | None = None,
     env: Mapping[str, str] | None = None,
     cwd: Path | None = None,
     pass_fds: Sequence[int] = (),
 ) -> RunResult:
     """Run a command and wait for its result.
 
-    timeout: seconds; the whole process group is killed when it runs out.  stdin: a text, or a file to read.
+    timeout: seconds; the whole process group is killed when it runs out.  stdin: the input, or its file.
     Raises HostLacks when there is no such program, TimedOut at the deadline and
     CommandFailed for a non-zero exit unless check is False.
     """
@@ -104,7 +104,7 @@ def run(
     cancel = cancellation()
     cancel.check()
     text = stdin if isinstance(stdin, str) else None
-    with stdin.open("rb") if isinstance(stdin, Path) else contextlib.nullcontext() as file:
+    with _input_file(stdin) as file:
         source = file or (subprocess.PIPE if text is not None else subprocess.DEVNULL)
         process = _start(args, stdin=source, env=env, cwd=cwd, pass_fds=pass_fds)
     try:
@@ -123,6 +123,21 @@ def run(
         raise
     result = RunResult(args, process.returncode, out, err)
     return result.required() if check else result
+
+
+@contextlib.contextmanager
+def _input_file(stdin: str | bytes | Path | None) -> Iterator[IO[bytes] | None]:
+    """Bytes pass through a file in memory, because the process's pipes are in text mode."""
+    if isinstance(stdin, Path):
+        with stdin.open("rb") as file:
+            yield file
+    elif isinstance(stdin, bytes):
+        with os.fdopen(os.memfd_create("stdin"), "w+b") as file:
+            file.write(stdin)
+            file.seek(0)
+            yield file
+    else:
+        yield None
 
 
 def succeeds(argv: Sequence[str | Path], *, timeout: float) -> bool:

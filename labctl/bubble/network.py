@@ -40,7 +40,11 @@ def make_bridge(bridge: Bridge) -> None:
     argv = ["ip", "link", "add", bridge.name, "address", bridge.mac, "type", "bridge", "stp_state", "0"]
     run(argv, timeout=10)
     run(["ip", "address", "add", bridge.address, "dev", bridge.name], timeout=10)
-    run(["ip", "link", "set", bridge.name, "up"], timeout=10)
+    # An MTU that is set after the bridge's creation no longer follows its ports (br_change_mtu()).
+    run(
+        ["ip", "link", "set", bridge.name, *(["mtu", str(bridge.mtu)] if bridge.mtu else []), "up"],
+        timeout=10,
+    )
     if bridge.shared:
         # netavark removes a bridge with its last port; this one stays. Cut names of networks may be alike.
         port = f"keep-{bridge.mac[9:].replace(':', '')}"

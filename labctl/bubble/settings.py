@@ -34,6 +34,7 @@ class Bridge:
     address: str
     outside: bool
     shared: bool
+    mtu: int | None = None
 
 
 @dataclass(frozen=True)
@@ -87,7 +88,11 @@ class BubbleSettings:
         return {"forwards": mappings[:count], "ssh": dict(zip(self.ssh, ports[count:], strict=True))}
 
     def save(self, path: Path) -> None:
-        files.write(path, json.dumps(asdict(self), indent=1), mode=0o600)
+        """Values of None are left out, because the daemon of an older lab rejects unknown keys."""
+        document = asdict(
+            self, dict_factory=lambda pairs: {key: value for key, value in pairs if value is not None}
+        )
+        files.write(path, json.dumps(document, indent=1), mode=0o600)
 
     @classmethod
     def load(cls, path: Path) -> BubbleSettings:

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import json
 import logging
 import os
 import re
@@ -235,7 +236,10 @@ def join(path: Path, link: socket.socket) -> Wire | None:
     tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
         fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", port.encode(), IFF_TAP | IFF_NO_PI))
-        run(["ip", "link", "set", port, "master", bridge, "up"], timeout=10)
+        [link_of_bridge] = json.loads(run(["ip", "-json", "link", "show", bridge], timeout=10).stdout)
+        run(
+            ["ip", "link", "set", port, "mtu", str(link_of_bridge["mtu"]), "master", bridge, "up"], timeout=10
+        )
     except (OSError, LabError) as error:
         log.error("%s: %s", path.name, error)
         os.close(tap)

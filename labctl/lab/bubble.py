@@ -181,6 +181,7 @@ def _bridges(lab: LabSpec) -> list[Bridge]:
             f"{network.bridge}/{network.subnet.prefixlen}",
             outside=not network.internal,
             shared=lab.has_containers,
+            mtu=network.mtu,
         )
         for network in lab.networks
     ]

@@ -41,7 +41,7 @@ _RULES: Final = (
     (r"nodes\.[^.]+\.ports", (Component.DAEMON,)),
     (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
     (r"nodes\.[^.]+\.(interfaces|extras)\..*", ()),  # the plan makes the node again
-    (r"nodes\.[^.]+\.(memory_mib|cpus)", (Component.RECORD,)),
+    (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
     (r"credentials\..*", (Component.PASSWORDS,)),
     (r"time\.server", (Component.TIME,)),
     (r"cluster\.(links|token_ms|token_coefficient_ms|totem\..*)", (Component.COROSYNC,)),
@@ -149,7 +149,7 @@ _IN_FILE: Final = {
     "interfaces": "networks",
     "context": "build",
     **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
-    **{key: f"x-lab.{key}" for key in ("node_id", "node_name", "votes")},
+    **{key: f"x-lab.{key}" for key in ("groups", "node_id", "node_name", "votes")},
     "memory_mib": "x-lab.memory",
 }
 

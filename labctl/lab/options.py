@@ -126,6 +126,7 @@ class LabOptions(BasicLabOptions):
         )
         if self.mode:
             described = described.with_mode(self.mode)
+        _name_ignored_sizes(described, say)
         if self.vm_memory:
             nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in described.nodes)
             described = described.model_copy(update={"nodes": nodes})
@@ -168,6 +169,14 @@ class UpKeywords(TypedDict, total=False):
     snapshot: bool
     keep_on_error: bool
     lock_timeout: float
+
+
+def _name_ignored_sizes(lab: LabSpec, say: ProgressCallback) -> None:
+    for node in lab.nodes:
+        differs = {"x-lab.memory": node.memory_mib != lab.vm.memory, "x-lab.cpus": node.cpus != lab.vm.cpus}
+        if node.mode == "container" and (keys := [key for key in differs if differs[key]]):
+            words = {"node": node.name, "keys": ", ".join(keys)}
+            say(Text("These settings are ignored for {node}, which is a container: {keys}", **words))
 
 
 def _without_extras(lab: LabSpec, say: ProgressCallback) -> LabSpec:

@@ -33,7 +33,7 @@ class ResolvedLab(Frozen):
     changes: what `up` has found changed in the file; not kept.
     """
 
-    format: Literal[2, 3] = 2
+    format: Literal[2, 3, 4] = 2
     version: str = labctl.__version__
     options: LabOptions
     described: LabSpec
@@ -104,10 +104,18 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
     """Write the state file atomically, readable only by root because it contains passwords."""
-    number = record.FORMAT if resolved.lab.cluster.enabled else record.FORMAT_WITHOUT_CLUSTER
-    stored = resolved.model_copy(update={"format": number})
+    stored = resolved.model_copy(
+        update={"format": max(map(_least_format, (resolved.lab, resolved.described)))}
+    )
     files.write(paths.record, stored.model_dump_json(indent=1) + "\n", mode=0o600)
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
+
+
+def _least_format(lab: LabSpec) -> int:
+    """The oldest format that holds this lab, so that older versions can open it."""
+    if any(network.mtu for network in lab.networks) or any(node.groups for node in lab.nodes):
+        return record.FORMAT_WITH_MTU_OR_GROUPS
+    return record.FORMAT if lab.cluster.enabled else record.FORMAT_WITHOUT_CLUSTER
 
 
 def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:

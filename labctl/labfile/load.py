@@ -217,6 +217,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
                 node_name=service.x_lab.node_name,
                 node_id=service.x_lab.node_id,
                 votes=service.x_lab.votes,
+                groups=service.x_lab.groups,
             )
         )
     networks = [
@@ -225,6 +226,7 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
             subnet=shape.ipam.config[0].subnet,
             gateway=shape.ipam.config[0].gateway,
             internal=shape.internal or part.isolated,
+            mtu=shape.mtu,
         )
         for network, shape in form.networks.items()
     ]

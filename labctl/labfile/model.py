@@ -9,6 +9,7 @@ import hashlib
 import json
 from collections.abc import Mapping
 from ipaddress import IPv4Address
+from operator import not_
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -31,6 +32,7 @@ class Network(Frozen):
     subnet: Subnet
     gateway: Address | None
     internal: bool
+    mtu: int | None = Field(default=None, exclude_if=not_)  # stored only if it is set
 
     @property
     def bridge(self) -> IPv4Address:
@@ -94,6 +96,7 @@ class NodeSpec(Frozen):
     role: what it is if no member of a cluster.
     cluster: the name of a member's or remote node's cluster, "" for that of x-lab.cluster.
     node_name, node_id: in its cluster, if they are not its host name and its index.
+    groups: its groups in the Ansible inventory.
     """
 
     name: NodeName
@@ -113,6 +116,7 @@ class NodeSpec(Frozen):
     node_name: str = ""
     node_id: int | None = None
     votes: int = 1
+    groups: tuple[str, ...] = Field(default=(), exclude_if=not_)
 
     @property
     def is_member(self) -> bool:

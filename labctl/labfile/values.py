@@ -148,6 +148,13 @@ HostName = Annotated[
         Text("must be a valid hostname (RFC 1123): letters, digits, and hyphens between them"),
     ),
 ]
+GroupName = Annotated[  # Ansible's rule, and its two groups that always exist
+    str,
+    _matching(
+        r"(?!(all|ungrouped)$)[A-Za-z][A-Za-z0-9_]{0,63}",
+        Text("must be a letter followed by letters, digits and underscores, and neither all nor ungrouped"),
+    ),
+]
 NodeName = Annotated[
     str,
     _matching(

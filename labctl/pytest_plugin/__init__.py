@@ -47,7 +47,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "lab(nodes, scenario, file, overrides, family, mode, storage, until, setup, readonly, reset):"
+        "lab(nodes, scenario, file, overrides, family, mode, storage, until, setup, ready, readonly, reset):"
         " describe the lab of labctl's `lab` fixture",
     )
     config.stash[SUMMARY] = []

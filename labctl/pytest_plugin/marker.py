@@ -16,7 +16,7 @@ from labctl.base.errors import did_you_mean
 
 Setup = Callable[[Lab], object]
 
-ARGUMENTS: Final = (*LabOptions.keywords(), "until", "setup", "readonly", "reset")
+ARGUMENTS: Final = (*LabOptions.keywords(), "until", "setup", "ready", "readonly", "reset")
 
 
 @dataclass(frozen=True)
@@ -25,6 +25,7 @@ class LabRequest:
 
     options: keyword arguments of Lab.up. Tests with equal options share a lab.
     setup: prepares the lab once; the test starts from its result.
+    ready: runs after each restore, e.g. to wait for a service.
     readonly: the test changes nothing, so the next one needs no restore.
     resets_cib: a reset of the CIB undoes what the test changes.
     """
@@ -33,6 +34,7 @@ class LabRequest:
     setup: Setup | None = None
     readonly: bool = False
     resets_cib: bool = False
+    ready: Setup | None = None
 
 
 def read_markers(item: pytest.Item) -> LabRequest:
@@ -47,9 +49,10 @@ def read_markers(item: pytest.Item) -> LabRequest:
         merged |= marker.kwargs
     for key in merged.keys() - ARGUMENTS:
         _fail(f"has no argument {key!r}{did_you_mean(key, ARGUMENTS)}. Its arguments: {', '.join(ARGUMENTS)}")
-    setup, readonly = merged.pop("setup", None), merged.pop("readonly", None)
-    if setup is not None and not callable(setup):
-        _fail(f"expects a function that takes the lab for setup, not {setup!r}")
+    setup, ready, readonly = (merged.pop(key, None) for key in ("setup", "ready", "readonly"))
+    for key, function in (("setup", setup), ("ready", ready)):
+        if function is not None and not callable(function):
+            _fail(f"expects a function that takes the lab for {key}, not {function!r}")
     if not isinstance(readonly, bool | None):
         _fail(f"expects True or False for readonly, not {readonly!r}")
     if (reset := merged.pop("reset", None)) not in ("cib", None):
@@ -59,7 +62,7 @@ def read_markers(item: pytest.Item) -> LabRequest:
         options = UpOptions.checked(lambda path: Path(os.path.normpath(item.path.parent / path)), **merged)
     except TypeError as error:
         _fail(f"is invalid: {error}")
-    return LabRequest(options.model_dump(exclude_defaults=True), setup, bool(readonly), reset == "cib")
+    return LabRequest(options.model_dump(exclude_defaults=True), setup, bool(readonly), reset == "cib", ready)
 
 
 def _fail(problem: str) -> NoReturn:

@@ -54,23 +54,31 @@ class LabProvider(abc.ABC):
         self._baseline: LabBaseline | None = None
         # The snapshot that the last test started from, and that test, if a reset undoes its changes.
         self._resettable: tuple[str, str] | None = None
+        # The marker's function `ready` that has run since the last restore.
+        self._readied_by: Setup | None = None
 
     def acquire(self, request: LabRequest, test: str) -> Lab:
-        """Raises LabError, and whatever the request's setup function raises."""
+        """Raises LabError, and whatever the request's functions raise."""
         self._start(request.options)
         if not self._snapshots:
             self._save(None, INITIAL)
             self._unchanged_since, self._baseline, self._resettable = INITIAL, None, None
+            self._readied_by = None
+        if self._readied_by not in (None, request.ready) or (
+            self._readied_by and request.setup not in self._snapshots
+        ):
+            self._require_restore()
         if request.setup and request.setup not in self._snapshots:
             self._restore(None)
             self._unchanged_since = None
-            try:
-                request.setup(self.lab)
-            except LabError as error:  # unlike labctl's own errors, this one needs its traceback
-                raise pytest.fail.Exception("The lab's setup function failed.") from error
+            self._call(request.setup, "setup")
             # The first test gets a restore too, so that no test relies on what setup left in memory.
             self._save(request.setup, f"pytest-setup-{secrets.token_hex(4)}")
         self._restore(request.setup)
+        if request.ready and not self._readied_by:
+            self._require_restore()  # if it fails
+            self._call(request.ready, "ready")
+            self._unchanged_since, self._readied_by = self._snapshots[request.setup], request.ready
         if not request.readonly:
             if request.resets_cib:
                 self._prepare_reset(self._snapshots[request.setup], test)
@@ -99,6 +107,16 @@ class LabProvider(abc.ABC):
     def _cleanup_command(self) -> str:
         """The shell equivalent of release(); empty if there is nothing to do."""
 
+    def _call(self, function: Setup, key: str) -> None:
+        try:
+            function(self.lab)
+        except LabError as error:  # unlike labctl's own errors, this one needs its traceback
+            raise pytest.fail.Exception(f"The lab's {key} function failed.") from error
+
+    def _require_restore(self) -> None:
+        """Let neither a readonly test nor a reset of the CIB replace the next restore."""
+        self._unchanged_since = self._baseline = None
+
     def _save(self, setup: Setup | None, name: str) -> None:
         self.lab.create_snapshot(name, lock_timeout=LOCK_SECONDS)
         self._snapshots[setup] = name
@@ -108,7 +126,7 @@ class LabProvider(abc.ABC):
         if self._unchanged_since != name:
             self._unchanged_since = None
             if not self._reset(name):
-                self._baseline = None
+                self._baseline = self._readied_by = None
                 self.lab.restore_snapshot(name, lock_timeout=LOCK_SECONDS)
             self._unchanged_since = name
 
@@ -163,8 +181,8 @@ class BorrowedLab(LabProvider):
 
     def release(self) -> None:
         if self._snapshots:
-            if self._baseline:  # a reset does not undo everything, and this is the user's lab
-                self._unchanged_since = self._baseline = None
+            if self._baseline or self._readied_by:  # a reset does not undo everything in the user's lab
+                self._require_restore()
             self._restore(None)
             self.lab.delete_snapshot(*self._snapshots.values(), lock_timeout=LOCK_SECONDS)
             self._snapshots.clear()

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import ClassVar
+from collections.abc import Mapping
+from typing import ClassVar, Final
 
 from pydantic import BaseModel, ConfigDict, GetJsonSchemaHandler, model_validator
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from labctl.labfile.sections import without_empty
+
+ANY_VALUE: Final = object()
 
 
 def words(text: str) -> frozenset[str]:
@@ -18,12 +21,12 @@ def words(text: str) -> frozenset[str]:
 class ComposeSection(BaseModel):
     """Drops x- extensions and the keys of the specification that labctl does not read.
 
-    unused: ignored keys that `up` reports. quiet: keys that are ignored without a notice.
+    unused: those keys. `up` names them, unless `implied` has their value, which holds in every lab anyway.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
     unused: ClassVar[frozenset[str]] = frozenset()
-    quiet: ClassVar[frozenset[str]] = frozenset()
+    implied: ClassVar[Mapping[str, object]] = {}
 
     @model_validator(mode="before")
     @classmethod
@@ -35,7 +38,7 @@ class ComposeSection(BaseModel):
         return {
             key: value
             for key, value in data.items()
-            if key in used or not (str(key).startswith("x-") or key in cls.unused | cls.quiet)
+            if key in used or not (str(key).startswith("x-") or key in cls.unused)
         }
 
     @classmethod
@@ -45,6 +48,6 @@ class ComposeSection(BaseModel):
         schema = handler(core_schema)
         place = handler.resolve_ref_schema(schema)
         if "properties" in place:
-            place["properties"] |= {key: {} for key in sorted(cls.unused | cls.quiet)}
+            place["properties"] |= {key: {} for key in sorted(cls.unused)}
             place["patternProperties"] = {"^x-": {}}
         return schema

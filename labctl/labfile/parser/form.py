@@ -6,13 +6,14 @@ key is an error. https://github.com/compose-spec/compose-spec/blob/main/spec.md
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
-from typing import Annotated, Any, Final
+from typing import Annotated, Any, ClassVar, Final
 
 from pydantic import BeforeValidator, ConfigDict, Field
 
 from labctl.base.text import Text
-from labctl.labfile.parser.compose_section import ComposeSection, words
+from labctl.labfile.parser.compose_section import ANY_VALUE, ComposeSection, words
 from labctl.labfile.parser.mounts import EnvFiles, Environment, Sysctls, Volumes
 from labctl.labfile.parser.ports import Published
 from labctl.labfile.sections import LabSections, Mode, Role, Section, left_open
@@ -23,6 +24,7 @@ from labctl.labfile.values import (
     ClusterName,
     CorosyncName,
     Flag,
+    GroupName,
     HostName,
     HostPath,
     InterfaceName,
@@ -39,13 +41,15 @@ from labctl.labfile.values import (
 REFUSED: Final = dict.fromkeys(
     ("include", "extends", "network_mode"), Text("labctl does not support this Compose key")
 )
+# Docker's and podman's names of the bridge driver's option (podman-network-create(1), --opt).
+MTU_OPTIONS: Final = ("com.docker.network.driver.mtu", "mtu")
+MTUS: Final = range(68, 65521)  # from IPv4's least (RFC 791) to a TAP device's most
 
 
 class AttachmentForm(ComposeSection):
     """A service's interface in a network."""
 
-    unused = words("aliases ipv6_address link_local_ips mac_address")
-    quiet = words("driver_opts gw_priority priority")
+    unused = words("aliases driver_opts gw_priority ipv6_address link_local_ips mac_address priority")
 
     ipv4_address: Address = left_open(OPEN_ADDRESS)
     interface_name: InterfaceName = left_open("")
@@ -61,6 +65,7 @@ class NodeForm(Section):
     votes: Votes = 1
     mode: Mode = "container"
     aliases: tuple[NodeName, ...] = ()
+    groups: tuple[GroupName, ...] = ()
     packages: tuple[PackageName, ...] = ()
     memory: Size | None = None
     cpus: Annotated[int, Field(strict=True, ge=1, le=256)] | None = None
@@ -82,9 +87,9 @@ class BuildForm(ComposeSection):
 
     unused = words(
         """additional_contexts args cache_from cache_to dockerfile_inline entitlements extra_hosts isolation
-        network no_cache platforms privileged provenance pull sbom secrets shm_size ssh target ulimits"""
+        labels network no_cache platforms privileged provenance pull sbom secrets shm_size ssh tags target
+        ulimits"""
     )
-    quiet = words("labels tags")
 
     context: HostPath = "."
     dockerfile: HostPath = ""
@@ -97,20 +102,17 @@ class ServiceForm(ComposeSection):
     """A service: one node."""
 
     unused = words(
-        """blkio_config cgroup_parent command configs cpu_count cpu_percent cpu_period cpu_quota
-        cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset credential_spec depends_on deploy
-        develop device_cgroup_rules devices dns dns_opt dns_search entrypoint
-        external_links extra_hosts gpus group_add healthcheck links mac_address mem_limit
-        mem_reservation mem_swappiness memswap_limit models oom_kill_disable oom_score_adj
-        pids_limit post_start pre_stop profiles provider read_only runtime scale secrets shm_size
-        storage_opt ulimits use_api_socket user volumes_from working_dir"""
+        """annotations attach blkio_config cap_add cap_drop cgroup cgroup_parent command configs
+        container_name cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime
+        cpu_shares cpus cpuset credential_spec depends_on deploy develop device_cgroup_rules devices dns
+        dns_opt dns_search entrypoint expose external_links extra_hosts gpus group_add healthcheck init
+        ipc isolation label_file labels links logging mac_address mem_limit mem_reservation
+        mem_swappiness memswap_limit models oom_kill_disable oom_score_adj pid pids_limit platform
+        post_start pre_stop privileged profiles provider pull_policy pull_refresh_after read_only
+        restart runtime scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal
+        storage_opt tmpfs tty ulimits use_api_socket user userns_mode uts volumes_from working_dir"""
     )
-    quiet = words(
-        """annotations attach cap_add cap_drop cgroup container_name expose init ipc
-        isolation label_file labels logging pid platform privileged pull_policy
-        pull_refresh_after restart security_opt stdin_open stop_grace_period stop_signal tmpfs
-        tty userns_mode uts"""
-    )
+    implied: ClassVar = {"privileged": True, "stop_signal": "SIGRTMIN+3", "tmpfs": ["/run", "/tmp"]}  # noqa: S108
 
     hostname: HostName = left_open("")
     domainname: HostName = "example.com"
@@ -147,7 +149,8 @@ def _ipv4(value: object) -> object:
 class IpamForm(ComposeSection):
     """networks.NAME.ipam."""
 
-    quiet = words("driver options")
+    unused = words("driver options")
+    implied: ClassVar = {"driver": "default"}
 
     config: Annotated[tuple[SubnetForm, ...], BeforeValidator(_ipv4), Field(min_length=1, max_length=1)] = (
         Field(default_factory=lambda: (SubnetForm(),))
@@ -157,18 +160,39 @@ class IpamForm(ComposeSection):
 class NetworkForm(ComposeSection):
     """A network with its one IPv4 subnet."""
 
-    unused = words("enable_ipv6 external")
-    quiet = words("attachable driver driver_opts enable_ipv4 labels name")
+    unused = words("attachable driver enable_ipv4 enable_ipv6 external labels name")
+    implied: ClassVar = {"driver": "bridge", "enable_ipv4": True, "enable_ipv6": False, "external": False}
 
     internal: Flag = False
     ipam: IpamForm = Field(default_factory=IpamForm)
+    driver_opts: Any = None
+
+    @property
+    def mtu_option(self) -> str | None:
+        """The key of driver_opts that gives a valid MTU."""
+        options = self.driver_opts if isinstance(self.driver_opts, dict) else {}
+        for key in MTU_OPTIONS:
+            if re.fullmatch(r"[0-9]{1,5}", str(options.get(key))) and int(options[key]) in MTUS:
+                return key
+        return None
+
+    @property
+    def mtu(self) -> int | None:
+        return int(self.driver_opts[self.mtu_option]) if self.mtu_option else None
+
+
+class NamedVolumeForm(ComposeSection):
+    """volumes.NAME. A node's volume needs no such entry."""
+
+    unused = words("driver driver_opts external labels name")
+    implied: ClassVar = {"driver": "local", "external": False}
 
 
 class ComposeForm(ComposeSection):
     """The whole file."""
 
-    unused = words("configs models secrets")
-    quiet = words("version volumes")
+    unused = words("configs models secrets version volumes")
+    implied: ClassVar = {"version": ANY_VALUE, "volumes": ANY_VALUE}  # the first is obsolete in Compose, too
 
     name: str | None = None
     services: Mapping[NodeName, ServiceForm]

@@ -22,7 +22,7 @@ OWN: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (a nod
 class VolumeForm(ComposeSection):
     """A volume: a path of the host (bind), one of podman's by its name, or memory (tmpfs)."""
 
-    quiet = keys("bind consistency tmpfs volume")
+    unused = keys("bind consistency tmpfs volume")
 
     type: Kind = "volume"
     source: HostPath = ""

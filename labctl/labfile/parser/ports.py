@@ -20,7 +20,7 @@ class PortForm(ComposeSection):
     host_ip: "" where the file names none.
     """
 
-    quiet = words("mode name app_protocol")
+    unused = words("app_protocol mode name")
 
     target: Port
     published: str = "{}-{}".format(*ANY_PORTS)

@@ -108,7 +108,7 @@ class NodeAccess(Protocol):
         ...
 
     def run(
-        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | bytes | None = None
     ) -> RunResult:
         """Run a command as root. Raises as labctl.base.run.run does; without `check`, see `timed_out`."""
         ...

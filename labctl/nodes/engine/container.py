@@ -92,6 +92,7 @@ def of_network(network: Network) -> dict[str, Any]:
         # Names come from the lab's own table; one resolver per network would only cost time.
         "dns_enabled": False,
         "ipam_options": {"driver": "host-local"},
+        **({"options": {"mtu": str(network.mtu)}} if network.mtu else {}),
     }
 
 

@@ -188,18 +188,16 @@ def pcs_timeout_files(timeout_factor: float) -> list[File]:
 
 
 def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:
-    network = lab.network(interface.network)
+    """A keyfile (nm-settings-keyfile(5))."""
+    network, name = lab.network(interface.network), interface.name
     address = f"{interface.address}/{network.subnet.prefixlen}"
-    gateway = "" if network.internal else str(network.bridge)
-    text = profile(interface.name, mac(node.name, interface.name), address, gateway)
-    return File(f"{PROFILES}/{interface.name}.nmconnection", text.encode(), mode=0o600)
-
-
-def profile(name: str, hardware: str, address: str, gateway: str) -> str:
-    """A keyfile (nm-settings-keyfile(5)). gateway: of the default route, "" for none."""
-    lines = ["[connection]", f"id={name}", f"uuid={uuid.uuid5(uuid.NAMESPACE_DNS, f'{name} {address}')}",
-             "type=ethernet", f"interface-name={name}", "autoconnect=true", "",
-             "[ethernet]", f"mac-address={hardware}", "",
-             "[ipv4]", "method=manual", f"address1={address}{',' if gateway else ''}{gateway}"]  # fmt: skip
-    lines += [f"dns={RESOLVER};"] if gateway else ["never-default=true"]
-    return "\n".join([*lines, "", "[ipv6]", "method=disabled", ""])
+    connection = [f"id={name}", f"uuid={uuid.uuid5(uuid.NAMESPACE_DNS, f'{name} {address}')}"]
+    connection += ["type=ethernet", f"interface-name={name}", "autoconnect=true"]
+    ethernet = [f"mac-address={mac(node.name, name)}", *([f"mtu={network.mtu}"] if network.mtu else [])]
+    if network.internal:
+        ipv4 = ["method=manual", f"address1={address}", "never-default=true"]
+    else:
+        ipv4 = ["method=manual", f"address1={address},{network.bridge}", f"dns={RESOLVER};"]
+    sections = {"connection": connection, "ethernet": ethernet, "ipv4": ipv4, "ipv6": ["method=disabled"]}
+    text = "\n".join("\n".join([f"[{section}]", *lines, ""]) for section, lines in sections.items())
+    return File(f"{PROFILES}/{name}.nmconnection", text.encode(), mode=0o600)

@@ -46,10 +46,11 @@ class EngineNode:
         return self.engine.get(self.name, path)
 
     def run(
-        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
+        self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | bytes | None = None
     ) -> RunResult:
         """Run a command as root. The node itself enforces the scaled timeout, so nothing stays behind."""
-        limit, data = scaled(timeout, self.engine), (stdin or "").encode(errors="replace")
+        limit = scaled(timeout, self.engine)
+        data = stdin if isinstance(stdin, bytes) else (stdin or "").encode(errors="replace")
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
         limited = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
         began = monotonic()

@@ -40,7 +40,7 @@ def test_each_test_starts_from_the_state_that_it_asks_for(suite):
             assert has(lab, "/run/no-restore")
             lab.node("node1").run("touch", "/root/written")
             lab.node("node1").run("sh", "-c", "logger canary-$((6 * 7)); journalctl --sync")
-            lab.inject_fault("power-off", "node2")
+            lab.inject_fault("power-off", "node1")
             raise RuntimeError("on purpose")
 
         @pytest.mark.lab(setup=install, readonly=True)

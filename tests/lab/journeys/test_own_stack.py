@@ -20,6 +20,7 @@ PAGE = page("how-to/own-stack.md")
 FLAWED_CLIENTS = """
     import pytest
     import test_patroni as example
+    from labctl.errors import TimedOut
 
     pytestmark = example.pytestmark
 
@@ -30,7 +31,7 @@ FLAWED_CLIENTS = """
     )
     def test_the_example_fails(lab, settings, failure):
         lab.node("app").run("sed", "-i", f"s/{{TIMEOUTS}}/{settings}/", "/root/writer.py")
-        with pytest.raises(AssertionError, match=failure):
+        with pytest.raises((AssertionError, TimedOut), match=failure):
             example.test_no_acknowledged_write_is_lost_with_the_leader(lab)
 """
 

@@ -113,3 +113,47 @@ def test_an_impossible_wait_is_refused(running_lab, conditions, code):
     running_lab.script(recorded.PROBE, crm_mon())
     with raises_code(code):
         Lab("x").wait_for_resource("app", **conditions)
+
+
+def test_a_condition_is_called_until_it_is_true(running_lab):
+    values = iter([None, [], "found"])
+    assert Lab("x").wait_for(lambda: next(values)) == "found"
+
+
+def fails_an_assertion():
+    raise AssertionError("two leaders")
+
+
+@pytest.mark.parametrize(("condition", "seen"), [(set, "set()"), (fails_an_assertion, "two leaders")])
+def test_the_timeout_of_a_condition_shows_what_it_saw(running_lab, condition, seen):
+    with raises_code("wait.timed_out") as caught:
+        Lab("x").wait_for(condition, timeout=0)
+    assert seen in caught.value.details
+
+
+def test_a_mistake_in_a_condition_is_not_waited_out(running_lab):
+    lab = Lab("x")
+    with raises_code("node.not_found"):
+        lab.wait_for(lambda: lab.node("nowhere"))
+
+
+@pytest.mark.parametrize(
+    ("call", "named"),
+    [
+        (lambda lab: lab.wait_for(True), "condition"),
+        (lambda lab: lab.wait_for_resource("app", timeout="5m"), "timeout"),
+        (lambda lab: lab.wait_for_node(["node1"]), "node"),
+        (lambda lab: lab.node(1), "name"),
+        (lambda lab: lab.inject_fault("cut", between=(["node1"], ["node2"])), "between"),
+        (lambda lab: lab.inject_fault("loss", "node1", amount=20), "amount"),
+        (lambda lab: lab.inject_fault("cut", ["node1", "node2"]), "node"),
+        (lambda lab: lab.node("node1").run("cat", stdin=["line"]), "stdin"),
+        (lambda lab: lab.node("node1").run("env", env=["A=1"]), "env"),
+        (lambda lab: lab.node("node1").run("id", user=0), "user"),
+        (lambda lab: lab.node("node1").wait_for_port("80"), "port"),
+        (lambda lab: lab.node("node1").put(b"content", "/root/file"), "local"),
+    ],
+)
+def test_an_argument_of_the_wrong_type_is_named(running_lab, call, named):
+    with pytest.raises(TypeError, match=f"^{named} must"):
+        call(Lab("x"))

@@ -1,6 +1,6 @@
 # Ansible uses the first network (eth0). The virtual address is in the second (eth1).
 services:
-  lb1: {networks: [management, service]}
+  lb1: {networks: [management, service], x-lab: {groups: [primary]}}
   lb2: {networks: [management, service]}
 
 networks:

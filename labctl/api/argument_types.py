@@ -1,0 +1,47 @@
+"""Rejects an argument of the wrong type at the call, before it fails somewhere inside."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import numbers
+import os
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar, cast
+
+Function = TypeVar("Function", bound=Callable[..., object])
+
+# What each word of an annotation accepts. Parameters with any other word are not checked.
+ACCEPTED: Mapping[str, type | tuple[type, ...]] = {
+    "str": (str, os.PathLike),
+    "bytes": bytes,
+    "Path": (str, os.PathLike),
+    "int": numbers.Real,
+    "float": numbers.Real,
+    "None": type(None),
+}
+
+
+def require_type(name: str, value: object, annotation: str) -> None:
+    """Raises TypeError. annotation: as it is written in the source, e.g. "str | None"."""
+    words = annotation.split(" | ")
+    if ACCEPTED.keys() >= set(words) and not any(isinstance(value, ACCEPTED[word]) for word in words):
+        raise TypeError(f"{name} must be {' or '.join(words)}, not {type(value).__name__}: {value!r:.80}")
+
+
+def checked(function: Function) -> Function:
+    """The function, which now checks its arguments against their annotations."""
+
+    @functools.wraps(function)
+    def call(*args: Any, **kwargs: Any) -> object:
+        __tracebackhide__ = True  # pytest then shows the caller's line
+        signature = inspect.signature(function)
+        for name, value in signature.bind(*args, **kwargs).arguments.items():
+            parameter = signature.parameters[name]
+            is_default = value is None and not parameter.default  # None may stand for an empty default
+            if parameter.kind is not parameter.VAR_KEYWORD and not is_default:
+                for argument in value if parameter.kind is parameter.VAR_POSITIONAL else [value]:
+                    require_type(name, argument, str(parameter.annotation))
+        return function(*args, **kwargs)
+
+    return cast("Function", call)

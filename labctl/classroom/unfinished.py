@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
+from labctl.api.course import students as records
 from labctl.api.handle import operation
 from labctl.base.context import Context
 from labctl.base.text import Text
@@ -23,7 +24,7 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
             continue
         if student.exam and not student.exam.submitted:
             in_exam.append(student.name)
-        elif student.exercise and not student.passed:
+        elif student.exercise and _is_unfinished(context, student.lab, student.exercise):
             by_exercise[student.exercise].append(student.name)
     sentences: list[str] = []
     if in_exam:
@@ -33,3 +34,9 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
             Text("Exercise {id} is unfinished for: {students}", id=exercise, students=", ".join(names))
         )
     return sentences
+
+
+def _is_unfinished(context: Context, lab: str, exercise: str) -> bool:
+    """As for `down`, an earlier attempt's pass does not count, although the teacher's table may show it."""
+    attempt = records.record(context, lab).exercises[exercise]
+    return attempt.passed < attempt.started

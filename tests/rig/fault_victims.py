@@ -89,7 +89,7 @@ def victims(lab):  # noqa: F811
             "--unit=t-victims",
             "python3",
             "-c",
-            source.replace("%", "%%"),
+            source,
         )
 
     lab.on("node2", "sh", "-ec", VIRTUAL_INTERFACE)

@@ -36,10 +36,7 @@ def rescue_number(name):
 
 
 class Life:
-    """The lab of a class's only student, and the states that it may be in. It lasts through all examples.
-
-    Nothing that is drawn depends on the lab, because the effect of a kill cannot be replayed.
-    """
+    """The lab of a class's only student, and the states that it may be in."""
 
     def __init__(self, host, directory, image):
         self.host, self.image = host, image
@@ -49,7 +46,7 @@ class Life:
             write_course(
                 self.course, exercise=name, start="fresh", unless=IS_BLOCKED, volatile=True, breaks="open"
             )
-        self.steps, self.seconds, self.failure = 0, {}, None
+        self.steps, self.seconds = 0, {}
         self.edition, self.created, self.ignored = (0, 0), {}, set()
         self.write_files()
         family = image.rpartition(":")[2]
@@ -68,12 +65,12 @@ class Life:
         self.lab = self.host.lab(name)
 
     def end_class(self, interrupt):
-        """interrupt: when Ctrl-C stops a first try, in percent of the usual duration."""
+        """interrupt: as `kill` of command(), for a first try."""
         words = ("class", "down", "--yes")
         if interrupt:
-            print(f"  labctl class down (Ctrl-C: {interrupt})")
+            print(f"  labctl class down (kill: {interrupt})")
             seconds = self.seconds.get((None, *words[:2]), 5)
-            self.interrupt(*self.with_subject(words, None), after=seconds * interrupt / 100)
+            self.interrupt(*self.with_subject(words, None), after=seconds * interrupt[0] / 100)
         self.command(model.unchanged, *words)
         assert not self.lab.exists
 

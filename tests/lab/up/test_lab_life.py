@@ -206,7 +206,7 @@ DECK += [Commands.change_files_on_the_nodes, Commands.write_to_a_shared_disk] * 
 
 @pytest.mark.timeout(1800 + 60 * STEPS)
 def test_no_sequence_of_commands_loses_work(image, tmp_path):
-    chance, decks = random.Random(SEED), defaultdict(list)
+    chance, decks = random.Random(SEED), defaultdict(list)  # noqa: S311
 
     def deal(deck, cards):
         decks[deck] = decks[deck] or chance.sample(cards, len(cards))

@@ -16,8 +16,9 @@ from labctl.classroom.local import student_lab
 from labctl.classroom.record import ClassRecord, LabSettings, Store
 from labctl.classroom.roster import RosterEntry
 from labctl.classroom.tasks import ClassLabSpec, Reset, StartExerciseTask
+from labctl.classroom.unfinished import unfinished_work
 from labctl.cli.main import run
-from labctl.course import student
+from labctl.course import progress, student
 from labctl.course.proof_progress import PROBLEM
 from labctl.course.record import ExerciseRecord, now
 from tests.unit.api.test_course_api import NAME, answer, directory, engine, exercise, host, text  # noqa: F401
@@ -166,6 +167,14 @@ def test_the_help_in_an_older_record_outlasts_a_restart(course):
     assert totals() == (0, 2, [NAME])
     assign(NAME)
     assert totals() == (0, 2, [NAME])
+
+
+def test_a_repeated_attempt_is_unfinished_despite_the_earlier_pass(course):
+    assign(NAME)
+    earlier = {"passed": "2020-01-01T00:00:00+00:00", "updated": "2100-01-01T00:00:00+00:00"}
+    progress.change(course.lab.paths, lambda known: known.with_record(NAME, **earlier), "x")
+    [sentence] = unfinished_work(current(), "class")
+    assert NAME in sentence
 
 
 def test_a_record_has_the_new_format_only_if_it_needs_it(course):

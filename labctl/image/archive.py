@@ -29,7 +29,7 @@ from labctl.image.transaction import Transaction, transaction
 from labctl.image.transfer import DEADLINE_SECONDS, drain, transfer
 
 CHUNK = 4 * 1024**2
-FRAGMENT = 8 * 1024  # of compressed data at a time: it can expand by a factor of 32,768
+FRAGMENT = 8 * 1024  # compressed bytes per step, kept small because they can expand 32,768-fold
 LARGEST_IMAGE = 32 * 1024**3
 LARGEST_DOCUMENT = 4 * 1024**2
 WINDOW_LOG = 27  # the largest window that zstd(1) decompresses without an option
@@ -43,7 +43,7 @@ class _Entry(pydantic.BaseModel):
 
 
 class _Config(pydantic.BaseModel):
-    """The OCI image specification, config.md."""
+    """An image's configuration, as in config.md of the OCI image specification."""
 
     architecture: str
     labels: dict[str, str] | None = pydantic.Field(
@@ -53,7 +53,11 @@ class _Config(pydantic.BaseModel):
 
 @dataclass(frozen=True)
 class _Archived:
-    """An image in an archive. described: as by `podman image inspect`.  source: how podman names it."""
+    """An image in an archive.
+
+    described: its id, architecture and labels, with the keys of `podman image inspect`.
+    source: the reference with which podman pulls it from the archive.
+    """
 
     described: dict[str, Any]
     names: list[str]
@@ -75,7 +79,7 @@ def save(
         if with_kernel:
             with staged(store, say) as on_line:
                 vm.provide_layer(image, store, on_line)
-            say(step)  # python-on-whales cannot pass the first option
+            say(step)  # python-on-whales cannot pass --multi-image-archive
             both = ("--multi-image-archive", "--output", str(tar), image.tag, vm.vm_tag(image.family))
             store.podman("save", "--quiet", *both, timeout=DEADLINE_SECONDS)
         else:
@@ -91,7 +95,7 @@ def save(
 
 
 def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
-    """Make the image in an archive its family's node image. Raises UsageError, BadFile, OSError."""
+    """Import an archive's image as the node image of its family. Raises UsageError, BadFile, OSError."""
     if not path.exists() or path.is_dir():
         raise UsageError(Text("There is no file {path}.", path=path), code="image.file_not_found")
     with transaction(store, say) as current:
@@ -112,7 +116,7 @@ def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
 
 
 def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say: ProgressCallback) -> None:
-    """Give each image its tag, after copying those that the store lacks."""
+    """Import the images that the store lacks, then tag all of them. wanted: the images by their tags."""
     store = current.store
     missing = {tag: image for tag, image in wanted.items() if store.inspect(image.described["Id"]) is None}
     if missing:
@@ -144,7 +148,7 @@ def _chunks(file: IO[bytes], step: str, say: ProgressCallback) -> Iterator[bytes
 
 
 def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
-    """Raises ZstdError, BadFile, OSError."""
+    """Decompress the archive at `path` to the file `tar`. Raises ZstdError, BadFile, OSError."""
     decompressor = zstandard.ZstdDecompressor().decompressobj()
     with path.open("rb") as source, tar.open("wb", buffering=CHUNK) as target:
         for chunk in _chunks(source, Text("reading the archive"), say):

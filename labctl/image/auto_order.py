@@ -10,12 +10,17 @@ from labctl.base.errors import LabError
 from labctl.image.store import ImageStore
 from labctl.labfile.family import AUTO, auto_families, load_family
 
-# A registry answers, but the distribution's image or packages are gone. This shows before anything is built.
+# The error code for a distribution whose image or packages are gone although the registry answers. This
+# failure is detected before anything is built.
 WITHDRAWN = "image.distribution_gone"
 
 
 def candidates(family: str, store: ImageStore) -> list[str]:
-    """A successor follows only a withdrawn family: any other failure would cost as much time again."""
+    """Return the families to try, in order. Only `auto` has more than one.
+
+    A family's successor is included only if the family was withdrawn. After any other failure, trying the
+    successor would cost as much time again.
+    """
     if family != AUTO:
         return [family]
     order = []
@@ -32,6 +37,7 @@ def has_failed_build(family: str, store: ImageStore) -> bool:
 
 
 def record_build(family: str, store: ImageStore, failure: LabError | None) -> None:
+    """Record the error code of a family's failed build, or remove the record after a success."""
     with contextlib.suppress(OSError):  # a full disk
         if failure:
             _marker(family, store).write_text(failure.code)

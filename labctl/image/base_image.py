@@ -27,16 +27,18 @@ from labctl.image.layer import write_image
 from labctl.image.store import ImageStore
 from labctl.labfile.family import Family, load_family, sources
 
-BASES = "localhost/labctl/base"  # of those that were made from packages
+BASES = "localhost/labctl/base"  # the repository of base images that are built from packages
 ANSWER_SECONDS = 20.0
 PULL_SECONDS = 3600.0
 REPOSITORY_SECONDS = 60.0
 MMDEBSTRAP_SECONDS = 1800.0
-# dpkg syncs its records with every package: in memory that costs nothing. The tree takes 1.9 GiB.
+# The root file system (1.9 GiB) is built in a tmpfs of this size if there is enough memory. dpkg syncs its
+# database after every package, which costs nothing there.
 TREE = 3 * 1024**3
 MEMORY_FOR_TREE = 2 * TREE
-# SIZE TREE ARCHIVE PYTHON WRITE COMMAND …: what the command makes in TREE/root is packed, and hashed
-# while it is written. mmdebstrap packs, too, but takes three times as long.
+# Arguments: SIZE TREE ARCHIVE PYTHON WRITE COMMAND … The script runs COMMAND, packs the resulting TREE/root
+# into ARCHIVE, and hashes the archive while writing it. mmdebstrap can pack too, but takes three times as
+# long.
 _MAKE = """
 [ "$1" = 0 ] || mount -t tmpfs -o mode=0755,size="$1" labctl "$2"
 tree=$2 archive=$3 python=$4 write=$5; shift 5
@@ -47,7 +49,7 @@ pack() { tar -C "$tree/root" --numeric-owner --xattrs-include=security.capabilit
 [ ! -e "$archive.failed" ] || exit "$(cat "$archive.failed")"
 """
 
-# With OpenSSL's code, twice as fast as sha256sum's on processors without instructions for it.
+# hashlib uses OpenSSL, which is twice as fast as sha256sum on CPUs without SHA instructions.
 _WRITE = """
 import hashlib, sys
 digest = hashlib.sha256()
@@ -69,7 +71,7 @@ class BaseImage:
 
 
 def packages_tag(family: Family) -> str:
-    """The name in the store of a base that was made from packages, another one when their lists change.
+    """Return the tag of the base image that is built from packages. It changes with the package lists.
 
     A family that installs the same packages as its parent shares the parent's base.
     """
@@ -85,16 +87,17 @@ def _stem(tag: str) -> str:
 
 
 def bare_tag(family: Family) -> str:
-    """The name in the store of a base that was made from packages, without a node's."""
+    """Return the tag of the base image that is built from packages, but lacks the node's packages."""
     return f"{BASES}:bare-{family.name}"
 
 
 def local_base(
     store: ImageStore, family: Family, *, fresh: bool = False, bare: bool = False
 ) -> BaseImage | None:
-    """The base that the store holds already: pulled before, or made from packages before.
+    """Return a base image that the store already has, whether pulled or built from packages.
 
-    fresh: not the latter, whose packages would be as old.  bare: one without a node's packages will do.
+    fresh: ignore images built from packages, because their packages may be outdated.
+    bare: also accept an image without the node's packages.
     """
     made = [] if fresh else [packages_tag(family), *([bare_tag(family)] if bare else [])]
     for reference in (family.base, *made):
@@ -104,11 +107,12 @@ def local_base(
 
 
 def pull(store: ImageStore, family: Family, on_line: ProgressCallback) -> tuple[BaseImage | None, str]:
-    """Pull the base. (base, "") or (None, why not): one line, podman's own reason."""
+    """Pull the base image. Returns (image, ""), or (None, the reason in one line) if that fails."""
     on_line(Text("Pulling {base}.", base=family.base))
     seconds = ANSWER_SECONDS
     try:
-        # Any answer will do: a silent registry must not use up the time that a slow download needs.
+        # First test with a short timeout that the registry answers at all, so that a silent one does not use
+        # up the long timeout that a slow download needs.
         store.podman("manifest", "inspect", family.base, timeout=seconds, check=False)
         seconds = PULL_SECONDS
         result = store.podman_stream("pull", family.base, timeout=seconds, on_line=on_line)
@@ -158,7 +162,7 @@ def require_repositories(
 
 
 def pull_reason(output: str) -> str:
-    """The reason in podman's output: its last "Error:" line, without the chain of wrappings.
+    """Return the innermost cause from the last "Error:" line of podman's output.
 
     >>> pull_reason("Trying…\\nError: initializing source docker://x: pinging x: no such host")
     'no such host'
@@ -170,10 +174,10 @@ def pull_reason(output: str) -> str:
 
 
 def host_mirrors(suite: str) -> list[str]:
-    """The host's own apt sources for Debian's main component of this suite, as sources.list(5) lines.
+    """Return the host's apt sources for the main component of this Debian suite, as sources.list(5) lines.
 
-    So a host behind a mirror stays with it. Empty where the host is not
-    that release of Debian: mmdebstrap then takes its own default.
+    A host that uses a mirror thus also builds from it. The list is empty if the host does not run this
+    release of Debian; mmdebstrap then uses its default mirror.
     """
     with contextlib.suppress(OSError):
         if platform.freedesktop_os_release().get("VERSION_CODENAME") != suite:
@@ -197,14 +201,15 @@ def host_mirrors(suite: str) -> list[str]:
             line = f"deb {words[3]} {words[2]} main"
             if line not in lines:
                 lines.append(line)
-    # Without the suite itself (lists never fetched) the rest is of no use.
+    # Sources such as SUITE-updates are useless without the suite itself, which is missing if apt has never
+    # fetched its lists.
     return lines if any(line.split()[2] == suite for line in lines) else []
 
 
 def from_packages(
     store: ImageStore, family: Family, suite: str, on_line: ProgressCallback, *, bare: bool = False
 ) -> BaseImage:
-    """Make the base from the distribution's packages, a node's own among them unless bare is set.
+    """Build the base image with mmdebstrap. It includes the node's packages unless `bare` is set.
 
     Raises HostLacks, CommandFailed, TimedOut; BuildFailed if one of the node's packages cannot be installed.
     """
@@ -218,7 +223,7 @@ def from_packages(
         pulled = store.copy_in(f"dir:{folder}/image", timeout=PULL_SECONDS)
         former = [name for name in store.names(f"{BASES}:*") if name != tag and _stem(name) == _stem(tag)]
         store.podman("tag", pulled, tag, timeout=60)
-    if former:  # podman keeps what other images are based on, without the name
+    if former:  # podman only untags an image that other images are based on
         store.podman("rmi", *former, timeout=120, check=False)
     return BaseImage(tag, "packages")
 
@@ -226,7 +231,10 @@ def from_packages(
 def _make(
     store: ImageStore, family: Family, suite: str, archive: Path, on_line: ProgressCallback, *, bare: bool
 ) -> None:
-    """Write the file system to an archive, and its hash next to it; the directory is the archive's own."""
+    """Build the root file system with mmdebstrap, and write it to `archive` and its hash to ARCHIVE.sum.
+
+    The archive's directory is used for temporary files, so it must not be shared.
+    """
     log = BuildLog(on_line)
     context, tree = archive.with_name("context"), archive.with_name("tree")
     context.mkdir()
@@ -277,9 +285,10 @@ def have_mmdebstrap() -> bool:
 def get_base(
     store: ImageStore, family: Family, on_line: ProgressCallback, *, fresh: bool = False, bare: bool = False
 ) -> BaseImage:
-    """The family's base in the store, by the first way that works. Raises HostLacks.
+    """Return the family's base image: from the store, else pulled, else built from packages.
 
-    What failed on the way is said through on_line, and again in the error.  fresh, bare: see local_base.
+    A failed pull is reported through on_line, and again in the error. fresh, bare: see local_base().
+    Raises HostLacks.
     """
     base = local_base(store, family, fresh=fresh, bare=bare)
     if base is not None:

@@ -37,8 +37,10 @@ _FACTS = ("/usr/lib/labctl/packages.list", EMPTY_CIB)
 class BuiltImage:
     """A node image in the store.
 
-    inputs: hash of what it was built from.  base: pulled, packages or local (kind of its base).
-    packages: name → version.  seconds: how long this call built.  rebuilt: whether it built at all.
+    inputs: the hash of the files that it was built from.
+    base: the kind of its base image (pulled, packages or local), followed by that image's reference.
+    packages: the version of each package, by name.
+    seconds, rebuilt: how long this call took to build the image, and whether it built it at all.
     """
 
     tag: str
@@ -68,15 +70,15 @@ def find_image(family: str, *, store: ImageStore) -> BuiltImage | None:
 
 
 def stored_image(image_id: str, family: str, *, store: ImageStore) -> BuiltImage | None:
-    """The node image with this id, up to date or not: the one that an existing lab was made from."""
+    """Return the node image with this id, even if it is outdated. An existing lab keeps using its image."""
     raw = store.inspect(image_id) if image_id else None
     return image_from_inspect(raw, family) if raw else None
 
 
 def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: bool = False) -> BuiltImage:
-    """The node image, built when it is not there or its inputs changed, or when force is set.
+    """Return the node image. It is built if it is missing, if its inputs have changed, or if force is set.
 
-    on_line gets the build's lines as they come.  With auto, any failure moves on to the next family.
+    on_line receives each line of the build's output. With `auto`, the next family is tried after a failure.
     Raises HostLacks (no base, no free space, no podman), BuildFailed, UsageError (unknown family),
     NotPermitted, TimedOut.
     """
@@ -86,13 +88,14 @@ def build(family: str, *, store: ImageStore, on_line: ProgressCallback, force: b
         return found
     store.require_free_space()
     with store.locked(on_line):
-        # The build that held the lock may have made it.
+        # The previous holder of the lock may have built it.
         if not force and (found := find_image(family, store=store)):
             return found
         return _build_first(family, store, on_line, force=force)
 
 
 def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
+    """Build the candidate families in order, and return the first image that succeeds."""
     name, *following = auto_order.candidates(family, store)
     while following:
         on_line(attempt_notice(name, following[-1]))
@@ -113,7 +116,7 @@ def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, f
 
 
 def attempt_notice(family: str, following: str) -> Text:
-    """What `auto` says before it builds a family that is not its last."""
+    """Return the message that `auto` shows before it builds a family that has a fallback."""
     return Text(
         "Trying {title} first, which takes several minutes. To skip this attempt, use {option}.",
         title=load_family(family).title,
@@ -122,6 +125,7 @@ def attempt_notice(family: str, following: str) -> Text:
 
 
 def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
+    """Build one family's image, and record the outcome for the order of `auto`."""
     try:
         image = _run_steps(family, store, on_line, force=force)
     except (ActionFailed, HostLacks) as error:
@@ -217,7 +221,7 @@ def _labels(
 
 
 def _label(family: Family, unlabelled: str, labels: dict[str, str], store: ImageStore, context: Path) -> None:
-    """A last, empty layer with the labels: what they say is known only when the image is made."""
+    """Add an empty last layer with the labels, whose values are known only after the build."""
     one_liner = context / "Containerfile.labels"
     one_liner.write_text(f"FROM {unlabelled}\n")
     words = [word for key, value in labels.items() for word in ("--label", f"{key}={value}")]
@@ -237,7 +241,7 @@ def _find(family: Family, store: ImageStore) -> BuiltImage | None:
 
 
 def image_from_inspect(raw: dict[str, Any], family: str) -> BuiltImage | None:
-    """podman image inspect's JSON as a BuiltImage; None where labctl's labels are missing or damaged."""
+    """Convert the JSON of `podman image inspect`. Returns None if labctl's labels are missing or damaged."""
     labels: dict[str, str] = raw.get("Labels") or {}
     try:
         packages: dict[str, str] = json.loads(labels["labctl.packages"])

@@ -18,7 +18,7 @@ _PACKAGE = (
     re.compile(r"dpkg: error processing (?:package|archive) (\S+)"),
     re.compile(r"Error unpacking rpm package (\S+)"),
 )
-# apt's private-download.cc and dnf's progress.py say so when the last mirror has failed.
+# apt's private-download.cc and dnf's progress.py print these when the last mirror has failed.
 _UNFETCHED = (
     re.compile(r"[EW]: Failed to fetch (\S+)"),
     re.compile(r"\[FAILED\] (\S+): "),
@@ -28,7 +28,7 @@ _OPTIONAL = "labctl: optional package "
 
 
 class BuildFailed(ActionFailed):
-    """An image's build failed. group and packages: what is to blame, as far as the output shows."""
+    """An image's build failed. group, packages: the package list and packages at fault, if known."""
 
     code = "image.build_failed"
 
@@ -57,7 +57,7 @@ class BuildLog:
         self._tail = [*self._tail[-19:], text]
         if found := _GROUP.match(text):
             self._groups |= dict.fromkeys(found[2].split(), found[1])
-        if text.startswith(_OPTIONAL):
+        if text.startswith(_OPTIONAL):  # the errors so far concerned a package that the build can omit
             self.packages = []
             self.unfetched = ""
         if reported_full_disk(text):
@@ -75,9 +75,10 @@ class BuildLog:
         return self.disk_full or bool(self.packages or self.unfetched)
 
     def error(self, family: str, root: Path, details: str, *, fix: str = "") -> LabError:
-        """The error for a build that failed after these lines. root: the store's directory.
+        """Return the error for a failed build, with the cause that its output shows.
 
-        fix: for a build that is not the node image's.
+        root: the store's directory.
+        fix: replaces the default advice, which is to build the node image again.
         """
         if self.disk_full:
             return disk_full_error(root, BUILD_NEEDS, BUILD, details)

@@ -41,9 +41,10 @@ def _files() -> Files:
 
 
 def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fresh: bool = False) -> str:
-    """The name of the bundle's image, which is built if it is missing or fresh is set.
+    """Return the tag of the bundle's image, after building it if it is missing or `fresh` is set.
 
-    family: whose node image needs it.  The caller holds the store's lock.  Raises as a node image's build.
+    family: the family whose node image needs the bundle, for error messages.
+    The caller must hold the store's lock. Raises the same errors as the build of a node image.
     """
     files, tag = _files(), bundle_tag()
     if not fresh and store.inspect(tag) is not None:
@@ -51,7 +52,7 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
     on_line(Text("Collecting the user-space iSCSI programs for the nodes."))
     base = get_base(store, source_family(), on_line, bare=True)
     log = BuildLog(on_line)
-    # Without layers, the stage that installs the packages is neither stored nor taken from a cache.
+    # With --layers=false, the stage that installs the packages is neither stored nor taken from a cache.
     options = ["--layers=false", *ulimit_options(container_limits()), "--build-arg", f"BASE={base.reference}"]
     options += ["--volume", f"{store.archives()}:/var/cache/labctl:ro"]
     with store.temporary_directory() as folder:

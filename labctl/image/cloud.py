@@ -28,7 +28,7 @@ _FORMAT = 1
 _ABOUT = "about.json"
 _LIMITS = {"about": 4096, "vmlinuz": 64 * 1024**2, "initramfs": 128 * 1024**2}
 _ROOT = "root=LABEL=root"
-_ROOT_FLAGS = "rootflags=noinit_itable"  # ext4's
+_ROOT_FLAGS = "rootflags=noinit_itable"  # an option of ext4
 COPY_SECONDS = 900.0
 MIB_OUT = 256
 
@@ -57,7 +57,10 @@ class Work:
 
 
 def folder() -> Path:
-    """The directory of prepared disks of all families, because only the first boot reveals the family."""
+    """Return the directory of prepared disks.
+
+    All families share it: only the first boot reveals the family.
+    """
     return paths.vm_images() / "prepared"
 
 
@@ -78,8 +81,9 @@ def find(name: str, source: Path) -> VmImage | None:
 
 
 def begin(name: str, file: CloudFile) -> Work:
-    """A fresh copy of the image, as large as a node's disk. The caller must hold the store's lock.
+    """Create the working directory with a copy of the image, enlarged to the size of a node's disk.
 
+    The caller must hold the store's lock.
     Raises HostLacks (no free space, an image that boots only with EFI), CommandFailed, TimedOut.
     """
     home = folder()
@@ -156,6 +160,7 @@ def _member(tar: tarfile.TarFile, name: str, most: int) -> bytes:
 
 
 def _require(guest: Mapping[str, str]) -> None:
+    """Raise CommandFailed unless the system information from the guest has the expected form."""
     forms = {"uuid": r"[0-9a-fA-F-]{8,36}", "type": "ext4|xfs", "kernel": r"[\w.+~-]+"}
     forms["family"] = "|".join(map(re.escape, families()))
     for key, form in forms.items():

@@ -1,7 +1,7 @@
 """Validates a cloud image file before anything is started.
 
-The file comes from somewhere else. So its first bytes decide its format, never QEMU's guess, and an
-image that refers to other files is refused: it could name the host's.
+The file is untrusted. Its format is therefore detected from its first bytes, and never guessed by QEMU. An
+image that refers to other files is refused, because it could name files of the host.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ MIB = 1024**2
 LEAST_MIB = 256
 CHECK_SECONDS = 300.0
 QCOW2 = b"QFI\xfb"
-# What people take for a disk image: first bytes, what it is, what to do.
+# Files that users mistake for a disk image: the first bytes, a description, and the fix.
 _OTHERS = (
     (b"\xfd7zXZ", Text("compressed with {program}", program="xz"), "xz -dk {file}"),
     (b"\x1f\x8b", Text("compressed with {program}", program="gzip"), "gzip -dk {file}"),
@@ -41,7 +41,10 @@ _OTHERS = (
 
 @dataclass(frozen=True)
 class CloudFile:
-    """A disk image that was looked at. path: absolute.  size: of the disk, bytes.  digest: of its content."""
+    """A validated disk image.
+
+    path: an absolute path.  size: the virtual size in bytes.  digest: the SHA-256 of the file.
+    """
 
     path: Path
     format: Literal["qcow2", "raw"]
@@ -82,7 +85,7 @@ def inspect(path: Path) -> CloudFile:
 
 
 def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
-    """The format by the first 512 bytes. Raises BadFile."""
+    """Detect the image's format from its first 512 bytes. Raises BadFile."""
     if start.startswith(QCOW2):
         return "qcow2"
     for magic, what, fix in _OTHERS:
@@ -104,7 +107,8 @@ def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
 def require_self_contained(start: bytes, path: Path) -> None:
     """Raises BadFile for a qcow2 that refers to another file, before qemu-img would open that one.
 
-    docs/interop/qcow2.txt of QEMU: backing_file_offset, and bit 2 of the incompatible features (version 3).
+    See backing_file_offset and bit 2 of the incompatible features (version 3) in QEMU's
+    docs/interop/qcow2.txt.
     """
     start = start.ljust(104, b"\0")
     version, backing = struct.unpack_from(">IQ", start, 4)
@@ -140,7 +144,10 @@ def require_size(size: int, path: Path) -> None:
 
 
 def judge(info: Mapping[str, Any], path: Path) -> int:
-    """The disk's size by what `qemu-img info` says. Raises BadFile for one that needs other files."""
+    """Return the virtual size from the output of `qemu-img info`.
+
+    Raises BadFile unless the image is an intact, unencrypted qcow2 that needs no other file.
+    """
     special = info.get("format-specific", {}).get("data", {})
     refused = (
         (
@@ -165,6 +172,7 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
 
 
 def _qcow2(path: Path) -> int:
+    """Check a qcow2 image with qemu-img, and return its virtual size. Raises BadFile."""
     arguments = ("--output=json", "-f", "qcow2", str(path))
     info = run.run(["qemu-img", "info", *arguments], timeout=CHECK_SECONDS, check=False)
     if not info.ok:
@@ -175,7 +183,8 @@ def _qcow2(path: Path) -> int:
             code="cloud_image.damaged",
         )
     size = judge(json.loads(info.stdout), path)
-    # A download that was cut short reads as zeros; only the check sees it. Exit code 3: leaks, no harm.
+    # A truncated download reads as zeros, which only `qemu-img check` detects. Its exit code 3 means leaked
+    # clusters, which are harmless.
     checked = run.run(["qemu-img", "check", *arguments], timeout=CHECK_SECONDS, check=False)
     if checked.rc not in (0, 3):
         raise BadFile(

@@ -59,7 +59,7 @@ def word(nonce: str) -> str:
 
 
 def user_data(nonce: str, family: str) -> str:
-    """The script. family: the wanted one, or auto."""
+    """Return the script that cloud-init runs. family: the requested family, or "auto"."""
     return _USER_DATA.format(word=word(nonce), label=LABEL, out=OUT_SERIAL, family=shlex.quote(family))
 
 
@@ -71,9 +71,10 @@ def _proxies(environment: Mapping[str, str]) -> str:
 def seed(
     archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
 ) -> bytes:
-    """The CD image. archive: from payload().  bundle: from labctl.image.bundle.
+    """Return the seed as a CD image.
 
-    environment: has the proxy variables for the guest, so only root may read the result.
+    archive: the result of payload().  bundle: the iSCSI bundle from labctl.image.bundle.
+    environment: its proxy variables are copied into the seed, so only root may read the result.
     """
     return _cd_image(
         {
@@ -131,7 +132,10 @@ def _family(family: Family, folder: Path, source: Path) -> None:
 
 
 def releases() -> str:
-    """The table by which a cloud image finds its family: "ID RELEASE FAMILY" on each line, parents first."""
+    """Return the table in which a cloud image looks up its family.
+
+    Each line is "ID RELEASE FAMILY". Parent families come first.
+    """
     ordered = sorted(map(load_family, families()), key=lambda family: len(family.directories))
     return "".join(
         f"{os_id} {family.release} {family.name}\n" for family in ordered for os_id in family.os_ids
@@ -139,6 +143,7 @@ def releases() -> str:
 
 
 def _plain(member: tarfile.TarInfo) -> tarfile.TarInfo:
+    """Remove the owner, time and directory mode that would differ between hosts."""
     member.uid = member.gid = member.mtime = 0
     member.uname = member.gname = ""
     if member.isdir():

@@ -22,11 +22,12 @@ SECONDS: Final = 3600.0
 HOST: Final = Path("/var/lib/containers/storage")  # root's images of the host's podman
 LAB_IMAGES: Final = "localhost/labctl/own"  # removed with the last lab that uses them
 TOOL_IMAGES: Final = "localhost/labctl/tools"  # used without a lab; only `image prune` removes them
-FAMILY: Final = "labctl.family"  # the label that comes along from labctl's image
+FAMILY: Final = "labctl.family"  # a label that custom images inherit from labctl's image
 BASE: Final = "labctl.own.base"  # the label with the id of labctl's image
 FORMAT: Final = "labctl.format"  # the label that Containerfile.node has set since format 2
 ADD_PACKAGES: Final = "FROM {base}\nRUN /usr/lib/labctl/add-packages {packages}\n"
-# For an image without that label. Another text would make another image, and so recreate its lab's nodes.
+# This is used for an image without that label. Do not change the text: that would produce a new image, and so
+# recreate the nodes of existing labs.
 PACKAGES: Final = """\
 FROM {base}
 RUN . /usr/lib/labctl/family.sh && begin && install_packages {packages} && tidy && systemctl preset-all
@@ -35,7 +36,12 @@ RUN . /usr/lib/labctl/family.sh && begin && install_packages {packages} && tidy 
 
 @dataclass(frozen=True)
 class CustomImageSpec:
-    """image: a name.  build: a Containerfile, in the directory context.  packages: on top of either."""
+    """The custom image that a lab file requests.
+
+    image: the name of an existing image.
+    build, context: the path of a Containerfile, and its build directory.
+    packages: packages to install on top of either, or of labctl's image.
+    """
 
     image: str = ""
     build: str = ""
@@ -52,10 +58,11 @@ def custom_image(
     make: bool = True,
     for_lab: bool = False,
 ) -> str:
-    """The image's id; "" where there is none, or labctl's own will do. make: build what is missing.
+    """Return the id of the custom image; "" if it does not exist or labctl's own image is sufficient.
 
+    make: build or copy the image if it is missing.
     for_lab: a lab's record will name the image, so remove_unused() can tell when it is no longer needed.
-    Raises BadFile for one of another family, ActionFailed when it cannot be built.
+    Raises BadFile if the image is of another family, and ActionFailed if it cannot be built.
     """
     found = ""
     repository = LAB_IMAGES if for_lab else TOOL_IMAGES
@@ -131,6 +138,10 @@ def _built(
     base: BuiltImage,
     make: bool,
 ) -> str:
+    """Return the id of the image that the Containerfile `text` builds; "" if it is missing and not `make`.
+
+    The tag is a hash of `inputs`, so the image is built again only if they change.
+    """
     digest = hashlib.sha256("\0".join(inputs).encode()).hexdigest()[:16]
     tag = f"{repository}:{digest}"
     known = store.inspect(tag)
@@ -159,7 +170,10 @@ def _built(
 
 
 def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
-    """The id of an image of that name in labctl's store, or copied from root's own podman there."""
+    """Return the id of the named image; "" if it is missing or not based on a labctl node image.
+
+    With `make`, an image that only root's podman has is first copied into labctl's store.
+    """
     if _holds(store.graph_root, name):
         known = store.inspect(name)
         return str(known["Id"]) if known and FAMILY in (known.get("Labels") or {}) else ""
@@ -183,7 +197,11 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
 
 
 def _holds(storage: Path, name: str) -> bool:
-    """Whether a podman has an image of that name, without starting one: most files name others."""
+    """Whether a container storage has an image of this name.
+
+    This reads the index instead of starting podman, because most Compose files name images that are not
+    there.
+    """
     wanted = name if ":" in name.rpartition("/")[2] else f"{name}:latest"
     names = [known for image in storage_records(storage, "images") for known in image.get("names") or ()]
     return any(known == wanted or known.endswith(f"/{wanted}") for known in names)

@@ -1,7 +1,7 @@
-"""From an image in the store to a virtual machine's disk: its file system, packed into one file.
+"""Packs the file system of an image in the store into a disk file for virtual machines.
 
-No loop device and no mount of the disk: mke2fs(8) -d writes a directory's content into the file itself.
-The machine boots directly from the kernel and initramfs that are copied out next to the disk.
+This needs no loop device and does not mount the disk: mke2fs(8) -d writes a directory into the file.
+The VM boots directly from the kernel and initramfs that are copied out next to the disk.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from labctl.image.store import ImageStore
 
 PACK_SECONDS = 1800.0
 
-# $1 the image, $2 a directory of additions, $3 the output directory, $4 the size in MiB, the rest: podman
-# image. The additions are a read-only overlay on the image, which ends with this mount namespace.
-# Of several kernels the last in the order of versions is taken.
+# $1 is the image, $2 a directory of additions, $3 the output directory, $4 the size in MiB, and the remaining
+# arguments are the command `podman image`. The additions are mounted as a read-only overlay on the image,
+# which ends with this mount namespace. If there are several kernels, the highest version is used.
 _PACK = """\
 set -eu
 image=$1 extra=$2 out=$3 size=$4
@@ -36,10 +36,11 @@ rmdir "$whole"
 
 
 def pack(store: ImageStore, reference: str, folder: Path, *, size_mib: int, extra: Path) -> None:
-    """Write the image's file system to folder/disk.img, and what boots it to vmlinuz and initramfs there.
+    """Write the image's file system to folder/disk.img, and its kernel and initramfs next to it.
 
-    The disk is raw and sparse, ext4 without partitions, with the label root.  extra: a directory whose
-    content is put on top of the image's.  Raises CommandFailed (no kernel in it, no free space), TimedOut.
+    The disk is raw and sparse, and holds ext4 with the label `root`, without partitions.
+    extra: a directory whose files are added to those of the image.
+    Raises CommandFailed (the image has no kernel, or the host no free space), TimedOut.
     """
     arguments = ("sh", "-c", _PACK, "sh", reference, str(extra), str(folder), str(size_mib))
     argv = store.isolated(*arguments, *store.podman_argv("image"))

@@ -81,7 +81,7 @@ class Console:
         )
 
     def said(self, step: str) -> str | None:
-        """The rest of the last line for labctl that begins with this step; None if there is none."""
+        """Return the text after `step` in the guest's last report of that step; None if there is none."""
         found = [line for line in self.steps if line.split(" ")[0] == step]
         return found[-1].partition(" ")[2] if found else None
 
@@ -107,7 +107,7 @@ def kinds() -> Iterator[Kind]:
 
 # fmt: off
 def command(program: Path, kind: Kind, work: Work) -> list[str]:
-    """The argv of the VM."""
+    """Return the QEMU command that boots the VM."""
     argv = [
         *command_prefix(program), "-sandbox", "on",
         "-machine", MACHINE_TYPE, "-accel", kind, "-cpu", PROCESSORS[kind],
@@ -143,7 +143,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
                 was_preparing = bool(console.steps)
                 lines = console.feed(file.read())
                 if console.steps:
-                    if not was_preparing:  # the boot has its own limits
+                    if not was_preparing:  # the watchdog starts only now; the boot has its own timeouts
                         watchdog.watch(process)
                     for line in lines:
                         watchdog.line(line)

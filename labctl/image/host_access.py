@@ -19,19 +19,26 @@ BUNDLE = "ca.pem"
 
 
 def proxy_environment() -> dict[str, str]:
-    """The variables for podman: it also pulls through this proxy."""
+    """Return the proxy variables for podman, which uses them for pulls as well as for builds."""
     proxy = host_proxy()
     return proxy.environment() if proxy and not proxy.only_packages else {}
 
 
 def apt_environment() -> dict[str, str]:
-    """The variables for mmdebstrap. Its --aptopt would write the proxy, with its password, into the image."""
+    """Return the proxy variables for mmdebstrap.
+
+    Its option --aptopt is not used, because it would write the proxy and its password into the image.
+    """
     proxy = apt_proxy() or host_proxy()
     return proxy.environment() if proxy else {}
 
 
 def build_options(directory: Path, suite: str) -> list[str]:
-    """Options of podman build that mount files from this private directory. suite: Debian's, or empty."""
+    """Return the options of `podman build` that mount the host's network settings into the build.
+
+    directory: a private directory, to which the settings are written.
+    suite: the Debian suite; "" for a family that uses dnf.
+    """
     lent = _lend(directory)
     settings = _trust(lent)
     if suite and (proxy := apt_proxy()):
@@ -52,7 +59,10 @@ def build_options(directory: Path, suite: str) -> list[str]:
 
 
 def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
-    """Add hooks for mmdebstrap, so that its apt and that of the new root trust the host's authorities."""
+    """Return mmdebstrap's hooks, wrapped in further hooks that make apt trust the host's authorities.
+
+    This applies both to mmdebstrap's own apt and to the one in the new root file system.
+    """
     lent = _lend(directory)
     if not (settings := _trust(lent)):
         return hooks
@@ -67,7 +77,10 @@ def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
 
 
 def _lend(directory: Path) -> Path:
-    """A directory that apt's unprivileged downloader may read, with the host's bundle if that is needed."""
+    """Create the directory to mount into the build, with the host's CA bundle if one is needed.
+
+    apt downloads as an unprivileged user, so everyone may read it.
+    """
     lent = directory / "host"
     lent.mkdir()
     lent.chmod(0o755)
@@ -78,4 +91,5 @@ def _lend(directory: Path) -> Path:
 
 
 def _trust(lent: Path) -> list[str]:
+    """Return the apt setting that selects the host's CA bundle, if the directory has one."""
     return [f'Acquire::https::CaInfo "{LENT}/{BUNDLE}";'] if (lent / BUNDLE).exists() else []

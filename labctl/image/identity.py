@@ -1,4 +1,4 @@
-"""Whether an image from elsewhere is the one that this labctl would build on this host."""
+"""Checks that a loaded or pulled image is the one that this labctl would build on this host."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ FAMILY_LABEL = "labctl.family"
 
 
 def current_inputs(family: str) -> str:
-    """Raises UsageError for an unknown family."""
+    """Return the hash of the files that the family's image is built from.
+
+    Raises UsageError if it is unknown.
+    """
     return inputs_hash(sources(), load_family(family))
 
 
@@ -26,7 +29,7 @@ def published_tag(family: str) -> str:
 
 
 def require_image(family: str, store: ImageStore) -> BuiltImage:
-    """The up-to-date image of a family; for auto, of the first that has one. Raises UsageError."""
+    """Return the family's up-to-date image; for `auto`, that of any family. Raises UsageError."""
     image = find_image(family, store=store)
     if image is None and family == "auto":
         image = next(filter(None, (find_image(name, store=store) for name in families())), None)
@@ -40,9 +43,9 @@ def require_image(family: str, store: ImageStore) -> BuiltImage:
 
 
 def require_usable(described: dict[str, Any], source: str, wanted: str = "auto") -> BuiltImage:
-    """The node image that `podman image inspect` describes like this. Raises BadFile if it is unusable.
+    """Convert the output of `podman image inspect` to a node image. Raises BadFile if it is unusable.
 
-    source: the file or reference, for messages.  wanted: the family that it must have.
+    source: the file or reference, for messages.  wanted: the family that the image must have.
     """
     labels = described.get("Labels") or {}
     family = labels.get(FAMILY_LABEL, "")

@@ -1,4 +1,4 @@
-"""What goes into an image: the build's files, staged alike from any clone, and their hash."""
+"""Collects, hashes and stages the files of a build, with the same result in every clone of labctl."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from labctl.labfile.family import Family
 
 Files = dict[str, bytes]  # contents by relative path
 
-# Containerfile.node's FAMILY. It is the same for all, so that families with equal packages share that layer.
+# The value of FAMILY in Containerfile.node. It is the same for all families, so that those with equal
+# packages share that layer.
 MERGED = "merged"
 # The files of a family that the build of its node image reads, and those of them that decide its packages.
 _PACKAGE_PARTS = ("family.sh", "packages")
@@ -22,7 +23,7 @@ _LISTS = ("packages/", "vm/packages")
 
 
 def read_files(top: Path, *parts: str) -> Files:
-    """These files below top, and all files in these directories. A part need not exist."""
+    """Read the named files and directories below `top`, recursively. Missing ones are skipped."""
     return {
         path.relative_to(top).as_posix(): path.read_bytes()
         for part in parts
@@ -56,7 +57,10 @@ def family_files(source: Path, family: Family, *parts: str) -> Files:
 
 
 def _without_removed(lines: list[bytes], path: Path) -> list[bytes]:
-    """A package list in which each line -NAME has removed the package NAME. Raises BadFile."""
+    """Apply the -NAME lines of a package list: drop them and the packages that they name.
+
+    Raises BadFile if such a package is not in the list.
+    """
     names = [line.partition(b"#")[0].strip() for line in lines]
     removed = {name[1:] for name in names if name.startswith(b"-")}
     if absent := b", ".join(sorted(removed.difference(names))).decode(errors="replace"):
@@ -85,18 +89,18 @@ def input_files(source: Path, family: Family) -> Files:
 
 
 def inputs_hash(source: Path, family: Family) -> str:
-    """SHA-256, in hex, over names and contents of the inputs and the base's reference."""
+    """Return the hex SHA-256 of the build context, the base image's reference and the suite."""
     return hashed(f"{family.base} {family.suite}", input_files(source, family))
 
 
 def packages_hash(source: Path, family: Family) -> str:
-    """SHA-256, in hex, over what decides which packages a node has, and how they are installed."""
+    """Return the hex SHA-256 of the files that select and install a node's packages."""
     installer = read_files(source, "images/common/install", "images/common/bootstrap")
     return hashed(family.suite, installer | family_files(source, family, *_PACKAGE_PARTS))
 
 
 def hashed(beginning: str, files: Files) -> str:
-    """SHA-256, in hex, over these words, and the names and contents of files."""
+    """Return the hex SHA-256 of `beginning`, followed by the names and contents of the files."""
     digest = hashlib.sha256(beginning.encode())
     for name, content in sorted(files.items()):
         digest.update(f"\0{name}\0{len(content)}\0".encode())
@@ -117,7 +121,7 @@ def stage(files: Files, target: Path) -> None:
 def put(content: bytes, target: Path) -> None:
     """Write a file of an image: scripts (which begin with #!) become 0755, others 0644.
 
-    A clone's modes follow its user's umask, and a wheel's say little.
+    The source's mode is not used: in a clone it depends on the user's umask, and in a wheel it is unreliable.
     """
     target.parent.mkdir(parents=True, exist_ok=True)
     target.write_bytes(content)

@@ -83,6 +83,7 @@ def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[Imag
 
 
 def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequence[str]) -> Kind:
+    """Classify an image by its names and labels. former_names: the names that it had earlier."""
     family = labels.get(FAMILY_LABEL, "")
     if node_tag(family) in names and family in families():
         return "current" if labels.get("labctl.inputs") == current_inputs(family) else "outdated"

@@ -1,7 +1,7 @@
-"""An image as a directory that podman pulls: containers-transports(5), dir:path.
+"""Writes an image as a directory that podman can pull (dir:path in containers-transports(5)).
 
-`podman import` hashes the layer once more than that, and hashing is most of what storing an image costs.
-The documents are those of the OCI image specification (manifest.md, config.md).
+`podman import` would hash the layer one more time, and hashing is the main cost of storing an image. The JSON
+files follow the OCI image specification (manifest.md, config.md).
 """
 
 from __future__ import annotations
@@ -12,17 +12,20 @@ import platform
 from collections.abc import Sequence
 from pathlib import Path
 
-ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # Go's names, which images have
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # images use Go's names
 KIND = "application/vnd.oci.image"
 
 
 def architecture() -> str:
-    """This host's, as images name it."""
+    """Return the host's CPU architecture by the name that images use, e.g. amd64."""
     return ARCHITECTURES.get(platform.machine(), platform.machine())
 
 
 def write_image(folder: Path, layer: Path, digest: str) -> None:
-    """Make the directory an image of this tar archive, which moves there. digest: its SHA-256, in hex."""
+    """Create a single-layer image in `folder`, moving the tar archive `layer` there.
+
+    digest: the archive's SHA-256, in hex.
+    """
     folder.mkdir()
     size = layer.stat().st_size
     layer.rename(folder / digest)
@@ -30,7 +33,10 @@ def write_image(folder: Path, layer: Path, digest: str) -> None:
 
 
 def write_manifest(folder: Path, layers: Sequence[tuple[str, int]]) -> None:
-    """Describe an image of these layers (SHA-256, size). Those that the store has need no file."""
+    """Write the manifest and configuration of an image with these layers, each given as (SHA-256, size).
+
+    A layer that the store already has needs no file in the directory.
+    """
     config = {
         "architecture": architecture(),
         "os": "linux",

@@ -14,7 +14,7 @@ from labctl.base import files, revision
 from labctl.base.errors import LabError
 from labctl.base.run import run
 
-VARIABLE = "LABCTL_ORIGIN"  # set by ci/distribution/action.py, whose copy of labctl is no clone
+VARIABLE = "LABCTL_ORIGIN"  # set by ci/distribution/action.py, whose copy of labctl is not a Git clone
 STAMP = "data/origin"  # in the package; written by ci/distribution/build_hook.py
 # The forms of git-clone(1), "GIT URLS". A name that a registry would refuse does not match.
 _GITHUB = re.compile(
@@ -25,7 +25,7 @@ _GITHUB = re.compile(
 
 
 def image_repository() -> str | None:
-    """Where .github/workflows/images.yml of that repository publishes; None without such an origin."""
+    """Return the repository to which the origin's .github/workflows/images.yml publishes, or None."""
     found = _GITHUB.fullmatch(public_url() or "")
     return f"ghcr.io/{found['owner']}/{found['name']}/node" if found else None
 
@@ -43,7 +43,10 @@ def _recorded_url(package: Path) -> str:
 
 
 def _of_clone(top: Path) -> str:
-    """The first URL is the one that git fetches from. For --git-dir, see labctl.base.revision."""
+    """Return the first URL of the remote `origin`, which is the one that git fetches from.
+
+    labctl.base.revision explains the option --git-dir.
+    """
     argv = ["git", f"--git-dir={top / '.git'}", "config", "--local", "--get-all", "remote.origin.url"]
     with suppress(LabError, OSError):
         return run(argv, timeout=revision.GIT_SECONDS).stdout.partition("\n")[0]

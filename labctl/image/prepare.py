@@ -21,14 +21,15 @@ from labctl.image.store import ImageStore
 from labctl.image.vm import VmImage, remove_unused
 from labctl.labfile.family import sources
 
-# In the directory of prepared disks. The removal of unused disks skips hidden files.
+# This file is in the directory of prepared disks. It is hidden, so the removal of unused disks skips it.
 FAILED_CONSOLE = ".failed-console.log"
 
 
 def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallback) -> VmImage:
     """The base disk for this cloud image. If it is not cached, it is made by booting the image once.
 
-    family: the wanted one, or auto.  Raises LabError; FAILED_CONSOLE keeps a failed boot's log.
+    family: the requested family, or "auto".
+    Raises LabError. The console log of a failed boot is kept as FAILED_CONSOLE.
     """
     file = inspect(path)
     archive = payload(sources())
@@ -73,7 +74,7 @@ def require_family(found: str, wanted: str, path: Path) -> None:
 def _booted(
     name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
 ) -> Work:
-    """The image after its first boot, with KVM or emulation."""
+    """Boot a copy of the image once, trying each accelerator in turn, and return its working directory."""
     bundle = bundle_archive(store, get_bundle(store, family, say))
     failure: LabError | None = None
     for kind in first_boot.kinds():

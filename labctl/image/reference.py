@@ -24,7 +24,7 @@ _REFERENCE = re.compile(
 
 @dataclass(frozen=True)
 class Reference:
-    """repository: with its host.  version: ":TAG", "@DIGEST" or empty."""
+    """A parsed image reference. repository: includes the host.  version: ":TAG", "@DIGEST" or ""."""
 
     host: str
     repository: str
@@ -35,7 +35,7 @@ class Reference:
 
 
 def parse(text: str) -> Reference:
-    """The reference, normalised as podman stores it. Raises UsageError."""
+    """Parse a reference, and normalise it as podman does. Raises UsageError."""
     found = _REFERENCE.fullmatch(text.removeprefix("docker://"))
     if not found or found["host"].startswith("-"):
         raise UsageError(
@@ -50,7 +50,7 @@ def parse(text: str) -> Reference:
 
 
 def login_environment(reference: Reference) -> dict[str, str]:
-    """Points root's podman at the login of the user who called sudo, if that user has one for this image.
+    """Return the environment that makes root's podman use the sudo caller's login for this image, if any.
 
     The files and their order are those of containers-auth.json(5). Without one, root's own logins apply.
     """

@@ -22,7 +22,7 @@ from labctl.image.transfer import drain, transfer
 REPOSITORY, TIMEOUT = "LABCTL_IMAGE_REPOSITORY", "LABCTL_IMAGE_TIMEOUT"
 NONE = "none"
 IDLE_SECONDS = 60
-FIND_SECONDS = 10  # for the origin's repository: nobody has asked for it, so it must not delay the build
+FIND_SECONDS = 10  # for the origin's repository, which is only a default and must not delay the build
 
 
 class NotPublished(ActionFailed):
@@ -32,9 +32,9 @@ class NotPublished(ActionFailed):
 
 
 def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
-    """Push a family's image; without a tag in target, under the one that `up` asks for.
+    """Push a family's image. If `target` has no tag, the tag that `up` looks for is used.
 
-    Returns the image and its name there. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
+    Returns the image and its name in the registry. Raises UsageError, NotPermitted, TimedOut, ActionFailed.
     """
     reference = parse(target)
     if reference.version.startswith("@"):
@@ -75,6 +75,8 @@ def download(
     idle_seconds: float,
     find_seconds: float,
 ) -> None:
+    """Pull the image `name` into the store. If the user's login is refused, try again without it."""
+
     def pull_with(login: dict[str, str]) -> None:
         with _explained(reference, name):
             transfer(
@@ -97,9 +99,10 @@ def download(
 
 
 def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> tuple[BuiltImage, str]:
-    """Pull an image and make it its family's node image; without a tag in source, the matching one.
+    """Pull an image and make it its family's node image.
 
-    Returns the image and its name there. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
+    If `source` has no tag, the tag that matches this labctl is used. Returns the image and its name in the
+    registry. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
     """
     reference, idle = parse(source), _seconds(IDLE_SECONDS)
     with transaction(store, say) as current:
@@ -109,10 +112,10 @@ def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> 
 def pull_matching(
     family: str, store: ImageStore, say: ProgressCallback, note: ProgressCallback = lambda _: None
 ) -> BuiltImage | None:
-    """The image with this labctl's inputs from the configured repository, or else from that of its origin.
+    """Pull the image that matches this labctl from default_repository(); None if it has to be built.
 
-    None if it has to be built. A failed pull is reported through say, and an image from the origin through
-    note. The caller must not hold the store's lock.
+    A failed pull is reported through `say`. `note` receives a notice if the image came from the origin's
+    repository. The caller must not hold the store's lock.
     Raises UsageError for an invalid setting, OSError for a full disk.
     """
     is_configured, reference = REPOSITORY in os.environ, default_repository()
@@ -121,7 +124,7 @@ def pull_matching(
     idle, find = default_timeouts()
     values = {"repository": reference.repository, "setting": f"{REPOSITORY}={NONE}"}
     with transaction(store, say) as current:
-        if found := find_image(family, store=store):  # by the labctl that had the lock
+        if found := find_image(family, store=store):  # the previous holder of the lock may have stored it
             return found
         if not is_configured:
             say(
@@ -140,12 +143,18 @@ def pull_matching(
 
 
 def default_repository() -> Reference | None:
-    """The repository that `up` asks. Raises UsageError for an invalid setting."""
+    """Return the repository that `up` pulls from: the configured one, or else that of labctl's origin.
+
+    Raises UsageError for an invalid setting.
+    """
     return _configured_repository() if REPOSITORY in os.environ else _origins_repository()
 
 
 def default_timeouts() -> tuple[float, float]:
-    """The seconds for which that repository may be idle, and may take to find an image. Raises UsageError."""
+    """Return two timeouts for default_repository(): for an idle transfer, and for finding the image.
+
+    Raises UsageError for an invalid setting.
+    """
     return _seconds(IDLE_SECONDS), math.inf if REPOSITORY in os.environ else _seconds(FIND_SECONDS)
 
 
@@ -174,7 +183,7 @@ def _pull_first(
     idle_seconds: float,
     find_seconds: float = math.inf,
 ) -> tuple[BuiltImage, str]:
-    """With auto, the first family in auto's order that the repository has."""
+    """Pull and tag the family's image. For `auto`, use the first candidate that the repository has."""
     store = current.store
     candidates = auto_order.candidates(family, current.store)
     *preferred, last = dict.fromkeys(reference.name(published_tag(candidate)) for candidate in candidates)
@@ -193,7 +202,7 @@ def _pull_first(
 
 
 def _seconds(default: int) -> int:
-    """The timeout that the user has set, or else this one. Raises UsageError."""
+    """Return the timeout that the user has set, or else the default. Raises UsageError."""
     value = os.environ.get(TIMEOUT) or str(default)
     if not re.fullmatch(r"[1-9][0-9]{0,5}", value):
         raise UsageError(

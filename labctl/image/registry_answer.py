@@ -1,4 +1,4 @@
-"""What a registry has answered, read from podman's message: podman exits with 125 for every failure.
+"""Recognises a registry's answer in podman's error message, since podman exits with 125 for any failure.
 
 containers/image prints the error codes of the OCI distribution specification in lower case, and for other
 answers the HTTP status or the registry's own text (docker/errors.go, docker/distribution_error.go).

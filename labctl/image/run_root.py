@@ -23,7 +23,7 @@ DISCARD_SECONDS = 300.0
 def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
     """Empty the run root if the host has rebooted since its last use. Raises OSError, TimedOut.
 
-    Our stamp decides, not podman's record: LXC mounts a container's own boot id over the kernel's, and
+    labctl keeps its own record of the boot id. LXC mounts a container's own boot id over the kernel's, while
     podman, which has a new /proc, sees the kernel's.
     """
     stamp, boot = run_root.with_name("boot_id"), boot_id()
@@ -47,7 +47,11 @@ def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
 
 
 def _empty(run_root: Path) -> None:
-    """tmp_dir goes last: until then, the next call sees that an interrupted one has not finished."""
+    """Delete everything in the run root except the journal.
+
+    tmp_dir is deleted last, so that the next call still sees the old boot id there if this one is
+    interrupted.
+    """
     for path in sorted(run_root.iterdir(), key=lambda path: path.name == TMP_DIR):
         if path.is_dir() and not path.is_symlink():
             shutil.rmtree(path)

@@ -1,6 +1,6 @@
 """Runs Pacemaker's tools without a lab, for input that is not trusted (docs/adr/0030-sandbox.md).
 
-They are those of a node image, or those of the host.
+The tools come either from a node image or from the host.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from labctl.image.store import ImageStore
 HOST = "host"  # in place of a family
 OLDEST_ON_HOST = (2, 1, 5)  # the oldest Pacemaker of a family; ./lab has the same rule
 HOST_SCRATCH = Path("/dev/shm")  # noqa: S108 (covered by an empty tmpfs; the tools may be in /tmp)
-# They locate an installation outside of /usr.
+# These variables locate a Pacemaker that is installed outside of /usr.
 HOST_VARIABLES = ("LD_LIBRARY_PATH", "PYTHONPATH", "PCMK_schema_directory")
 PROBE = 'set -e; crm_simulate --version; cibadmin --empty; ls "$PCMK_schema_directory"/pacemaker-3.0.rng'
 PROBE_SECONDS = 30.0
@@ -37,7 +37,8 @@ class Sandbox:
     """A node image or the host, ready to run commands. It holds no process or mount; threads may share it.
 
     family: HOST for the host's own programs.
-    layers: relative to the directory, the topmost first; for the host, the mode of labctl.host.jail.
+    layers: the image's layers, relative to `directory` and topmost first. For the host, the only entry is a
+    mode of labctl.host.jail.
     feature_set: the newest crm_feature_set that its Pacemaker supports, e.g. (3, 16, 2).
     variables: NAME=VALUE, in addition to the jail's environment.
     """
@@ -89,7 +90,7 @@ def host_sandbox() -> Sandbox | None:
     prefix = Path(program).resolve().parent.parent
     variables = {"PATH": path, "PCMK_schema_directory": str(prefix / "share/pacemaker")}
     variables |= {name: os.environ[name] for name in HOST_VARIABLES if os.environ.get(name)}
-    # The host may be a cluster node. With this, no tool turns to its live CIB.
+    # The host may itself be a cluster node. This keeps the tools from using its live CIB.
     variables["CIB_file"] = "/nonexistent"
     for mode in (jail.HOST, jail.PLAIN):
         sandbox = Sandbox(HOST, HOST_SCRATCH, (mode,), (), tuple(map("=".join, variables.items())))
@@ -106,7 +107,7 @@ def host_sandbox() -> Sandbox | None:
 def stored_sandbox(family: str, store: ImageStore, image_id: str = "") -> Sandbox | None:
     """The sandbox of the family's stored image, up to date or not; None without an image.
 
-    image_id: an image that is based on it.
+    image_id: use this image, which is derived from the family's, instead.
     Reads the store's index and its layers' short names (containers/storage, drivers/overlay), which is
     much faster than asking podman.
     """
@@ -136,5 +137,5 @@ def _feature_set(cib: str) -> tuple[int, ...]:
 
 
 def version(text: str) -> tuple[int, ...]:
-    """The numbers of a feature set."""
+    """Return the numbers in a version string or feature set, e.g. (3, 16, 2)."""
     return tuple(int(number) for number in re.findall(r"[0-9]{1,9}", text))

@@ -30,9 +30,10 @@ _LEFT_OUT = re.compile(r"labctl: optional package (\S+): not available")
 
 @contextlib.contextmanager
 def staged(store: ImageStore, say: ProgressCallback) -> Iterator[ProgressCallback]:
-    """Yields the on_line for builds. A LabError that leaves the block names the log, if there is one.
+    """Yield the `on_line` callback for a build, which logs its output and reports its progress.
 
-    labctl's own messages (Text) go to say. Any other line is a tool's output, and only moves a progress bar.
+    labctl's own messages (Text) go to `say`. Any other line is a tool's output, and only moves a progress
+    bar. If a LabError leaves the block, the log's path is added to its details.
     """
     stages = _Stages(store.root / "logs", say)
     try:
@@ -76,6 +77,7 @@ class _Stages:
         return path
 
     def _progress(self, line: str) -> Text | None:
+        """Return the progress or notice that a line of a tool's output stands for, if any."""
         if found := _LEFT_OUT.match(line):
             return Text("The optional package {package} is not available.", package=found[1])
         if found := _APT_TOTAL.match(line):

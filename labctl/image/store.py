@@ -1,4 +1,4 @@
-"""The image store that all labs share: a container storage of labctl's own, and podman for it."""
+"""The image store that all labs share: labctl's own container storage, and the podman commands for it."""
 
 from __future__ import annotations
 
@@ -22,9 +22,11 @@ from labctl.image.run_root import TMP_DIR, discard_earlier_boot
 
 BUILD, BUILD_NEEDS = Text("Building a node image"), 6 * 1024**3
 LOCK_WAIT = 3600.0
-# Where podman 4.3, and later ones, keep layers on their way to the store (containers/image, internal/tmpdir).
+# The directories in which podman 4.3 and later versions keep layers while copying them into the store
+# (containers/image, internal/tmpdir).
 HALF_COPIED = ("storage[0-9]*", "container_images_*")
-# ErrImageUnknown of containers/storage. An exit code cannot tell: unshare's failures have the same ones.
+# The text of ErrImageUnknown in containers/storage. The exit code does not identify this error, because
+# unshare fails with the same codes.
 IMAGE_UNKNOWN = "image not known"
 # With SELinux a RUN step would be container_t, which may not write to mounted directories of the host.
 NO_LABELS = ("--security-opt", "label=disable")
@@ -32,7 +34,7 @@ NO_LABELS = ("--security-opt", "label=disable")
 
 @dataclass(frozen=True)
 class ImageStore:
-    """A directory with images. graph_root is what a lab names as its additional image store."""
+    """A directory with images. Each lab uses its graph_root as an additional image store."""
 
     root: Path
 
@@ -70,8 +72,8 @@ class ImageStore:
     def isolated(self, *words: str) -> list[str]:
         """Wrap a command so that its processes and mounts disappear when it exits.
 
-        In a PID and mount namespace of its own, a build that is interrupted or killed leaves no
-        process and no mount behind, only layers. setpriv(1) has it end with labctl, kill -9 included.
+        The command runs in its own PID and mount namespaces, so an interrupted or killed build leaves only
+        layers behind. setpriv(1) ends it when labctl ends, even by kill -9.
         """
         return ["setpriv", "--pdeathsig", "KILL", *unshare(*PRIVATE), *private_cgroup2_prefix(), *words]
 
@@ -88,19 +90,22 @@ class ImageStore:
         return {**host_access.proxy_environment(), **configuration, "TMPDIR": str(self.run_root)}
 
     def podman(self, *words: str, timeout: float, check: bool = True) -> run.RunResult:
-        """Run podman for this store. Raises as labctl.base.run.run."""
+        """Run podman for this store. Raises the errors of labctl.base.run.run()."""
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
         return run.run(argv, timeout=timeout, check=check, env=self.environment)
 
     def podman_stream(self, *words: str, timeout: float, on_line: ProgressCallback) -> run.RunResult:
-        """Run podman for this store, its lines handed on as they come. Raises as watchdog.stream."""
+        """Run podman for this store, passing each output line to on_line.
+
+        Raises as watchdog.stream() does.
+        """
         self.prepare()
         argv = self.isolated(*self.podman_argv(*words))
         return watchdog.stream(argv, timeout=timeout, on_line=on_line, env=self.environment)
 
     def copy_in(self, source: str, *, timeout: float) -> str:
-        """Copy an image from elsewhere on this host; its id. Raises CommandFailed, TimedOut."""
+        """Copy in an image from elsewhere on this host, and return its id. Raises CommandFailed, TimedOut."""
         self.prepare()
         argv = self.isolated(*self.podman_argv("pull", "--quiet", source))
         return watchdog.capture(argv, timeout=timeout, env=self.environment).required().stdout.split()[-1]
@@ -123,7 +128,7 @@ class ImageStore:
     ) -> run.RunResult:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
-        context: the directory that COPY takes files from.  suite: Debian's, if the image has apt.
+        context: the directory that COPY takes files from.  suite: the Debian suite, if the image uses apt.
         The caller must hold the store's lock.
         """
         with self.temporary_directory() as directory:
@@ -176,7 +181,7 @@ class ImageStore:
         return self.podman(*arguments, timeout=60).stdout.split()
 
     def read_files(self, reference: str, first: str, second: str) -> tuple[str, str]:
-        """The texts of two files inside an image. Raises CommandFailed where one is absent."""
+        """Return the contents of two files in an image. Raises CommandFailed if either is missing."""
         reader = (
             'ref=$1 one=$2 two=$3; shift 3; top=$("$@" mount "$ref") || exit;'
             ' cat "$top$one" && printf "\\036" && cat "$top$two"; rc=$?;'
@@ -187,12 +192,12 @@ class ImageStore:
         return first_text, second_text
 
     def require_free_space(self, needed: int = BUILD_NEEDS) -> None:
-        """Raises HostLacks where the store's disk has less than needed bytes free."""
+        """Raise HostLacks if the store's disk has fewer than `needed` bytes free."""
         self.prepare()
         require_free_space(self.root, needed, BUILD)
 
     def locked(self, on_line: ProgressCallback, timeout: float = LOCK_WAIT) -> AbstractContextManager[object]:
-        """One build or transfer at a time: waits for the other to end, and says so. Raises TimedOut."""
+        """Take the lock for builds and transfers, and report any wait through on_line. Raises TimedOut."""
         self.prepare()
         return files.locked(
             self._build_lock,
@@ -204,7 +209,7 @@ class ImageStore:
         )
 
     def archives(self) -> Path:
-        """The folder for downloaded packages, made: a build that failed finds again what it had fetched."""
+        """Create and return the directory that keeps downloaded packages for the retry of a failed build."""
         folder = self.root / "archives"
         folder.mkdir(exist_ok=True)
         return folder
@@ -224,9 +229,10 @@ class ImageStore:
 def storage_records(
     graph_root: Path, kind: Literal["images", "layers", "containers"]
 ) -> list[dict[str, Any]]:
-    """A container storage's own index, which podman replaces atomically. No podman command lists layers.
+    """Read the index of a container storage. Raises HostLacks if it is damaged.
 
-    Raises HostLacks if it is damaged.
+    This is safe because podman replaces the file atomically, and necessary because no podman command lists
+    layers.
     """
     path = graph_root / f"overlay-{kind}" / f"{kind}.json"
     try:
@@ -238,7 +244,7 @@ def storage_records(
 
 
 def unreadable_store(path: Path, details: str) -> HostLacks:
-    """The error for a failure that says nothing about which images exist."""
+    """Return the error for a store that cannot be read, so that it is unknown which images exist."""
     return HostLacks(
         Text("The image store {path} cannot be read.", path=path),
         details=details,

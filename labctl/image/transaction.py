@@ -1,7 +1,8 @@
 """Makes a transfer to or from the image store leave nothing behind, however it ends (docs/adr/0027).
 
-A journal records the images of the store and the names that the transfer borrows. The same cleanup reads it
-after success, after an error, in a separate process after kill -9, and at the next transfer after a crash.
+A journal records the images of the store and the names that the transfer uses temporarily. The same cleanup
+reads it after success, after an error, in a separate process after kill -9, and at the next transfer after a
+crash.
 """
 
 from __future__ import annotations
@@ -39,15 +40,19 @@ class Transaction:
         return self.store.run_root / JOURNAL
 
     def begin_changes(self, *borrowed: str) -> None:
-        """Call this before podman changes the store.
+        """Write the journal. Call this before podman changes the store.
 
-        borrowed: names that are restored at the end. A new image that has no other name by then is removed.
+        borrowed: image names that the transfer uses temporarily. At the end, each returns to the image that
+        had it before, and a new image that has no other name is removed.
         """
         journal = {"format": FORMAT, "borrowed": borrowed, "images": _names_by_id(self.store)}
         files.write(self.journal, json.dumps(journal))
 
     def clean_up(self) -> None:
-        """The caller must hold the store's lock. Raises LabError or OSError, and then keeps the journal."""
+        """Remove temporary files, borrowed names and orphaned layers. The caller must hold the store's lock.
+
+        Raises LabError or OSError, and then keeps the journal.
+        """
         shutil.rmtree(self.scratch, ignore_errors=True)  # first, because podman needs some free space
         if not self.journal.exists():
             return
@@ -61,6 +66,7 @@ class Transaction:
         self.journal.unlink()
 
     def _restore(self, name: str, before: dict[str, list[str]]) -> None:
+        """Return a borrowed name to the image that had it. before: the names by image id from the journal."""
         after = _names_by_id(self.store)
         old, new = (
             next((candidate for candidate in known if name in known[candidate]), "")
@@ -116,5 +122,5 @@ def _names_by_id(store: ImageStore) -> dict[str, list[str]]:
 
 if __name__ == "__main__":
     abandoned = Transaction(ImageStore(Path(sys.argv[1])))
-    with abandoned.store.locked(print, timeout=0):  # a transfer that has the lock has cleaned up itself
+    with abandoned.store.locked(print, timeout=0):  # if a transfer holds the lock, it has cleaned up already
         abandoned.clean_up()

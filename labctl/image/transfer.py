@@ -40,7 +40,7 @@ class Output:
 
     def __init__(self) -> None:
         self.messages: list[str] = []
-        self.searching_since = math.inf  # until a pull has begun, and once it has the manifest
+        self.searching_since = math.inf  # finite only while a pull waits for the manifest
         self._blobs: dict[str, tuple[float, float]] = {}
         self._rest = b""
 
@@ -121,16 +121,20 @@ def transfer(
 
 
 def drain(lines: object) -> None:
-    """Run a call with stream_logs=True to its end: the only form that neither prints nor passes --quiet."""
+    """Consume the output of a call with stream_logs=True.
+
+    That is the only form of call in which python-on-whales neither prints nor passes --quiet.
+    """
     list(cast("Iterable[object]", lines))
 
 
 @contextlib.contextmanager
 def _with_environment(variables: Mapping[str, str]) -> Iterator[list[str]]:
-    """The argv prefix that gives a command these variables; python-on-whales has no parameter for them.
+    """Yield an argv prefix that sets these variables, for which python-on-whales has no parameter.
 
-    A proxy's URL may have a password, and every user can read a process's arguments. So a shell reads them
-    from a file in our memory, which only those who may trace this process can open (proc_pid_fd(5)).
+    A proxy's URL may contain a password, and every user can read a process's arguments. A shell therefore
+    reads the variables from an in-memory file, which only users who may trace this process can open
+    (proc_pid_fd(5)).
     """
     with os.fdopen(os.memfd_create("environment"), "wb", buffering=0) as file:
         assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
@@ -159,7 +163,10 @@ def _failure(current: Transaction, code: int, messages: str) -> Exception:
 
 
 def _processes(marker: str) -> list[psutil.Process]:
-    """Our child with this argument, and its descendants: python-on-whales does not expose its processes."""
+    """Return the child process that has `marker` among its arguments, and its descendants.
+
+    python-on-whales does not expose the processes that it starts.
+    """
     import psutil
 
     for child in psutil.Process().children():
@@ -170,7 +177,10 @@ def _processes(marker: str) -> list[psutil.Process]:
 
 
 def _bytes_read(marker: str) -> int:
-    """From sockets, pipes and files (rchar of proc_pid_io(5)), so that unpacking counts as activity."""
+    """Return the bytes that the transfer's processes have read (rchar of proc_pid_io(5)).
+
+    This includes files and pipes as well as sockets, so that unpacking counts as activity.
+    """
     import psutil
 
     total = 0
@@ -181,7 +191,7 @@ def _bytes_read(marker: str) -> int:
 
 
 def _stop(copying: Future[object], marker: str) -> None:
-    """Kill podman until the call has returned; it may be between two commands."""
+    """Kill podman repeatedly until the call has returned, because the call may start another command."""
     import psutil
 
     while not copying.done():

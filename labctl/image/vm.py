@@ -50,8 +50,8 @@ class VmImage:
     """A base disk for the VMs' overlays, with its kernel and initramfs.
 
     id: a hash of all its inputs, 16 hex digits.  disk: a raw, sparse, read-only file of DISK_MIB.
-    cmdline: the kernel's.  source: the cloud image that it was made from.  All paths are absolute.
-    kernel: the distribution's file, which every QEMU loads.
+    kernel: the distribution's compressed kernel, which every QEMU can load.  cmdline: its command line.
+    source: the cloud image that the disk was made from, if any.  All paths are absolute.
     """
 
     id: str
@@ -70,7 +70,7 @@ class VmImage:
 
 
 def vm_tag(family: str) -> str:
-    """The name, in the store, of the node image with a kernel."""
+    """Return the tag of the image that adds a kernel to the family's node image."""
     return f"localhost/labctl/vm:{family}"
 
 
@@ -162,6 +162,7 @@ def has_layer(image: BuiltImage, store: ImageStore) -> bool:
 
 
 def is_layer_of(image: BuiltImage, inspected: Mapping[str, Any] | None) -> bool:
+    """Whether the inspected image is the up-to-date kernel layer of this node image."""
     labels = (inspected or {}).get("Labels") or {}
     return bool(labels.get(LAYER_LABEL) == layer_inputs(image))
 
@@ -211,7 +212,7 @@ def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
         shutil.rmtree(extra)
         complete(aside)
     except BaseException:
-        shutil.rmtree(aside, ignore_errors=True)  # it may be what has filled the disk
+        shutil.rmtree(aside, ignore_errors=True)  # the partial disk may have filled the file system
         raise
     publish(aside, folder)
 
@@ -234,6 +235,7 @@ def publish(made: Path, folder: Path) -> None:
 
 
 def _at(folder: Path, family: str) -> VmImage | None:
+    """Return the base disk in this directory; None if one of its files is missing."""
     disk, kernel, initramfs = folder / _DISK, folder / _KERNEL, folder / _INITRAMFS
     if not (disk.is_file() and kernel.is_file() and initramfs.is_file()):
         return None
@@ -247,10 +249,11 @@ def clear_partial(folder: Path) -> None:
 
 
 def in_use(labs: Path) -> set[Path]:
-    """The directories of the disks that labs use, or are about to use.
+    """Return the directories of the base disks that labs use, or are about to use.
 
-    A lab names its disk in lab.json (of 0.1.0: machines.json) when it has chosen it, and in vms/NODE/base,
-    one line each; both also in its snapshots, and in the copy that an interrupted restore has left.
+    A lab records the disk that it has chosen in lab.json (labctl 0.1.0: machines.json), and each VM's disk in
+    the one-line file vms/NODE/base. Snapshots and the copy left by an interrupted restore have these files
+    too.
     """
     used = set()
     for top in ("*", "*/snapshots/*/tree", "*/.restore/tree"):

@@ -1,4 +1,4 @@
-"""The kernel without its compression, which QEMU starts without unpacking it in the guest.
+"""Extracts the uncompressed kernel from a vmlinuz, so that the guest need not unpack it at each boot.
 
 A distribution's vmlinuz (bzImage) unpacks itself in the guest; under emulation that takes seconds of every
 boot. QEMU also starts an ELF kernel that has an entry for PVH, the boot protocol of Xen's and KVM's guests.
@@ -21,7 +21,7 @@ _PT_NOTE = 4
 def startable(bzimage: bytes) -> bytes | None:
     """The ELF kernel inside a bzImage, None if it cannot be unpacked or has no PVH entry.
 
-    xz, lzma and gzip are unpacked, for others (zstd, lz4) Python 3.11 has no means.
+    It supports xz, lzma and gzip. Python 3.11 has no modules for the other formats (zstd, lz4).
     """
     try:
         kernel = _unpacked(_payload(bzimage))
@@ -31,6 +31,7 @@ def startable(bzimage: bytes) -> bytes | None:
 
 
 def _payload(bzimage: bytes) -> bytes:
+    """Return the compressed kernel inside a bzImage. Raises ValueError for any other file."""
     if bzimage[_MAGIC : _MAGIC + 4] != b"HdrS":
         raise ValueError("not a bzImage")
     offset, length = struct.unpack_from("<II", bzimage, _PAYLOAD)
@@ -39,6 +40,7 @@ def _payload(bzimage: bytes) -> bytes:
 
 
 def _unpacked(payload: bytes) -> bytes | None:
+    """Decompress the payload. Returns None if its format is unsupported or it is truncated."""
     decoder: lzma.LZMADecompressor | zlib._Decompress
     if payload.startswith((b"\xfd7zXZ\x00", b"\x5d\x00\x00")):
         decoder = lzma.LZMADecompressor()
@@ -47,12 +49,12 @@ def _unpacked(payload: bytes) -> bytes | None:
     else:
         return None
     kernel = decoder.decompress(payload)
-    # What follows the compressed data is its length, four bytes: unused data to these decoders.
+    # The compressed data is followed by a four-byte length, which these decoders ignore.
     return kernel if decoder.eof else None
 
 
 def _xen_notes(kernel: bytes) -> Iterator[int]:
-    """The types of the notes of the owner Xen in a 64-bit ELF file."""
+    """Yield the type of each note named "Xen" in a 64-bit ELF file."""
     if kernel[:5] != b"\x7fELF\x02":
         raise ValueError("not a 64-bit ELF file")
     (headers,) = struct.unpack_from("<Q", kernel, 0x20)

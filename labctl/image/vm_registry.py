@@ -13,9 +13,9 @@ from labctl.image.transaction import transaction
 
 
 def push_layer(image: BuiltImage, target: str, store: ImageStore, say: ProgressCallback) -> str:
-    """Push it to target's repository, and return its name there. It is built if the store lacks it.
+    """Push the image with the kernel to the repository of `target`, and return its name there.
 
-    Raises as labctl.image.registry.push().
+    It is built first if the store lacks it. Raises the errors of labctl.image.registry.push().
     """
     reference = parse(target)
     name = _name(reference, image)
@@ -27,9 +27,10 @@ def push_layer(image: BuiltImage, target: str, store: ImageStore, say: ProgressC
 
 
 def pull_layer(image: BuiltImage, store: ImageStore, say: ProgressCallback) -> None:
-    """Pull it if the repository that `up` asks has it. Raises as labctl.image.registry.pull_matching().
+    """Pull the image with the kernel if the default repository has it.
 
-    A repository that is pinned to a digest is not asked, because the layer's tag could be moved.
+    A repository that is pinned to a digest is skipped, because the layer's tag could be moved. Raises the
+    errors of labctl.image.registry.pull_matching().
     """
     reference = registry.default_repository()
     if reference is None or reference.version.startswith("@") or vm.has_layer(image, store):
@@ -48,5 +49,5 @@ def pull_layer(image: BuiltImage, store: ImageStore, say: ProgressCallback) -> N
 
 
 def _name(reference: Reference, image: BuiltImage) -> str:
-    """The layer's inputs include the node image's id, so a rebuilt node image gets another tag."""
+    """Return the layer's name in the registry. Its tag changes when the node image is rebuilt."""
     return f"{reference.repository}:{image.family}-vm-{vm.layer_inputs(image)}"

@@ -1,6 +1,6 @@
 """Ends a build step that has stalled, such as one that waits for a mirror that never answers.
 
-Silence alone is no sign of that: podman prints nothing while it downloads a layer or commits one.
+A lack of output alone does not show a stall: podman prints nothing while it downloads a layer or commits one.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from labctl.base.threads import ThreadPool
 
 IDLE_SECONDS = 300.0
 SAMPLES = 60  # within IDLE_SECONDS
-# A waiting program uses a little of both within IDLE_SECONDS: Go's runtime and apt wake up on timers.
+# A program that only waits stays below these amounts of I/O and CPU time within IDLE_SECONDS. They are not
+# zero, because Go's runtime and apt wake up on timers.
 IDLE_BYTES, IDLE_CPU_SHARE = 64 * 1024, 0.01
 
 
@@ -123,7 +124,7 @@ def watching() -> Iterator[Watchdog]:
 def stream(
     argv: Sequence[str], *, timeout: float, on_line: ProgressCallback, env: Mapping[str, str]
 ) -> run.RunResult:
-    """labctl.base.run.stream with a watchdog. Raises BuildStalled, too."""
+    """Run labctl.base.run.stream() under a watchdog. Raises its errors, and BuildStalled."""
     with watching() as watchdog:
 
         def line(text: str) -> None:
@@ -134,7 +135,7 @@ def stream(
 
 
 def capture(argv: Sequence[str], *, timeout: float, env: Mapping[str, str]) -> run.RunResult:
-    """The same for a step whose output is not shown. The result has its standard error apart."""
+    """Like stream(), for a step whose output is not shown. The result's stderr has only the last lines."""
     with watching() as watchdog:
         result = run.stream(
             argv, timeout=timeout, on_line=lambda _: None, on_error=watchdog.line, env=env,

@@ -27,7 +27,7 @@ SECONDS: Final = 60.0
 
 
 def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
-    """The actions that represent amend() in a plan: one per component, with the changed keys as reason."""
+    """Return the actions that represent amend() in a plan: one per component, with its changed keys."""
     if changes is None:
         return []
     return [
@@ -77,6 +77,7 @@ def _of_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, L
 
 
 def _everywhere(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:
+    """Run `work` on all nodes in parallel."""
     together(context.lab.nodes, lambda node: work(context.engine.node(node.name), context.lab))
 
 
@@ -105,6 +106,7 @@ def _time(context: UpContext, _: LabSpec) -> None:
 
 
 def _daemon(context: UpContext, _: LabSpec) -> None:
+    """Give the lab's daemon its new forwarded ports and BMCs."""
     hardware = context.known.machines
     settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
     daemon.renew(context.paths, settings)
@@ -113,7 +115,7 @@ def _daemon(context: UpContext, _: LabSpec) -> None:
 
 
 def _corosync(context: UpContext, _: LabSpec) -> None:
-    """corosync reads its file again while it runs (corosync.conf(5))."""
+    """Write the new corosync.conf to all nodes, and make corosync reload it (corosync.conf(5))."""
     new = File(COROSYNC_CONF, _conf(context, context.lab))
     _everywhere(context, lambda node, _: node.put([new]))
     member(context).run(["corosync-cfgtool", "-R"], timeout=SECONDS)
@@ -127,11 +129,12 @@ def _is_edited(context: UpContext, before: LabSpec) -> bool:
 
 
 def _is_removed(node: NodeAccess) -> bool:
-    """`pcs cluster node remove` deletes the node's corosync.conf."""
+    """Whether the node lacks corosync.conf, as it does after `pcs cluster node remove`."""
     return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=SECONDS, check=False).ok
 
 
 def _conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
+    """Generate the corosync.conf for this description of the lab."""
     uuid, log = context.secrets.cluster_uuid, context.family_paths["corosync_log"]
     return corosync_conf(lab, cluster_uuid=uuid, logfile=log, legacy=legacy).encode()
 

@@ -38,7 +38,7 @@ from labctl.nodes.storage.driver import Driver
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0
-# As `pcs qdevice setup model net --enable --start`, where that was not done yet.
+# This does the same as `pcs qdevice setup model net --enable --start`, but keeps an existing setup.
 START_QNETD = (
     "chown coroqnetd: /etc/corosync/qnetd;"
     f" [ -e /etc/corosync/qnetd/nssdb ] || corosync-qnetd-certutil -i; systemctl enable --now {QNETD}"
@@ -59,12 +59,12 @@ DOING = {
 }
 
 T = TypeVar("T")
-Contents = Mapping[str, bytes]  # of files, by path
+Contents = Mapping[str, bytes]  # the contents of files, by path
 
 
 @dataclass(frozen=True)
 class UpContext:
-    """What actions need besides the plan.
+    """Everything that the actions of a plan need in order to run.
 
     images: the shared image store's graph root.  driver: None for a lab without storage.
     fencing: also wait for the fence devices.  keep_nodes: see plan().
@@ -109,7 +109,7 @@ class UpContext:
         return self.known.timeout_factor
 
     def image_of(self, mode: str) -> str:
-        """The id of what a machine of this mode is made from."""
+        """Return the id of the node image or, for mode "vm", of the base disk."""
         machines = self.known.machines
         return machines.image if machines and mode == "vm" else self.image.id
 
@@ -137,15 +137,15 @@ class UpContext:
 
 
 def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[str, NodeFacts]) -> None:
-    """Perform the actions; members is what was observed. Errors of several nodes come as one.
+    """Perform the actions. members: the observed facts of the nodes that are on.
 
-    Raises LabError.
+    Raises LabError, which combines the errors if several nodes fail.
     """
     wanted = {action.do for action in actions}
     if Do.START_BUBBLE in wanted:
         context.say(Text("starting the lab's namespaces and services"))
         hypervisor = hypervisor_of(context.paths)
-        hypervisor.end()  # what has outlived its bubble
+        hypervisor.end()  # VMs may have outlived the previous bubble
         hardware = context.known.machines
         settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
         bubble.start(context.paths, settings)
@@ -163,13 +163,13 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     living = _cluster_configuration(
         [action.node for action in actions if action.setup is ClusterSetup.JOIN], context, members
     )
-    # No node starts until all exist: a booting cluster takes the CPU from podman, and every node that
-    # arrives late costs the others a new ring.
+    # Create all nodes before starting any. A booting cluster takes CPU time from podman, and each node that
+    # joins late makes corosync form a new ring.
     _by_node(
         [action for action in actions if action.do in BUILDING],
         lambda action: _build(action, context, living),
     )
-    # A target that is changed disconnects its initiators: they log in afterwards.
+    # Updating the target disconnects its initiators, so the logins must come afterwards.
     late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
     # Nodes that start together must not wait for each other: the early ones would fence the late ones.
     peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
@@ -184,7 +184,10 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
 def _cluster_configuration(
     joining: Sequence[str], context: UpContext, members: Mapping[str, NodeFacts]
 ) -> dict[str, Contents]:
-    """For each joining node, the corosync.conf and the keys of a member: a user's cluster has its own."""
+    """Return, by joining node, the corosync.conf and keys to give it.
+
+    They are copied from an existing member, because a cluster that a user has built has its own.
+    """
     found: dict[str, Contents] = {}
     known = {name: member.membership for name, member in members.items()}
     for roster in rosters_from(context.lab, known) if joining else ():
@@ -194,7 +197,7 @@ def _cluster_configuration(
         source = max(having, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
         conf, *keys = SHARED
         files = {conf: members[source].conf.encode()}
-        files |= existing_files(context.engine.node(source), keys)  # a cluster may do without
+        files |= existing_files(context.engine.node(source), keys)  # a cluster need not have keys
         found |= dict.fromkeys(roster.machines, files)
     return found
 
@@ -211,7 +214,7 @@ def _by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None
 
 
 def _build(action: PlanAction, context: UpContext, living: Mapping[str, Contents]) -> None:
-    """Remove a node, or create it powered off. living: see _cluster_configuration()."""
+    """Remove a node, or create it powered off. living: the result of _cluster_configuration()."""
     context.announce(action, DOING[action.do])
     if action.do is Do.REMOVE_NODE:
         context.engine.remove(action.node)
@@ -223,6 +226,10 @@ def _build(action: PlanAction, context: UpContext, living: Mapping[str, Contents
 def _perform(
     action: PlanAction, context: UpContext, living: Mapping[str, Contents], peers: Collection[str]
 ) -> None:
+    """Perform one action on its node. A node to create already exists by now, and is only started.
+
+    living: the result of _cluster_configuration().  peers: see _await_gate().
+    """
     engine, name = context.engine, action.node
     if action.do in DOING and action.do not in BUILDING:
         context.announce(action, DOING[action.do])
@@ -248,7 +255,7 @@ def _perform(
     elif action.do is Do.START_QNETD:
         engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
     elif action.do is Do.START_PCSD:
-        # It takes an emulated machine a minute or more; nobody needs to wait for it here.
+        # On an emulated VM, pcsd takes a minute or more to start, and no action here needs it.
         later = ["--no-block"] if context.timeout_factor > EMULATED else []
         _systemctl_start(context, name, *later, "pcsd")
     else:
@@ -256,7 +263,7 @@ def _perform(
 
 
 def _on_storage(action: PlanAction, context: UpContext) -> None:
-    """What concerns the shared disks; context.driver is there whenever the plan asks for it."""
+    """Perform an action on the shared disks. The plan has such actions only if there is a driver."""
     driver, lab = context.driver, context.lab
     if driver is None:
         raise ActionFailed(
@@ -281,7 +288,10 @@ def _on_storage(action: PlanAction, context: UpContext) -> None:
 
 
 def _await_gate(context: UpContext, name: str, peers: Collection[str]) -> None:
-    """Wait until a node whose corosync is gone may rejoin these peers."""
+    """Wait until a node whose corosync has stopped may rejoin its cluster (see BootGate).
+
+    peers: the only nodes to ask about it.
+    """
     node = context.lab.node(name)
     addresses = [str(nic.address) for nic in node.interfaces]
     gate = BootGate(
@@ -338,7 +348,7 @@ def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, livi
 
 
 def together(items: Collection[T], work: Callable[[T], None]) -> None:
-    """Do the work for all items at the same time; wait for every one; raise what went wrong as one error."""
+    """Run `work` for all items in parallel, wait for all of them, and raise their errors as one."""
     with ThreadPool(min(len(items), MAX_WORKERS)) as pool:
         futures = [pool.submit(work, item) for item in items]
         wait(futures)

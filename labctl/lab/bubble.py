@@ -31,7 +31,7 @@ from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
 SSH_PORT = 22
-# Below those that the kernel gives to connections (ip(7), ip_local_port_range).
+# This range lies below the kernel's ephemeral ports (ip(7), ip_local_port_range).
 SSH_PORTS = (20000, 32767)
 
 # Relative to /run inside the bubble, which is empty at every start: run-time state must not
@@ -44,10 +44,11 @@ graphroot = "{graphroot}"
 [storage.options]
 additionalimagestores = ["{images}"]
 """
-# containers.conf(5)'s default: so many seconds after each exec, conmon starts a whole podman to clean up.
-# On a slow host, those would come while `up` still runs, and starve Pacemaker's daemons.
+# This many seconds after each exec, conmon starts a podman process to clean up; 300 is the default of
+# containers.conf(5). It is scaled on a slow host, where those processes would start while `up` still runs,
+# and starve Pacemaker's daemons.
 EXIT_COMMAND_DELAY = 300
-# Follows what labctl.host.containers_conf writes.
+# This is appended to the text from labctl.host.containers_conf.
 CONTAINERS = """\
 [containers]
 # Hosts without the pids controller refuse any limit but none.
@@ -59,8 +60,9 @@ dns_searches = ["."]
 # The variables may contain a password. Nodes use the lab's relay instead.
 http_proxy = false
 """
-# netavark before 1.6 insists on these two. It gets some that do nothing: one ruleset of ours leads all nodes
-# out (labctl.bubble.network), where each container would take 21 calls. -C asks whether a rule is there.
+# netavark before 1.6 requires iptables and ip6tables, so it gets stubs that do nothing. One ruleset
+# (labctl.bubble.network) handles the outbound traffic of all nodes, while netavark would make 21 calls per
+# container. The option -C asks whether a rule exists.
 NO_IPTABLES = """\
 #!/bin/sh
 case " $* " in
@@ -75,7 +77,7 @@ def prepare(
 ) -> BubbleSettings:
     """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
-    hardware: of the lab's VMs. timeout_factor: of a lab without VMs.
+    hardware: that of the lab's VMs, if it has any.  timeout_factor: used only if it has none.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -93,9 +95,10 @@ def prepare(
         podman=["env", f"PATH={podman_environment(paths)['PATH']}", "podman"],
         environment={
             **_own_files(paths),
-            # The bubble's own. The user's may be missing, be hidden by this one, or end with a CI job.
+            # Use the bubble's /run. The user's TMPDIR may be missing, be hidden by that mount, or be deleted
+            # when a CI job ends.
             "TMPDIR": "/run",
-            # The bubble's own Python processes import this very labctl, wherever it was started from.
+            # The bubble's Python processes must import this copy of labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
         callers=callers(),
@@ -121,7 +124,11 @@ def prepare(
 
 
 def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
-    """A port for each node, mostly the same ones after every start: the user may have written them down."""
+    """Choose the host port that is forwarded to each node's sshd.
+
+    The ports are derived from a hash of the lab's cgroup path, so they usually stay the same after a restart:
+    the user may have written them down.
+    """
     lowest, highest = SSH_PORTS
     slots = (highest + 1 - lowest) // lab.scale.max
     slot = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % slots
@@ -133,7 +140,10 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
 
 
 def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) -> str:
-    """The configuration of the lab's podman, whose netavark is to leave the firewall alone."""
+    """Return the containers.conf of the lab's podman, and keep netavark from changing the firewall.
+
+    A recent netavark has a setting for that. For an older one, this writes stubs for iptables.
+    """
     chosen = programs()
     found = chosen.netavark_version()
     alone = found is not None and found >= NETAVARK_WITHOUT_FIREWALL
@@ -162,14 +172,14 @@ def _stub_directory(paths: LabPaths) -> Path:
 
 
 def _write_networks(lab: LabSpec, paths: LabPaths) -> None:
-    """podman's networks on the bubble's bridges, which machines use, too.
+    """Define podman's networks on the bubble's bridges, which VMs use too.
 
-    As files: asked by its API, podman refuses a subnet that a bridge of the bubble has already.
+    They are written as files, because podman's API refuses a subnet that a bridge already has.
     """
     for network in lab.networks:
         path = paths.networks / f"{network_name(network.name)}.json"
         if not path.exists():
-            # In one step: podman passes over a file that an interrupted labctl left half written.
+            # Write atomically, because podman ignores a file that an interrupted labctl left incomplete.
             files.write(path, json.dumps(of_network(network), indent=1) + "\n")
 
 

@@ -27,20 +27,21 @@ class Component(StrEnum):
     PROPERTIES = "properties"
     DEFAULTS = "defaults"
     DEVICES = "devices"
-    RECORD = "record"  # what the plan sees to, or commands read when they need it
+    RECORD = "record"  # nothing to reconfigure: the plan applies it, or commands read it from lab.json
 
 
-# Parts of a cluster: without one, its first configuration will have them.
+# These components belong to a cluster. If none exists yet, its first configuration will include the changes.
 OF_CLUSTER: Final = frozenset(
     {Component.COROSYNC, Component.CIB, Component.PROPERTIES, Component.DEFAULTS, Component.DEVICES}
 )
 
-# A key of the description, and the parts that it decides. One that is not here only a new lab can have.
+# Each rule is a pattern for keys of the description, and the components that depend on them. Changing a key
+# that matches no rule requires a new lab.
 _RULES: Final = (
     (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
     (r"nodes\.[^.]+\.ports", (Component.DAEMON,)),
     (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
-    (r"nodes\.[^.]+\.(interfaces|extras)\..*", ()),  # the plan makes the node again
+    (r"nodes\.[^.]+\.(interfaces|extras)\..*", ()),  # the plan recreates the node
     (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
     (r"credentials\..*", (Component.PASSWORDS,)),
     (r"time\.server", (Component.TIME,)),
@@ -54,7 +55,8 @@ _RULES: Final = (
     (r"fencing\..*", (Component.DAEMON, Component.DEVICES)),
     (r"packages|(vips|scale|vm)\..*|storage\.(disks|chap).*", (Component.RECORD,)),
 )
-# Who is where: either all of it can change, or none, since addresses must fit their networks.
+# The keys that define networks and addresses. Either all of their changes are applied or none, because
+# addresses must fit their networks.
 _PLACES: Final = re.compile(
     r"networks\..*|nodes\.[^.]+\.(hostname|index|bmc_port|interfaces\..*)|vips\..*|cluster\.links|fencing\.network"
     r"|storage\.(address|network)"
@@ -82,14 +84,16 @@ def compare(
 ) -> LabChanges:
     """Classify the changes from one description to the next.
 
-    made: the lab with the values chosen at its creation. whole: nodes may also be added and removed.
-    is_bare: the lab has only its nodes, as after --until nodes, so it can still do without a cluster.
+    made: the lab with the values chosen at its creation.
+    whole: nodes may also be added and removed.
+    is_bare: the lab has only its nodes, as after --until nodes, so its cluster can still be disabled.
     """
     found = differences(before, now)
     others = _names(before) ^ _names(now)
     held = {key for key in found if not _can_change(key, before, now, made=made, whole=whole)}
     if "cluster.enabled" in found and (now.cluster.enabled or not is_bare):
-        # The number and the roles of the nodes must fit the value that stays.
+        # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
+        # old value of cluster.enabled.
         held |= {"cluster.enabled", *(key for key in found if _node_of(key) in others)}
     if any(_PLACES.fullmatch(key) for key in held):
         held |= {key for key in found if _PLACES.fullmatch(key)}
@@ -115,10 +119,12 @@ def compare(
 
 
 def _parts(key: str) -> tuple[Component, ...] | None:
+    """Return the components that depend on a key; None if changing it requires a new lab."""
     return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
 
 
 def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
+    """Whether the change of this key can be applied to the existing lab. See compare() for the arguments."""
     if _node_of(key) in _names(before) ^ _names(now):
         return whole
     if key in ("family", "storage.driver"):
@@ -127,7 +133,7 @@ def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole
         changed = {nic.network for lab in (before, now) for nic in lab.node(key.split(".")[1]).interfaces
                    if nic.name == key.split(".")[3]}  # fmt: skip
         return not changed & {*before.cluster.links, *now.cluster.links}
-    if key == "cluster.links":  # names lead to the first one
+    if key == "cluster.links":  # host names resolve to the addresses on the first link
         return before.cluster.links[0] == now.cluster.links[0]
     return _parts(key) is not None
 
@@ -155,7 +161,7 @@ _IN_FILE: Final = {
 
 
 def file_key(key: str) -> str:
-    """A key of the description as it is in the file: services.node1.ports, x-lab.cluster.token_ms."""
+    """Translate a key of the description to that of the lab file, e.g. x-lab.cluster.token_ms."""
     top, _, rest = key.partition(".")
     if top == "nodes":
         name, _, rest = rest.partition(".")
@@ -175,21 +181,22 @@ class _Named(dict[str, Any]):
 
 
 def differences(before: LabSpec, now: LabSpec) -> dict[str, tuple[Any, Any]]:
-    """What differs between two descriptions, by key: {"nodes.node2.memory_mib": (2048, 4096)}.
+    """Return the old and new value of each changed key, e.g. {"nodes.node2.memory_mib": (2048, 4096)}.
 
-    None stands for what one of them lacks.
+    A value is None if that description lacks the key.
     """
     old, new = (dict(_leaves(_tree(lab))) for lab in (before, now))
     return {key: (old.get(key), new.get(key)) for key in {**old, **new} if old.get(key) != new.get(key)}
 
 
 def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
-    """The new description with the old values of these keys."""
+    """Return the new description, but with the old values of the `held` keys."""
     old, new = _tree(before), _tree(now)
     paths = set()
     for key in held:
         path = key.split(".")
-        # All of a node or network that came or went, with what is None in it.
+        # If a node or network was added or removed, revert all of it. Its keys with the value None are not
+        # among the differences.
         whole = len({_get(tree, path[:2]) is _ABSENT for tree in (old, new)}) > 1
         paths.add(tuple(path[:2] if whole else path))
     for changed in paths:
@@ -204,6 +211,7 @@ def _tree(lab: LabSpec) -> Any:
 
 
 def _by_name(value: Any) -> Any:
+    """Convert each list of named entries to a _Named, recursively."""
     if isinstance(value, list) and value and all(isinstance(item, dict) and "name" in item for item in value):
         # A dot would end the name in a key; interfaces may have one.
         return _Named({item["name"].replace(".", "_"): _by_name(item) for item in value})
@@ -211,13 +219,14 @@ def _by_name(value: Any) -> Any:
 
 
 def _plain(value: Any) -> Any:
+    """Reverse _by_name(), dropping entries that have become empty."""
     if isinstance(value, _Named):
         return [_plain(item) for item in value.values() if item]
     return {key: _plain(item) for key, item in value.items()} if isinstance(value, dict) else value
 
 
 def _leaves(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
-    """Every single value by its path."""
+    """Yield each value that is not a dictionary, with its dotted path."""
     if isinstance(value, dict):
         for key, item in value.items():
             yield from _leaves(item, f"{path}.{key}" if path else key)
@@ -237,6 +246,7 @@ def _get(tree: Any, path: Sequence[str]) -> Any:
 
 
 def _put(tree: Any, path: Sequence[str], value: Any) -> None:
+    """Set the value at a path in the tree, or delete it if the value is _ABSENT."""
     for part in path[:-1]:
         tree = tree.setdefault(part, {})
         if not isinstance(tree, dict):

@@ -74,7 +74,7 @@ class HostPipe:
         return self._socket.fileno()
 
     def resize(self, columns: int, rows: int) -> None:
-        """It has no terminal."""
+        """Do nothing, because a pipe has no terminal."""
 
     def close(self) -> int | None:
         self._socket.close()

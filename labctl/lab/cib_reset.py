@@ -1,6 +1,6 @@
 """Returns a running lab to a recorded state through its CIBs, which is much faster than a restore.
 
-It undoes only what Pacemaker knows of (docs/reference/pytest.md).
+It undoes only changes that Pacemaker knows about (docs/reference/pytest.md).
 """
 
 from __future__ import annotations
@@ -34,7 +34,11 @@ END_OF_STATUS = "</pacemaker-result>"
 
 @dataclass(frozen=True)
 class LabBaseline:
-    """The state to return to. members: the machines that are on.  clusters: by the machine to ask."""
+    """The state that reset() returns to.
+
+    members: the facts of the machines that are on.
+    clusters: each cluster's state, by the name of the machine on which to query it.
+    """
 
     power: Mapping[str, State]
     members: Mapping[str, NodeFacts]
@@ -42,7 +46,7 @@ class LabBaseline:
 
 
 def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
-    """The lab's state, when its nodes have booted and its clusters are idle. Raises LabError."""
+    """Wait until the nodes have booted and the clusters are idle, and record that state. Raises LabError."""
     power = _power(engine)
     on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
     members = _await_members(engine, known, on, lambda _, member: _has_joined(member))
@@ -55,7 +59,7 @@ def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
 def reset(
     engine: Engine, known: ResolvedLab, baseline: LabBaseline, power_on: Callable[[str], object]
 ) -> None:
-    """Raises LabError if the lab is not as in the baseline afterwards; it then needs a restore."""
+    """Return the lab to the baseline. Raises LabError if that fails; the lab then needs a restore."""
     power = _power(engine)
     for name, wanted in baseline.power.items():
         if name in baseline.members and power.get(name) is State.OFF:
@@ -84,7 +88,10 @@ def _power(engine: Engine) -> dict[str, State]:
 def _await_members(
     engine: Engine, known: ResolvedLab, names: Iterable[str], is_ready: Callable[[str, NodeFacts], bool]
 ) -> dict[str, NodeFacts]:
-    """The `answers` of each member list its shared disks."""
+    """Wait until these nodes have booted and satisfy is_ready(), and return their facts.
+
+    The field `answers` of each node's facts lists its shared disks.
+    """
     driver = storage.driver(known.lab, known.until)
     question = driver.question(known.lab) if driver else ""
     members: dict[str, NodeFacts] = {}
@@ -109,6 +116,7 @@ def _await_members(
 
 
 def _has_joined(member: NodeFacts) -> bool:
+    """Whether the node has finished starting its services and, if it runs Pacemaker, joining its cluster."""
     view = member.cluster
     if member.has_pcsd != member.runs("pcsd"):
         return False
@@ -118,7 +126,10 @@ def _has_joined(member: NodeFacts) -> bool:
 
 
 def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
-    """Raises ActionFailed for a difference that does not go away by waiting."""
+    """Whether a node has rejoined, and sees the disks and cluster members that it saw in the baseline.
+
+    Raises ActionFailed for a difference that waiting cannot resolve.
+    """
 
     def setup(of: NodeFacts) -> tuple[object, ...]:
         return of.conf, of.runs("corosync"), of.runs("pacemaker"), of.has_pcsd, of.runs("corosync-qnetd")
@@ -139,9 +150,10 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
 
 
 def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
-    """Each step replaces the configuration, even by an equal one.
+    """Return one cluster to the state `goal`, running the commands on the node `name`.
 
-    A write to the CIB passes through corosync, so it also shows that no node is about to be lost.
+    Each step replaces the configuration, even with an identical one. A write to the CIB passes through
+    corosync, so its success also shows that no node is about to be lost.
     """
 
     def observed(script: str = "", configuration: str | None = None) -> Rollback:
@@ -174,11 +186,12 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
 
 
 def _until_idle(engine: Engine) -> str:
+    """Return a shell command that waits until the cluster is idle."""
     return f"until {IDLE}; do sleep {scaled(POLL_SECONDS, engine):.2f}; done"
 
 
 def _state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:
-    """The state of a node's cluster after a script, from the same command."""
+    """Run a shell script on a node, and return its cluster's state as queried by the same command."""
     argv = ["sh", "-ec", f"{script}\n{CRM_MON_SHELL}\ncibadmin --query"]
     try:
         output = engine.node(name).run(argv, stdin=stdin, timeout=IDLE_SECONDS).stdout

@@ -22,7 +22,7 @@ class _Stored(Frozen):
 
 
 def load(lab: str) -> LabOptions:
-    """Raises BadFile."""
+    """Return the lab's default options, which are empty if none were saved. Raises BadFile."""
     path = _path(lab)
     try:
         return _Stored.model_validate_json(path.read_bytes()).options
@@ -37,7 +37,7 @@ def load(lab: str) -> LabOptions:
 
 
 def save(lab: str, options: LabOptions) -> None:
-    """Writes nothing if they are unchanged, so that a full disk does not matter then."""
+    """Save the lab's default options. Unchanged options are not written, so that works on a full disk."""
     with contextlib.suppress(BadFile):
         if load(lab) == options:
             return

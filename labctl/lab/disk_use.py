@@ -1,4 +1,4 @@
-"""Says what takes up the space of a full state directory. It only reads, and does not use podman."""
+"""Finds the largest users of space in a full state directory. It only reads, and does not use podman."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ SMALLEST = 8 * 1024**2  # bytes; deleting less does not help
 
 
 class Consumer(NamedTuple):
-    """size: allocated bytes.  advice: what it is, and the command that deletes it."""
+    """Something that the user can delete.
+
+    size: allocated bytes.  advice: what it is, and how to delete it.
+    """
 
     size: int
     advice: str
@@ -39,7 +42,7 @@ def what_to_delete(paths: LabPaths) -> str:
 
 
 def _snapshots(paths: LabPaths) -> Iterator[Consumer]:
-    """Without the start states, which the next reset would have to build again."""
+    """Yield the lab's snapshots, except the start states, which the next reset would have to build again."""
     for name in set(snapshot.names(paths)).difference(INITIAL_SNAPSHOTS.values()):
         command = f"labctl snapshot delete {name}{lab_flag(paths.lab)}"
         yield Consumer(
@@ -48,7 +51,10 @@ def _snapshots(paths: LabPaths) -> Iterator[Consumer]:
 
 
 def _node_files(paths: LabPaths) -> Iterator[Consumer]:
-    """A container's files are in its layer's directory `diff`. Unlike `exec`, ssh needs no free space."""
+    """Yield the large files in the containers, which are in the directory `diff` of each one's layer.
+
+    The advice names `labctl ssh`, because `labctl exec` needs free space.
+    """
     for container in storage_records(paths.storage, "containers"):
         node, layer = container["names"][0], paths.storage / "overlay" / container["layer"]
         for path, info in copying.walk(layer, ["diff"]):

@@ -1,4 +1,4 @@
-"""`labctl down`: end everything of a lab, from whatever state it is in."""
+"""`labctl down`: stops and removes a lab, whatever state it is in."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from labctl.nodes.storage.lio_host import CLAIMS
 
 
 def labs() -> list[str]:
-    """Names of all labs that have a directory, whole or half removed, or run, sorted."""
+    """Return the sorted names of all labs that are running or have a directory, even a partly removed one."""
     root = labs_root()
     directories = [path.name for path in root.iterdir() if path.is_dir()] if root.is_dir() else []
     names = {name.removeprefix(".").removesuffix(GONE) for name in directories}
@@ -27,7 +27,7 @@ def labs() -> list[str]:
 
 
 def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) -> bool:
-    """End the lab's processes and remove its directory. True when there was anything.
+    """End the lab's processes and remove its directory. Returns False if there was nothing to remove.
 
     Works on a damaged lab, too. Only an external libvirtd that runs its VMs must be
     reachable. Raises Busy, ActionFailed, HostLacks.
@@ -48,21 +48,21 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
 
 
 def end_processes(paths: LabPaths) -> bool:
-    """End all that runs of a lab, and what the kernel holds for it. True when something ran.
+    """End the lab's processes and VMs, and release its kernel resources. Returns whether any was running.
 
-    Raises ActionFailed when something of it cannot be taken out of the kernel, HostLacks when the libvirtd
-    that has its machines does not answer.
+    Raises ActionFailed if a kernel resource cannot be released, and HostLacks if the libvirtd that runs the
+    lab's VMs does not answer.
     """
-    if CLAIMS.exists():  # a lab of this host has the kernel's own target
+    if CLAIMS.exists():  # some lab on this host uses LIO, the kernel's iSCSI target
         from labctl.nodes.storage import lio
 
-        with contextlib.suppress(LabError):  # cleanup() below ends what hangs on
+        with contextlib.suppress(LabError):  # cleanup() below removes whatever remains
             lio.cut_all(paths.lab, paths)
         ran = bubble.stop(paths)
         lio.cleanup(paths.lab, paths)
     else:
         ran = bubble.stop(paths)
-    # After the lab's daemon, which would switch a machine on again.
+    # The VMs are stopped last, because the lab's daemon would power them on again.
     return hypervisor_of(paths).end() or ran
 
 
@@ -84,9 +84,9 @@ def _forget_libvirt(labs: Path) -> None:
 
 def _remove(paths: LabPaths) -> None:
     try:
-        if paths.gone.exists():  # by a labctl that was killed
+        if paths.gone.exists():  # left by a labctl that was killed
             force_remove(paths.gone)
-        # Under another name first: a `check` that ends now would write its result into it.
+        # Rename the directory first, so that a `check` that ends now cannot write its result into it.
         with contextlib.suppress(FileNotFoundError):
             paths.root.rename(paths.gone)
             force_remove(paths.gone)

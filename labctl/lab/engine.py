@@ -18,7 +18,7 @@ from labctl.nodes.engine.podman import PodmanEngine
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     """The lab's engine. The bubble must run for its calls to succeed. Raises BadFile.
 
-    known: the lab, where its directory does not have it yet.
+    known: the resolved lab. By default it is loaded from the lab's directory.
     """
     known = known or resolved.load(paths)
 

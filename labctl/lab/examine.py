@@ -38,7 +38,10 @@ NOT_REQUESTED = Text("this test was not requested")
 
 @dataclass(frozen=True)
 class Examined:
-    """The state of a lab, and the results of its checks. failure_causes: by each cluster's reference node."""
+    """The state of a lab, and the results of its checks.
+
+    failure_causes: the causes of failed actions, by the name of each cluster's reference node.
+    """
 
     machines: Mapping[str, ObservedMachine]
     facts: Facts
@@ -84,7 +87,10 @@ def examine_for_status(engine: Engine, known: ResolvedLab, *, since: float) -> E
 
 
 def warn_of_restart(paths: LabPaths) -> None:
-    """A service that was away for a moment can explain a failed fencing, or a node that stayed off."""
+    """Warn if one of the lab's services was restarted recently.
+
+    Its brief absence can explain a failed fence action, or a node that stayed off.
+    """
     if crash := crashes.restarted(paths, since=time.time() - RESTART_WARNING_SECONDS):
         current().warn(Text("{crash}. It was restarted.", crash=crash.message))
 
@@ -106,6 +112,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
 
 
 def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
+    """Return the reason to skip the test of outbound connections; "" if it should run."""
     if lab.isolated:
         return Text("the lab is isolated")
     return why_no_outside() if active_tests else NOT_REQUESTED
@@ -132,7 +139,8 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
                 since=since, machines=machines, fresh=active_tests, surroundings=surroundings,
             )  # fmt: skip
 
-        # An offline host finds out by a timeout, which the probe need not wait for.
+        # On an offline host, the DNS query ends only with a timeout. Do not wait for it: probe without the
+        # outbound test, and probe again if the host turns out to be online.
         outside = bool(wait([host_offline], DNS_ANSWER_SECONDS).done) and not host_offline.result()
         facts = probe(outside=outside)
         no_outside = host_offline.result()
@@ -167,7 +175,10 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
 def failure_causes(
     engine: Engine, clusters: Sequence[Roster], facts: Facts, *, fresh: bool = False
 ) -> dict[str, FailureCauses]:
-    """By each cluster's reference node. During an exam, finding them is the student's task."""
+    """Return the causes of failed actions, by the name of each cluster's reference node.
+
+    The result is empty during an exam, because finding the causes is then the student's task.
+    """
     return {
         roster.reference: Diagnostician(engine, roster, facts, fresh=fresh).failure_causes()
         for roster in clusters
@@ -176,7 +187,10 @@ def failure_causes(
 
 
 def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:
-    """Cluster by cluster, because corosync logs node ids, which each cluster assigns itself."""
+    """Return the events in the nodes' journals, oldest first.
+
+    Each cluster is parsed separately, because corosync logs node ids, which are unique only within a cluster.
+    """
     if not lab.cluster.enabled:
         return ()
     journals = {name: answer.journal for name, answer in facts.items() if isinstance(answer, NodeFacts)}

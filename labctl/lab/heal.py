@@ -1,4 +1,4 @@
-"""Repairs by `up` for failed checks. It restores only what the lab file describes.
+"""Repairs failed checks during `up`. It restores only what the lab file describes.
 
 A node in standby, a ban or a disabled resource is a user's decision: `up` prints the command that undoes it.
 """
@@ -51,7 +51,10 @@ DOING = {
 
 
 def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[PlanAction]:
-    """The repairs for these failed checks, without duplicates. Until.NODES leaves a cluster to its user."""
+    """Return the repairs for these failed checks, without duplicates.
+
+    With Until.NODES, only the machines are repaired, because any cluster is the user's.
+    """
     actions: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     for result in wrong:
         if until is Until.NODES and result.id not in OF_MACHINE:
@@ -68,7 +71,11 @@ def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Plan
 
 
 def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) -> tuple[CheckResult, ...]:
-    """The failed checks as `up` reports them: no hint is `up` itself, or a command that it has just run."""
+    """Return the failed checks with hints that are useful after `up`.
+
+    A hint that suggests `up` itself, or a repair in `done`, is replaced by the command that investigates the
+    failure.
+    """
     tried = {(action.node, action.argv) for action in done}
     return tuple(
         replace(result, hint=result.look)
@@ -126,7 +133,7 @@ def _await_idle(context: UpContext) -> None:
 
 
 def _responding(context: UpContext) -> list[tuple[Roster, NodeAccess]]:
-    """Each cluster that responds, with a node for its commands."""
+    """Return each cluster that responds, with a node on which to run its commands."""
     found = current_rosters(context.engine, context.lab)
     return [(roster, context.engine.node(roster.reference)) for roster in found if roster.reference]
 
@@ -176,7 +183,10 @@ def write_fence_devices(context: UpContext) -> None:
 
 
 def _named(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
-    """The cluster's view of the lab with only these machines, which have their names in the cluster."""
+    """Return the cluster's view of the lab, limited to the machines in `names`.
+
+    names: each machine's node name in the cluster.
+    """
     nodes = [
         lab.node(machine).model_copy(update={"node_name": name, "role": "member"})
         for machine, name in names.items()
@@ -185,6 +195,6 @@ def _named(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
 
 
 def member(context: UpContext) -> NodeAccess:
-    """A node whose Pacemaker answers, or else one that is on."""
+    """Return a node whose Pacemaker answers; failing that, one that is on, or else the first node."""
     engine, names = context.engine, [node.name for node in context.lab.nodes]
     return engine.node(state.responsive_node(engine, names) or next(filter(engine.is_on, names), names[0]))

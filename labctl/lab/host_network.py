@@ -1,7 +1,7 @@
 """Gives the nodes the host's proxy, search domains and certificate authorities, and the chosen mirror.
 
 A new node gets them with its other files. Every `up` and restore brings the existing nodes up to date.
-Services get neither proxy nor search domains, so the cluster never takes a company's server for a node.
+Services get neither proxy nor search domains, so the cluster never mistakes a company's server for a node.
 """
 
 from __future__ import annotations
@@ -54,7 +54,10 @@ SAVE_DNF_MIRROR = f'url=$(cat {DNF_MIRROR}) && . /usr/lib/labctl/family.sh && sa
 
 @dataclass(frozen=True)
 class TrustStore:
-    """A distribution's file for added authorities, its bundle, and the program that generates the bundle."""
+    """A distribution's CA store.
+
+    anchor: the file for added authorities.  update: the program that generates the file `bundle`.
+    """
 
     anchor: str
     bundle: str
@@ -87,7 +90,10 @@ class HostNetwork:
         self._dnf_mirror = "" if suite or lab.isolated else enterprise_linux_mirror()
 
     def for_new_node(self, node: NodeSpec) -> list[File]:
-        """The files to create a node with. The host's bundle saves it a second for generating its own."""
+        """Return the files to create a node with.
+
+        They include the host's CA bundle, which saves the node the second that it takes to generate one.
+        """
         wanted = self._contents(node)
         wanted.pop(DNF_MIRROR, None)  # left to update()
         self._remember(node, wanted)
@@ -126,6 +132,7 @@ class HostNetwork:
         proxy.configure(self._paths, running, settings, PROXY_PORT)
 
     def _contents(self, node: NodeSpec) -> dict[str, str]:
+        """Return the contents of the files that the node should have, by path."""
         contents = self._proxy_contents(node)
         if self._domains:
             search = SEARCH.format(domains=" ".join(self._domains))
@@ -140,6 +147,7 @@ class HostNetwork:
         return {path: text for path, text in contents.items() if not _is_mounted(node, path)}
 
     def _proxy_contents(self, node: NodeSpec) -> dict[str, str]:
+        """Return the node's proxy files by path; none if it has its own proxy or no outbound network."""
         networks = (self._lab.network(nic.network) for nic in node.interfaces)
         outward = next((network for network in networks if not network.internal), None)
         has_own = any(name.lower() in ("http_proxy", "https_proxy") for name in node.extras.environment)
@@ -155,7 +163,10 @@ class HostNetwork:
         return contents
 
     def _record(self, node: NodeSpec) -> Path:
-        """The digests of the files that a node was given. Snapshots include it, as they do the files."""
+        """Return the path of the file with the digests of the files that the node was given.
+
+        Snapshots include it, so it matches the node's files after a restore.
+        """
         return self._paths.conf / f"host-files-{node.name}.json"
 
     def _remember(self, node: NodeSpec, contents: dict[str, str]) -> None:

@@ -1,4 +1,4 @@
-"""Which labs and snapshots use which images, and the removal of the others.
+"""Finds the images that labs and snapshots use, and removes the others.
 
 Each lab has a podman of its own, so the store's podman cannot see that an image has containers.
 """
@@ -19,7 +19,8 @@ from labctl.image.inventory import ImageInfo, freed_bytes, removable, stored_ima
 from labctl.image.store import ImageStore
 from labctl.lab import lock
 
-# Searched as text, so that a damaged record, or one of another version, still protects its images.
+# These files are searched as text, so that a damaged record, or one of another version, still protects its
+# images.
 _RECORDS = (
     "lab.json",
     "meta.json",
@@ -30,7 +31,7 @@ _ID = re.compile(r"\b[0-9a-f]{64}\b")
 
 
 def image_users() -> dict[str, set[str]]:
-    """The ids in the records of each lab (LAB) and snapshot (LAB/SNAPSHOT)."""
+    """Return the ids that each lab (key LAB) and each snapshot (key LAB/SNAPSHOT) refers to."""
     users = {}
     for lab in _directories(labs_root()):
         users[lab.name] = _ids(lab)
@@ -42,7 +43,10 @@ def image_users() -> dict[str, set[str]]:
 
 
 def _directories(parent: Path) -> list[Path]:
-    """Unlike glob(), this raises OSError for a directory that cannot be read: its images are not unused."""
+    """List the subdirectories. Unlike glob(), this raises OSError if the directory cannot be read.
+
+    Otherwise the images of unreadable labs would appear to be unused.
+    """
     try:
         with os.scandir(parent) as entries:
             return [Path(entry) for entry in entries if entry.is_dir()]
@@ -92,7 +96,7 @@ def prune(
 
 
 def _require_idle_labs() -> None:
-    """A running `up` or restore may have chosen an image that is in no record yet."""
+    """Raise Busy if a lab is locked: an `up` or restore may have chosen an image that is not recorded."""
     for path in labs_root().glob(".*.lock"):
         try:
             with lock.held(path.stem.removeprefix("."), "labctl image prune"):

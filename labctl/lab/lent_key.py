@@ -1,4 +1,4 @@
-"""Copies of a lab's ssh key for users who call labctl by sudo: the lab's own directory is for root alone."""
+"""Copies a lab's ssh key for users who run labctl through sudo, since only root can read the original."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from labctl.nodes.cluster.secrets import ssh_key_file
 
 
 def lend(paths: LabPaths, user: int) -> Path:
-    """The key's file for this user's ssh; up to date, also after the lab was made again."""
+    """Return the path of a copy of the lab's key that this user can read. An outdated copy is replaced."""
     original = ssh_key_file(paths.secrets)
     folder, key = paths.lent, original.read_bytes()
     if user == 0:

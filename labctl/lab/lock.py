@@ -19,7 +19,7 @@ from labctl.base.text import ProgressCallback, Text
 
 
 class Holder(NamedTuple):
-    """what: the command.  since: seconds since the epoch."""
+    """The process that holds a lock. what: its command.  since: seconds since the epoch."""
 
     pid: int
     what: str
@@ -41,8 +41,8 @@ def held(
     """Hold the lab's lock while the block runs.
 
     what: the command, shown to other callers.  lock_timeout: seconds to wait for it.
-    reentrant: the block consists of steps that take the lock themselves, and they share this one.
-    Raises Busy, naming the holder, when the time is over.
+    reentrant: calls of held() inside the block share this lock instead of waiting for it.
+    Raises Busy, naming the holder, when the timeout expires.
     """
     path = lock_file(lab)
     if path in _REENTRANT.get():
@@ -65,9 +65,9 @@ def held(
                 fix=Text("wait for it to finish, or retry with --wait SECONDS"),
                 code="lab.busy",
             ) from None
-        # Removed while it is held, so that a lab that is down leaves no file behind.
+        # The file is removed while it is still locked, so that a lab that is down leaves no file behind.
         stack.callback(path.unlink, missing_ok=True)
-        with contextlib.suppress(OSError):  # a full disk: the lock holds without its holder's name
+        with contextlib.suppress(OSError):  # on a full disk, the lock works without the holder's name
             os.truncate(file, 0)
             os.pwrite(file, json.dumps(Holder(os.getpid(), what, int(time.time()))._asdict()).encode(), 0)
         if reentrant:
@@ -76,7 +76,10 @@ def held(
 
 
 def holder(lab: str) -> Holder | None:
-    """Who holds the lab's lock. This does not try the lock, which would make another caller fail."""
+    """Return the holder of the lab's lock.
+
+    This does not try to take it, which could make another caller fail.
+    """
     path = lock_file(lab)
     found = _recorded(path)
     return found if found and files.is_open_in(path, found.pid) else None
@@ -91,6 +94,7 @@ def _recorded(path: Path) -> Holder | None:
 
 
 def _holder(path: Path) -> str:
+    """Describe the lock's holder for a message."""
     found = _recorded(path)
     if found is None:
         return Text("another labctl process")

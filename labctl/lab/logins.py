@@ -1,6 +1,6 @@
 """The login checks of `validate`: ssh by key, ssh by password, and pcsd, on every node.
 
-Everything else enters a node through its engine or with a token, which works even if PAM lets nobody in.
+Everything else enters a node through its engine or with a token, which works even if PAM refuses all logins.
 """
 
 from __future__ import annotations
@@ -105,6 +105,7 @@ class Logins:
         return done.stdout == "mismatch"
 
     def _skip_reason(self, check: str, node: NodeSpec) -> str:
+        """Return the reason why this login cannot be tested on the node; "" if it can."""
         facts = self.facts.get(node.name)
         if not isinstance(facts, NodeFacts):
             return Text(
@@ -121,9 +122,9 @@ class Logins:
         return ""
 
     def _by_key(self, node: NodeSpec) -> str:
-        """The error of a login from the host, as `labctl ssh` does it; "" on success."""
+        """Log in from the host as `labctl ssh` does. Returns the error, or "" on success."""
         timeout = scaled(LOGIN_SECONDS, self.engine)
-        # The first value of an option counts: ssh_config(5).
+        # ssh uses the first value of each option (ssh_config(5)), so these override those of ssh_options().
         options = [
             "-o",
             "BatchMode=yes",
@@ -139,7 +140,10 @@ class Logins:
         return "" if done.ok else done.stderr.strip().rpartition("\n")[2] or f"exit code {done.rc}"
 
     def _by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
-        """The error of each of these logins, and whether root's authorized_keys lists the key."""
+        """Try these password logins from inside the node.
+
+        Returns the error of each ("" on success), and whether root's authorized_keys lists `key`.
+        """
         passwords = {BY_PASSWORD[check][0]: self._password(check) for check in checks}
         request = {"timeout": scaled(LOGIN_SECONDS, self.engine), "key": key, "passwords": passwords}
         argv = ["python3", "-IS", "-c", scripts.source("log_in.py")]

@@ -29,8 +29,8 @@ if TYPE_CHECKING:
 
 FENCE_MONITOR_SECONDS = 60
 # See kernel-parameters.txt. QEMU translates a program's code again for each address at which it is loaded, so
-# addresses are not randomized. The next four end hardening and accounting that cost time in each allocation
-# or system call. The machine has no mouse to probe, and nothing to resume from.
+# addresses are not randomized. The next four arguments disable hardening and accounting that cost time in
+# each allocation or system call. The VM has no mouse to probe, and nothing to resume from.
 EMULATED_KERNEL_ARGUMENTS = (
     "norandmaps init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off cgroup.memory=nokmem"
     " i8042.noaux noresume"
@@ -54,7 +54,7 @@ def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
     vm_needs.require()
     guests, disks = guests_of(lab)
     may_use_kvm = hypervisor.may_have_kvm() and not acceleration.switched_off()
-    least = "kvm" if may_use_kvm else "tcg"  # under KVM, machines need less memory
+    least = "kvm" if may_use_kvm else "tcg"  # under KVM, VMs need less memory
     capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
 
 
@@ -78,7 +78,7 @@ def choose(
     base: VmImage | None = None,
     factor: float = 1.0,
 ) -> tuple[LabSpec, Hardware]:
-    """The lab fitted to the host, and its machines' hardware. Builds the base disk if it is missing.
+    """Return the lab with its VMs sized for the host, and their hardware. Builds the base disk if needed.
 
     base: the disk to use instead of the family's.  factor: the user's timeout factor.
     Raises HostLacks: no QEMU or libvirt, too little memory or disk.
@@ -126,9 +126,10 @@ def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
 
 
 def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) -> LabSpec:
-    """The lab with its machines' sizes, and its cluster's timeouts and load-threshold for this factor.
+    """Return the lab with these VM sizes, and with cluster timeouts and a load-threshold that suit `factor`.
 
-    factor: the timeout factor.  given: in the form of sizes(); other nodes keep their size.
+    factor: the timeout factor.
+    given: the sizes, as sizes() returns them. Nodes that it omits keep their size.
     """
     fitting = tuple(
         node.model_copy(update=dict(zip(("memory_mib", "cpus"), given[node.name], strict=True)))
@@ -193,7 +194,10 @@ def uses_kvm(paths: LabPaths) -> bool:
 
 
 def suggest_emulation(error: LabError) -> None:
-    """Add the way around KVM to a new lab's error. KVM can pass its test, and fail with a whole node."""
+    """Add advice on how to avoid KVM to a new lab's error.
+
+    KVM can pass its test, yet fail with a real node.
+    """
     from labctl.host.acceleration import NO_KVM
 
     hint = Text(

@@ -18,7 +18,7 @@ _UNRECLAIMABLE = re.compile(r"^Pss_(?:Anon|Shmem): +(\d+) kB", re.MULTILINE)
 
 
 def held_mib(paths: LabPaths) -> int:
-    """The memory that powering the lab off would make available.
+    """Return the memory, in MiB, that powering the lab off would make available.
 
     It is summed over the lab's processes, because its cgroup may lack the memory controller.
     """

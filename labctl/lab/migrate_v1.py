@@ -9,7 +9,7 @@ from typing import Any
 from labctl.lab.machines import fitted
 from labctl.lab.options import LabOptions, settled
 
-MACHINES = "machines.json"  # what the machines are made of
+MACHINES = "machines.json"  # the hardware of the VMs
 
 
 def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:

@@ -89,9 +89,9 @@ def observe(
 ) -> ObservedLab:
     """List the machines, and query those that are on.
 
-    driver: the storage driver, if the lab should have its disks.  facts: just probed, including the driver's
-    question; these nodes are not queried again.  Raises ActionFailed if a disk file is damaged, or if
-    replacing the target would destroy the disks.
+    driver: the storage driver, if the lab should have its disks.
+    facts: results of a recent probe that included the driver's question. These nodes are not queried again.
+    Raises ActionFailed if a disk file is damaged, or if replacing the target would destroy the disks.
     """
     machines = engine.observe()
     on = [name for name, machine in machines.items() if machine.state is State.ON]

@@ -87,9 +87,9 @@ class LabOptions(BasicLabOptions):
         return options.model_copy(update=normalized)
 
     def over(self, before: LabOptions) -> LabOptions:
-        """The options to store: these, with unset ones taken from earlier calls.
+        """Return the options to store: these, with unset ones taken from earlier calls.
 
-        Another file or scenario brings its own number of nodes.
+        If these name a lab file or scenario, the earlier number of nodes is dropped in favour of the file's.
         """
         given = self.model_dump(include=set(LabOptions.model_fields), exclude_defaults=True)
         return before.model_copy(update={"nodes": None, **given} if self.redescribes else given)
@@ -106,11 +106,14 @@ class LabOptions(BasicLabOptions):
         return bool(self.file or self.scenario)
 
     def describe(self, lab: str, say: ProgressCallback = lambda _: None) -> LabSpec:
-        """Read the files. say: see load_lab.  Raises BadFile, UsageError."""
+        """Read the lab files and return the lab. say: see load_lab().  Raises BadFile, UsageError."""
         return self.described(lab, say)[1]
 
     def described(self, lab: str, say: ProgressCallback) -> tuple[LabOptions, LabSpec]:
-        """These options with the environment variables that the files use, and the lab."""
+        """Read the lab files and apply these options to the lab.
+
+        Returns the options, extended by the environment variables that the files use, and the lab.
+        """
         from labctl.labfile.load import load_lab, project
         from labctl.labfile.parser.variables import Variables, of_process
 
@@ -172,6 +175,7 @@ class UpKeywords(TypedDict, total=False):
 
 
 def _name_ignored_sizes(lab: LabSpec, say: ProgressCallback) -> None:
+    """Report memory and CPU settings of container nodes, which apply only to VMs."""
     for node in lab.nodes:
         differs = {"x-lab.memory": node.memory_mib != lab.vm.memory, "x-lab.cpus": node.cpus != lab.vm.cpus}
         if node.mode == "container" and (keys := [key for key in differs if differs[key]]):
@@ -180,7 +184,7 @@ def _name_ignored_sizes(lab: LabSpec, say: ProgressCallback) -> None:
 
 
 def _without_extras(lab: LabSpec, say: ProgressCallback) -> LabSpec:
-    """The lab without the settings that its VMs do not support; these are reported."""
+    """Return the lab without the settings that its VMs do not support, and report those."""
     nodes = []
     for node in lab.nodes:
         fit = node.extras.for_machine() if node.mode == "vm" else node.extras

@@ -25,7 +25,8 @@ from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
 from labctl.pacemaker.idle import dc_stays_idle
 
 SECONDS = 120.0
-# The stub's first probe then finds the resource running (guest/scripts/stub_agent.sh).
+# This script marks resources as running, so that the stub agent's first probe finds them active
+# (guest/scripts/stub_agent.sh).
 PLACE = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
 while read -r role name; do
   case $name in */*) ;; *) [ -e "./$name" ] || echo "$role" >"./$name" ;; esac
@@ -86,6 +87,7 @@ def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.
 
 
 def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
+    """Add the lab file's quorum device to the cluster, unless the cluster already has one."""
     device = context.lab.cluster.quorum_device
     if device is None:
         return
@@ -99,6 +101,7 @@ def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
 
 
 def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> None:
+    """Recreate the state that the CIB records: running resources, node attributes and granted tickets."""
     states = own_cib.initial_state(cib)
 
     def restore(machine: NodeSpec) -> None:
@@ -120,7 +123,10 @@ def _replace(node: NodeAccess, configuration: ET.Element) -> None:
 
 
 def _await_idle(context: UpContext, node: NodeAccess) -> None:
-    """Not is_idle(): it simulates each action, which is too slow for the start of a large CIB."""
+    """Wait until the cluster is idle. A timeout is only reported.
+
+    This does not use is_idle(), which simulates each action and is too slow for the start of a large CIB.
+    """
     delay = own_cib.transition_delay(_parsed(context))
     try:
         wait_until(

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 class Until(StrEnum):
-    """How far `up` goes; each includes those before it."""
+    """The stage at which `up` stops. Each stage includes those before it."""
 
     NODES = "nodes"
     CLUSTER = "cluster"
@@ -67,16 +67,16 @@ class ClusterSetup(StrEnum):
     """How a node gets its cluster configuration."""
 
     NONE = "none"
-    FIRST = "first"  # a new cluster: with the first CIB
-    JOIN = "join"  # one that lives: its corosync.conf, no CIB
-    KEEP = "keep"  # it has its own
+    FIRST = "first"  # it forms a new cluster, and gets the initial CIB
+    JOIN = "join"  # it joins an existing cluster, and gets its corosync.conf but no CIB
+    KEEP = "keep"  # it keeps the configuration that it has
 
 
 @dataclass(frozen=True)
 class PlanAction:
-    """One step, for one node or (node "") for the lab, with the reason for it.
+    """One step of a plan, with the reason for it.
 
-    argv: of REPAIR: the command to run in the node.
+    node: the node to act on; "" for the whole lab.  argv: for REPAIR, the command to run in the node.
     """
 
     do: Do
@@ -94,7 +94,7 @@ def plan(
     *,
     keep_nodes: bool = False,
 ) -> list[PlanAction]:
-    """The actions that take the lab from what is observed to what is wanted; none when it is there.
+    """Return the actions that take the lab from its observed state to its description; none if they match.
 
     changed: the keys of the file that have changed, by node, for the reasons.
     keep_nodes: use the existing nodes as they are, even if they differ from the description.
@@ -215,10 +215,11 @@ def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> 
 def _cluster_setup(
     node: NodeSpec, roster: Roster | None, observed: ObservedLab, until: Until, outdated: Set[str]
 ) -> ClusterSetup:
-    """A node joins the existing cluster if that lists it; if there is no cluster, all nodes form one.
+    """Decide how a node gets its cluster configuration.
 
-    roster: the cluster that has the machine as a member. A cluster that a user has built is left as it is.
-    outdated: the machines that are recreated.
+    It joins the existing cluster if that lists it. If there is no cluster, all nodes form one. A cluster that
+    a user has built is left as it is.
+    roster: the cluster that has the machine as a member.  outdated: the machines that will be recreated.
     """
     if until is Until.NODES or roster is None:
         return ClusterSetup.NONE

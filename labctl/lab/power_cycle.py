@@ -1,4 +1,4 @@
-"""What the next boot of a lab knows about its power-off, and what the course learns about that boot.
+"""Records a lab's power-off for its next boot, and that boot for the course.
 
 power-off.json lists the nodes whose volatile state is saved. Without it, the lab has lost its power, or is a
 copy of a running lab. log/boot.json exists from a boot until the open exercise or exam has been continued.
@@ -39,19 +39,23 @@ Record = TypeVar("Record", PowerOffRecord, BootRecord)
 
 
 def record_boot(paths: LabPaths, lab: LabSpec) -> None:
-    """Call it before the lab starts, so that no interruption hides the boot from the course."""
+    """Record a boot for the open exercise or exam, with the nodes that have lost their volatile state.
+
+    Call this before the lab starts, so that an interruption cannot hide the boot from the course.
+    """
     power_off = _read(paths.power_off, PowerOffRecord)
     _add_boot(paths, lab, power_off.unsaved if power_off else [node.name for node in lab.nodes])
 
 
 def record_new_nodes(paths: LabPaths, lab: LabSpec, names: Sequence[str]) -> None:
-    """Call it before they are created. They will lack what an exercise has prepared."""
+    """Record that these nodes will lack what an exercise has prepared. Call this before creating them."""
     if names:
         _add_boot(paths, lab, names)
         paths.preparation.unlink(missing_ok=True)
 
 
 def _add_boot(paths: LabPaths, lab: LabSpec, unsaved: Sequence[str]) -> None:
+    """If an exercise or exam is open, add these nodes to the record of the pending boot."""
     if paths.course.exists() or paths.exam.exists():
         earlier = pending_boot(paths, lab)
         names = sorted({*unsaved, *(earlier.unsaved if earlier else ())})
@@ -79,7 +83,7 @@ def pending_boot(paths: LabPaths, lab: LabSpec) -> BootRecord | None:
 
 
 def _read(path: Path, model: type[Record]) -> Record | None:
-    """None for a missing or damaged record. The callers then assume that nothing was saved."""
+    """Read a record; None if it is missing or damaged. The callers then assume that nothing was saved."""
     try:
         return model.model_validate_json(path.read_bytes())
     except (FileNotFoundError, ValidationError):

@@ -69,7 +69,11 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
 
 
 def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
-    """Most nodes have no attribute to keep and need one command, which matters for an exercise's start."""
+    """Save a node's volatile state, and return whether that succeeded.
+
+    The first command also queries the CIB, and a second one runs only if the node has attributes to keep.
+    Most nodes have none, which speeds up the start of an exercise.
+    """
     node, source = engine.node(spec.name), scripts.source("volatile_state.py")
     volumes = [volume.target for volume in spec.extras.volumes if volume.type != "tmpfs"]
     query = ["timeout", f"{scaled(QUERY_SECONDS, engine):.0f}", "cibadmin", "--query"]
@@ -91,6 +95,7 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
 
 
 def _attributes(cib: str, hostname: str) -> dict[str, str]:
+    """Return the node's transient attributes that must survive a power-off."""
     root = xml_or_none(cib)
     record = None if root is None else node_records(root).get(hostname.lower())
     pairs = record.attributes if record else []

@@ -1,4 +1,4 @@
-"""A shell profile that says why a command of the slides or a guide does not work in a node, and what does.
+"""Generates a shell profile that gives advice when a command from the slides or a guide fails in a node.
 
 The slides are written for CentOS Stream, so every path and unit that a family names differently gets a rule.
 """
@@ -24,7 +24,8 @@ from labctl.nodes.engine.base import File, NodeAccess
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"
 SECONDS = 15.0
-# Other families have these directories too, or their names for them are no replacement.
+# These keys get no rule: other families have these directories too, or their equivalents cannot be used as a
+# replacement.
 NO_RULE = frozenset({"sysconfig", "postgresql_bin", "target", "target_userspace", "dbus"})
 # Forms of pcs 0.9, which guides for CentOS 7 use, and their successors.
 OLD_PCS = {
@@ -36,7 +37,7 @@ OLD_PCS = {
 
 
 def profile(lab: LabSpec, node: NodeSpec) -> File:
-    """The file for this node, in the context's language."""
+    """Return the profile for this node, in the user's language."""
     lines = [
         shlex.join(["_labctl_rule", rule.condition, rule.pattern, _message(rule), rule.test, rule.topic])
         for rule in rules(lab, node)
@@ -153,6 +154,7 @@ def _failing_commands(family: Family) -> Iterator[Rule]:
 
 
 def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
+    """Yield a rule for each path and unit that the family names differently than the slides do."""
     for theirs, ours in _differences(slides.paths, family.paths):
         # Even on success: an editor creates the missing file, which nothing reads.
         yield Rule("always", literal(theirs), _renamed(theirs, ours))
@@ -169,7 +171,10 @@ def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
 
 
 def _differences(slides: Mapping[str, str], actual: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """A template unit, such as postgresql@.service, also has a plain one."""
+    """Yield (name in the slides, actual name) for each name that differs.
+
+    A template unit such as postgresql@.service counts as equal to the plain unit, which also exists.
+    """
     for key, theirs in slides.items():
         if key not in NO_RULE and actual.get(key, theirs).replace("@.", ".") != theirs.replace("@.", "."):
             yield theirs, actual[key]

@@ -28,6 +28,7 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 
 
 def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
+    """Yield the rules for commands that need a kernel feature that a container node lacks."""
     for feature in FEATURES:
         advice = _with_vm_lab(feature.limit)
         agents, units, file_systems = map("|".join, (feature.agents, feature.units, feature.file_systems))
@@ -59,6 +60,7 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
 
 
 def _shared_kernel(lab: LabSpec) -> Iterator[Rule]:
+    """Yield the rules for commands that fail because a container node shares the host's kernel."""
     yield Rule(
         "failed",
         "/proc/sysrq-trigger",
@@ -119,7 +121,8 @@ def _with_vm_lab(limit: Text) -> Text:
 
 
 def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
-    if lab.cib_text:  # a twin has no device of the lab's
+    """Yield the rules for users who create their own fence devices."""
+    if lab.cib_text:  # a twin does not have the lab's fence devices
         return
     in_kernel = [agent for feature in FEATURES for agent in feature.agents]
     # libvirt's default network has its hypervisor at the BMCs' address, so the agent matters, too.
@@ -165,6 +168,8 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 
 
 def _already_built(lab: LabSpec) -> Iterator[Rule]:
+    """Yield the rules for setup steps that this lab has already done, or has no machines for."""
+
     def up(kind: str, option: str) -> str:
         return f"labctl up --lab {name_next_to(lab.name, kind)} {option}"
 

@@ -9,7 +9,10 @@ from labctl.base.text import Text
 
 
 class Rule(NamedTuple):
-    """command: shown below the advice. For the others, see guest/scripts/prompt_advice.sh."""
+    """Advice, and when to show it.
+
+    command: shown below the advice. guest/scripts/prompt_advice.sh describes the other fields.
+    """
 
     condition: str
     pattern: str
@@ -20,5 +23,8 @@ class Rule(NamedTuple):
 
 
 def literal(text: str) -> str:
-    """As an extended regular expression; re.escape() would also escape characters that POSIX leaves open."""
+    """Escape text for a POSIX extended regular expression.
+
+    re.escape() would also escape characters for which POSIX leaves the result undefined.
+    """
     return re.sub(r"[.\[\\()*+?{|^$]", r"\\\g<0>", text)

@@ -1,4 +1,4 @@
-"""lab.json as plain JSON, for commands that need too little of it to import the models of resolved.py."""
+"""Reads lab.json as plain JSON, for commands that need too little of it to import resolved.py's models."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ def has_cluster(paths: LabPaths) -> bool:
 
 
 def container_named(paths: LabPaths, name: str) -> str | None:
-    """The container with this name or host name. None if only the validated record can tell."""
+    """Return the name of the container node that has this name or host name.
+
+    Returns None in all other cases; the caller must then load the validated record.
+    """
     with contextlib.suppress(BadFile, KeyError, TypeError):
         for node in (read(paths.record, paths.lab) or {})["lab"]["nodes"]:
             if name in (node["name"], node["hostname"]):
@@ -47,7 +50,10 @@ def container_named(paths: LabPaths, name: str) -> str | None:
 
 
 def read(path: Path, lab: str) -> dict[str, Any] | None:
-    """The document of a format that can be read. Raises BadFile, HostLacks."""
+    """Return the parsed file; None if it does not exist.
+
+    Raises BadFile if it is damaged or has an unknown format, and HostLacks if it cannot be read.
+    """
     try:
         raw = json.loads(path.read_text())
     except FileNotFoundError:

@@ -1,4 +1,4 @@
-"""The step of `up` that makes the machines with the role `remote` nodes of their running clusters."""
+"""The step of `up` that adds the machines with the role `remote` to their clusters as remote nodes."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def _daemon(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
 
 
 def plan(remote: Remote) -> list[PlanAction]:
-    """What a remote node lacks. Pure: no I/O."""
+    """Return the actions that a remote node needs in order to be connected. Pure: no I/O."""
     actions, machine, daemon, view = [], remote.node.name, remote.daemon, remote.roster.view
     if daemon and not (daemon.key and daemon.key == remote.key):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
@@ -95,8 +95,8 @@ def connect(
 ) -> list[PlanAction]:
     """Set up the remote nodes, wait until they are online, and return the actions taken. Raises LabError.
 
-    earlier: the actions of this `up` so far. repair: also take back a node that a user has removed from its
-    cluster, which a restore must not do.
+    earlier: the actions of this `up` so far.
+    repair: also add a node again that a user has removed from its cluster, which a restore must not do.
     """
     if not context.lab.remotes or context.until is Until.NODES:
         return []
@@ -106,6 +106,10 @@ def connect(
 
 
 def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> list[PlanAction]:
+    """Apply each remote node's plan, and wait for those that should come online.
+
+    configure: False skips the nodes that a user has removed from the cluster or whose daemon is disabled.
+    """
     done: list[PlanAction] = []
     awaited: list[Remote] = []
     for remote_node in find(context.engine, context.lab, observed):
@@ -162,6 +166,7 @@ def _start(context: UpContext, remote_node: Remote) -> None:
 
 
 def _add(context: UpContext, remote_node: Remote) -> None:
+    """Add the remote node to its cluster's CIB. Raises ActionFailed if its name is in use."""
     member = context.engine.node(remote_node.member)
     present = member.run(["cibadmin", "--query", "--scope=configuration"], timeout=SYSTEMCTL_SECONDS).stdout
     taken = {entry.name.lower() for entry in remote_node.roster.entries}

@@ -28,15 +28,16 @@ _KEEP_OR_RECREATE = Joined(
 
 @dataclass(frozen=True)
 class UpRequest:
-    """How `up` was called.
+    """The arguments of one call of `up`.
 
-    reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file.
-    No custom image is built then, and no node is removed or recreated.
-    until: the stage of the options, or else the default for this lab.
-    fencing: wait until the fence devices run, too; a caller that changes the cluster next waits itself.
+    reread: False leaves the lab as it is, ignoring the options that describe it and changes to its file. No
+    custom image is built then, and no node is removed or recreated.
+    until: the stage from the options, or else the default for this lab.
+    fencing: also wait until the fence devices run. A caller that changes the cluster next does its own
+    waiting.
     check: run the checks of `validate`.  repair: fix the problems that they find.
-    replaces: its machines ran until a moment ago, so those that start take no more memory than they had.
-    boot_only: start the machines, and leave their cluster, services and logins as the boot brings them.
+    replaces: the lab's machines ran until a moment ago, so starting them needs no additional memory.
+    boot_only: only start the machines, and do not set up or wait for their cluster, services and logins.
     is_restore: the caller has just swapped the lab's files, and is deleting the old ones.
     """
 
@@ -59,10 +60,11 @@ def asked_for(
     hypervisor: Hypervisor,
     note: ProgressCallback = lambda _: None,
 ) -> ResolvedLab:
-    """The lab according to its file and the options of all calls, keeping the choices made at creation.
+    """Return the requested lab: its file with the options of all calls, and the choices made at its creation.
 
-    For a new lab, "auto" values are still unresolved.  before: the lab until now, None for a new
-    one.  hypervisor: where its machines are.  note: receives remarks about the file.
+    For a new lab, "auto" values are still unresolved.
+    before: the lab until now; None for a new one.
+    hypervisor: runs the lab's VMs.  note: receives remarks about the file.
     Raises BadFile, UsageError.
     """
     if before and not request.reread:
@@ -103,7 +105,10 @@ def asked_for(
 
 
 def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
-    """A CIB must never be loaded into a lab that is not the one that its file describes."""
+    """Raise UsageError if the file's isolation or CIB does not fit the existing lab.
+
+    A CIB must never be loaded into a lab that differs from the one that its file describes.
+    """
     same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
     if (
         before.isolated != now.isolated
@@ -123,9 +128,12 @@ def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, optio
 
 
 def _as_made(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
-    """The description with what an existing lab keeps. count: of its nodes."""
+    """Return the description with the existing lab's family, storage driver, mode and VM sizes.
+
+    count: the number of members to keep in a lab with at most one cluster; None to follow the description.
+    """
     lab = settled(described, before.lab.family, before.lab.storage.driver)
-    # A cluster that loses or gains machines behind its back loses its quorum.
+    # A cluster can lose its quorum if machines are added or removed without reconfiguring it.
     if count and len(lab.clusters) <= 1:
         lab = resized(lab, count)
     if (mode := mode_of(before.lab)) != MIXED:
@@ -137,7 +145,7 @@ def _as_made(described: LabSpec, before: ResolvedLab, *, count: int | None) -> L
 
 
 def mode_of(lab: LabSpec) -> str:
-    """container, vm, or mixed when the file gives its nodes different ones."""
+    """Return "container" or "vm" if all nodes have that mode, and otherwise "mixed"."""
     modes = {node.mode for node in lab.nodes}
     return modes.pop() if len(modes) == 1 else MIXED
 
@@ -171,7 +179,7 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
 
 
 def _require_machines(lab: LabSpec, options: UpOptions) -> None:
-    """Raises UsageError for an option that the lab's nodes cannot have."""
+    """Raise UsageError if an option for VMs is given for a lab whose nodes do not support it."""
     if options.libvirt_uri:
         require_usable(options.libvirt_uri)
     for option, value in (

@@ -33,7 +33,7 @@ BRING_IMAGE_BACK = Text(
 def with_own_images(
     lab: LabSpec, base: BuiltImage, store: ImageStore, progress: UpProgress, *, make: bool = True
 ) -> LabSpec:
-    """The lab with the id of the image of each node that has one of its own. make: build what is missing."""
+    """Return the lab with each node's custom image resolved to an id. make: build missing images."""
     found: dict[CustomImageSpec, str] = {}
     nodes = []
     for node in lab.nodes:
@@ -68,9 +68,10 @@ def hypervisor_for(
 
 
 def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
-    """The image of an existing lab. It keeps that: a newer one would need a build and is untested.
+    """Return the image that an existing lab was created from; None if there is none.
 
-    Raises HostLacks if its containers need an image that is gone: a new build cannot replace their layers.
+    The lab keeps that image, because a newer one would have to be built and is untested. Raises HostLacks if
+    its containers need an image that is gone: a new build cannot replace their layers.
     """
     image = stored_image(asked.image, asked.lab.family, store=store)
     if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
@@ -129,6 +130,6 @@ def resolve(
                 lab, hypervisor, image, store=store, say=progress.say, base=base, factor=asked.container_pace
             )
         hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
-        hypervisor.keep()  # before a machine is made, so that none is looked for in the wrong place
+        hypervisor.keep()  # before any VM is created, so that later commands query the right libvirt
     now = {"version": labctl.__version__, "lab": lab, "image": image.id, "machines": hardware}
     return asked.model_copy(update=now), image

@@ -25,12 +25,13 @@ from labctl.nodes.engine.domain import Hardware
 
 
 class ResolvedLab(Frozen):
-    """described: what the options and the file said, for the next `up` to compare.
+    """The content of lab.json.
 
-    lab: the same with all settled: family, storage driver, the machines' sizes and the timeouts for them.
-    until: how far `up` went.  image: id of the node image.  machines: what virtual machines are made of.
-    container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. Stored only if it is not 1.
-    changes: what `up` has found changed in the file; not kept.
+    described: the lab as its options and file describe it, for the next `up` to compare.
+    lab: the same lab with all values chosen: family, storage driver, and the VMs' sizes and timeouts.
+    until: how far `up` went.  image: the id of the node image.  machines: the hardware of the VMs.
+    container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. It is stored only if it is not 1.
+    changes: the changes that `up` has found in the file. They are not stored.
     """
 
     format: Literal[2, 3, 4] = 2
@@ -74,9 +75,10 @@ class ResolvedLab(Frozen):
 
 
 def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
-    """The lab as `up` left it, None when none has come that far. folder: a copy of the lab's to look into.
+    """Load the lab as `up` last saved it; None if it has never been saved.
 
-    Raises BadFile for a damaged one or another format.
+    folder: read a copy of the lab's directory instead, such as a snapshot.
+    Raises BadFile if the file is damaged or has an unknown format.
     """
     path = (folder or paths.root) / paths.record.name
     raw = record.read(path, paths.lab)

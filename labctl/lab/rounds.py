@@ -35,7 +35,11 @@ def converge(
     *,
     boot_only: bool,
 ) -> tuple[list[PlanAction], ObservedLab]:
-    """Plan and apply until the plan is empty. Returns the actions taken and the final state."""
+    """Plan and apply until the plan is empty. Returns the actions taken and the final state.
+
+    memory_in: a snapshot's directory of saved memory, from which to resume the VMs.
+    examined: the lab's state, if the caller has just examined it.  boot_only: see UpRequest.
+    """
     paths = context.paths
     done: list[PlanAction] = []
     if bubble.find(paths) is None:
@@ -74,7 +78,7 @@ def _boot(
 
 
 def _start_late_pcsd(context: apply.UpContext) -> None:
-    """Slow nodes boot without pcsd (labctl.nodes.engine.guest_files)."""
+    """Start pcsd on slow nodes, which boot without it (labctl.nodes.engine.guest_files)."""
     if context.timeout_factor > EMULATED:
         apply.apply([PlanAction(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
 
@@ -82,6 +86,10 @@ def _start_late_pcsd(context: apply.UpContext) -> None:
 def _run_rounds(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
+    """Observe, plan, apply and wait, at most ROUNDS times.
+
+    If an action fails because the cluster fenced a node, the next round continues from there.
+    """
     done: list[PlanAction] = []
     seen = _observe(context, examined.facts) if examined else None
     is_settled = False  # the last round has waited for its effects
@@ -124,7 +132,10 @@ def _run_rounds(
 
 
 def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
-    """The nodes fenced after this observation, or being fenced. A command in such a node fails."""
+    """Return the nodes that were fenced since this observation, or are being fenced.
+
+    A command that runs in such a node fails.
+    """
 
     def history(rosters: Iterable[Roster]) -> set[FenceEvent]:
         return {fencing for roster in rosters if roster.view for fencing in roster.view.fencings}
@@ -144,6 +155,7 @@ def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
 def _save_before_removal(
     actions: list[PlanAction], context: apply.UpContext, observed: ObservedLab, progress: UpProgress
 ) -> None:
+    """Take a snapshot if the actions will discard the files of a machine."""
     missing = [node.name for node in context.lab.nodes if node.name not in observed.machines]
     if observed.storage.wanted and observed.storage.target is State.MISSING:
         missing.append(TARGET)
@@ -254,6 +266,11 @@ def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpPro
 
 
 def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
+    """Whether nothing is left to wait for.
+
+    Each cluster must have formed, with pcsd and the lab's own CIB. Without a cluster, all nodes must have
+    booted.
+    """
     if not context.known.with_cluster:
         return all(member.booted for member in observed.members.values())
     is_formed = all(

@@ -43,9 +43,10 @@ def lab_status(
     storage: StorageFacts | None = None,
     causes: Mapping[str, FailureCauses] = {},
 ) -> LabStatus:
-    """machines: as the engine observes them.  storage: None if the lab is not running.
+    """Build the result of `status` from the machines' states and the nodes' facts.
 
-    causes: of the failed actions, by each cluster's reference node.
+    storage: None if the lab is not running.
+    causes: the causes of failed actions, by the name of each cluster's reference node.
     """
     states = {node.name: machine_state(machines, node.name) for node in lab.nodes}
     gone = {name for name, state in states.items() if state in GONE}
@@ -78,9 +79,13 @@ def lab_status(
 
 
 def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence[Roster]) -> LabState:
-    """absent: no machine.  stopped: none on.  nodes: all on, none configured for a cluster.
-    up: all on and answering; each cluster is one partition with quorum, a DC, and all its nodes online.
-    degraded: all else.
+    """Summarise the lab's state in one word.
+
+    absent: no machine exists.
+    stopped: all machines are off or missing.
+    nodes: all are on, but none is configured for a cluster.
+    up: all are on and answer, and each cluster is one partition with quorum, a DC and all its nodes online.
+    degraded: any other state.
     """
     if states == {State.MISSING}:
         return "absent"
@@ -95,6 +100,7 @@ def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence
 
 
 def _answers(lab: LabSpec, facts: Facts) -> list[NodeFacts]:
+    """Return the facts of the nodes that have answered."""
     return [answer for node in lab.nodes if isinstance(answer := facts.get(node.name), NodeFacts)]
 
 
@@ -134,7 +140,7 @@ def _node(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[Roster]
 
 
 def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool | None]:
-    """Whether the node has each of its addresses, by network."""
+    """Return, by network, whether the node has its assigned address; None if that is unknown."""
     answer = facts.get(node.name)
     if state is not State.ON or not isinstance(answer, NodeFacts):
         return {interface.network: False if state in GONE else None for interface in node.interfaces}
@@ -161,7 +167,10 @@ def member_state(node: ClusterNode) -> MemberState:
 def _cluster(
     name: str, roster: Roster, facts: Facts, gone: Container[str], causes: FailureCauses = NOT_EXAMINED
 ) -> ClusterStatus:
-    """gone: the machines that are off, which a cluster may take some time to notice."""
+    """Build one cluster's status.
+
+    gone: the machines that are off. They are shown as offline even if the cluster has not noticed yet.
+    """
     view, dead = roster.view, {entry.name for entry in roster.entries if entry.machine in gone}
     online = [node for node in view.online if node not in dead] if view else []
     answers = _answers(roster.lab, facts)
@@ -188,12 +197,13 @@ def _cluster(
 
 
 def _no_cluster(lab: LabSpec) -> ClusterStatus:
-    """For a lab whose file disables the cluster. Scripts can rely on the same keys as in any other lab."""
+    """Return an empty status for a lab without a cluster, so that scripts find the same keys in every lab."""
     empty = _cluster(lab.cluster.name, Roster(lab, lab.cluster.name, entries=()), {}, gone=())
     return empty.model_copy(update={"enabled": False, "configured": False})
 
 
 def _resource(resource: Resource, dead: Container[str]) -> ResourceStatus:
+    """Build a resource's status. It is shown as stopped if all its nodes are `dead`, that is, powered off."""
     nodes = [node for node in resource.nodes if node not in dead]
     return ResourceStatus(
         id=resource.id,
@@ -208,7 +218,10 @@ def _resource(resource: Resource, dead: Container[str]) -> ResourceStatus:
 
 
 def clone_statuses(view: ClusterView | None, facts: Facts, dead: Container[str]) -> list[CloneStatus]:
-    """According to the node that has this view. dead: the nodes that are off."""
+    """Build the clones' statuses from the facts of the node that reported `view`.
+
+    dead: nodes that are off.
+    """
     for answer in facts.values():
         if view and isinstance(answer, NodeFacts) and answer.cluster == view:
             return [_clone(clone, view, dead) for clone in answer.clones]
@@ -216,7 +229,7 @@ def clone_statuses(view: ClusterView | None, facts: Facts, dead: Container[str])
 
 
 def _clone(clone: Clone, view: ClusterView, dead: Container[str]) -> CloneStatus:
-    """An instance of a cloned group has the role of its last member, which starts last."""
+    """Build a clone's status. An instance of a cloned group has the role of the member that starts last."""
     roles = sorted(
         (node, instance.role)
         for instance in view.resources
@@ -240,7 +253,8 @@ def storage_status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> Storage
     if storage.driver == NONE:
         return StorageStatus(driver=None, reason=storage.reason, disks=[])
     sessions = {name for name, _ in storage.target.sessions}
-    # A virtual machine's kernel names its disks as it finds them: its sdb may be the lab's sdd.
+    # Disks are matched by WWN, because a VM's kernel names them in the order of discovery: its sdb may be the
+    # lab's sdd.
     wwns = {disk.name: PurePath(stable_path(lab, disk.name)).name for disk in lab.storage.disks}
     return StorageStatus(
         driver=storage.driver,

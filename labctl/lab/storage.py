@@ -60,9 +60,10 @@ def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
 
 
 def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: str) -> None:
-    """Make the target's machine, or replace it when its description changed, and start it.
+    """Create the target's machine, or replace it if its description has changed, and start it.
 
-    image: id of the node image.  Raises ActionFailed, HostLacks.
+    image: the id of the node image, or of the base disk if the target is a VM.
+    Raises ActionFailed, HostLacks.
     """
     disks.prepare(lab, paths, on_host=driver.disks_on_host)
     driver.prepare(lab, paths)
@@ -74,7 +75,7 @@ def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: 
     if machine is None:
         engine.create_appliance(wanted, image, driver.appliance_files(paths))
     elif machine.state is State.OFF and not driver.disks_on_host:
-        # It holds its configuration, which may be from before the lab's disks changed.
+        # The VM keeps its own copy of the configuration, which may predate a change of the lab's disks.
         engine.node(TARGET).put(driver.appliance_files(paths))
     engine.start(TARGET)
 
@@ -127,7 +128,7 @@ def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> Storage
 
 
 def reason_of(lab: LabSpec) -> str:
-    """Why a lab has the driver that it has, as this host is now."""
+    """Explain why the lab has its storage driver, judging by the host's current state."""
     try:
         again = choice(settled(lab, lab.family, "auto"))
     except LabError as error:
@@ -142,7 +143,7 @@ def reason_of(lab: LabSpec) -> str:
 
 
 def why_none(lab: LabSpec) -> tuple[str, str]:
-    """Why this host cannot give the lab shared disks, and the command that gets some."""
+    """Return the reason why this host cannot provide shared disks, and a command that fixes it."""
     reason = reason_of(lab)
     again = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
     lacks = _lio_lacks(lab)

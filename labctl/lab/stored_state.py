@@ -1,4 +1,4 @@
-"""What `doctor` finds in the image store, and in the stored labs and snapshots. Changes none of them."""
+"""The checks of `doctor` for the image store and the stored labs and snapshots. They change nothing."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PODMAN_SECONDS = 120.0
 
 
 def findings() -> list[RequirementFinding]:
-    """The finding `image-store`; then `stored-labs`, or a warning for each problem of a lab or snapshot."""
+    """Return the finding `image-store`, then a warning per problem of a lab, or else `stored-labs`."""
     store = ImageStore(image_store())
     try:
         images = _image_ids(store)

@@ -43,19 +43,20 @@ class CopyEndpoint(NamedTuple):
 
 
 def root_at(lab: LabSpec, node: NodeSpec) -> str:
-    """Root at a node's address on the cluster's first link, as ssh takes it."""
+    """Return root@ADDRESS for ssh, with the node's address on the cluster's first link."""
     return f"root@{node.address(lab.cluster.links[0])}"
 
 
 def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
-    """Options of ssh for the lab's nodes.
+    """Return the ssh options for the lab's nodes.
 
-    shared: over one connection for a minute's commands, kept by a process of the bubble.
+    shared: reuse one connection, which a process in the bubble keeps open for a minute after its last use.
     """
     from labctl.nodes.cluster.secrets import ssh_key_file
 
     options = [
-        # The user's own may share connections by address, and all labs have the same addresses.
+        # Ignore the user's configuration. It may share connections by address, and all labs have the same
+        # addresses.
         "-F", "none",
         "-i", str(ssh_key_file(paths.secrets)),
         "-o", "IdentitiesOnly=yes",
@@ -65,13 +66,13 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
     if shared:
         path = f"ControlPath={paths.ssh_socket('%h')}"
         options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
-        # A connection whose other end was locked out must not be taken for one that works.
+        # Detect a shared connection that has died because its node was cut off.
         options += ["-o", "ServerAliveInterval=15", "-o", "ServerAliveCountMax=4", "-o", "BatchMode=yes"]
     return options
 
 
 def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
-    """The command with a marker in its environment, and the command that kills it and its children.
+    """Return the command with a marker in its environment, and a command that kills it and its children.
 
     Neither podman nor ssh stops a command in the node when its client goes away.
     """
@@ -81,7 +82,7 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
 
 
 def lingering(argv: Sequence[str]) -> list[str]:
-    """The command, after which any input that it has left is discarded for up to a second.
+    """Wrap a command so that its unread input is discarded for up to a second after it exits.
 
     podman abandons the output and exit code of a command that exits with unread input (attachExecHTTP in
     libpod). Unlike podman_exec.draining_input(), this returns even if the input never ends.
@@ -113,25 +114,28 @@ class Transport:
     def command(
         self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
     ) -> list[str]:
-        """Runs argv as root in /root of the node."""
+        """Return the command that runs argv as root in the node's /root."""
         if node.mode == "vm":
             options = [*([] if stdin else ["-n"]), "-tt" if terminal else "-T"]
             return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
         return in_container(self.paths, node.name, argv, terminal=terminal, stdin=stdin)
 
     def login(self, node: NodeSpec, arguments: Sequence[str]) -> list[str]:
-        """A plain ssh login, for containers too."""
+        """Return the command for a plain ssh login, which works for containers too."""
         ssh = [*self.bubble.enter("--net"), "ssh", *ssh_options(self.paths)]
         return [*ssh, root_at(self.lab, node), *arguments]
 
     def session(self, node: NodeSpec, argv: Sequence[str], *, terminal: bool) -> list[str]:
-        """Runs a long command in a VM over its own connection: sshd limits the sessions of a shared one."""
+        """Return the command that runs a long-lived argv in a VM.
+
+        It opens its own connection, because sshd limits the number of sessions on a shared one.
+        """
         ssh = [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.paths)]
         options = ["-o", "BatchMode=yes", "-o", "ServerAliveInterval=15", "-e", "none"]
         return [*ssh, *options, "-tt" if terminal else "-T", root_at(self.lab, node), shlex.join(argv)]
 
     def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
-        """Copies a file or a directory tree."""
+        """Return the command that copies a file or a directory tree."""
         if self.lab.has_machines:
             ends = [
                 f"{root_at(self.lab, end.node)}:{end.path}" if end.node else str(Path(end.path).absolute())
@@ -149,7 +153,7 @@ class Transport:
         return podman_client(self.paths, "cp", *ends)
 
     def reaches(self, node: NodeSpec) -> bool:
-        """False for a VM that does not accept ssh; its guest agent may still work.
+        """Whether command() can reach the node. A VM may refuse ssh while its guest agent still works.
 
         This is asked beforehand because ssh exits with 255 both for its own errors and for a command's.
         """

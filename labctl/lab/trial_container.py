@@ -30,11 +30,11 @@ from labctl.nodes.engine import container
 from labctl.nodes.engine.podman_api import Api, reason_of
 
 ID = "container"
-NAME = "labctl_trial"  # no node's: a host name has no underscore
+NAME = "labctl_trial"  # cannot be a node's name, because host names have no underscore
 PROGRAM = "/usr/bin/true"
 SECONDS = 20.0
 ANY_ERROR = range(400, 600)
-# Beside /usr, links into it on every distribution of today (file-hierarchy(7)).
+# On current distributions, these top-level directories are symlinks into /usr (file-hierarchy(7)).
 TOP = ("bin", "sbin", "lib", "lib32", "lib64", "libx32")
 
 
@@ -52,7 +52,11 @@ class Program:
 
 @dataclass(frozen=True)
 class ContainerTrialResult:
-    """The programs used and the error output. at_fault: a key of parts; empty on success or if unknown."""
+    """The outcome of starting a test container.
+
+    parts: the programs involved, by role.  said: the error output; "" on success.
+    at_fault: the key in `parts` of the program that failed; "" on success or if that is unknown.
+    """
 
     parts: Mapping[str, Program]
     at_fault: str = ""
@@ -98,12 +102,12 @@ def _failed(reason: str, fix: str, **more: Any) -> RequirementFinding:
 
 
 def finding(state: Path) -> RequirementFinding:
-    """Start a container as `up` does, in a bubble of its own below this directory, and clear it all away."""
+    """Start a test container as `up` would, in a temporary bubble below `state`, and remove both again."""
     short = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
     with tempfile.TemporaryDirectory(prefix=".try-", dir=state if short else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
         lab = load_lab(paths.lab)
-        images = Path(folder, "images")  # podman wants its store of images to be there
+        images = Path(folder, "images")  # podman requires the additional image store to exist
         images.mkdir()
         settings = prepare(lab, paths, images)
         try:
@@ -117,9 +121,9 @@ def finding(state: Path) -> RequirementFinding:
 
 
 def why_refused(paths: LabPaths) -> HostLacks | None:
-    """Which program of the host keeps the running lab's podman from starting a node.
+    """Return an error that names the host's program that keeps the lab's podman from starting a node.
 
-    None when containers do start, so that it is the node itself.
+    Returns None if no program is found to be at fault, so the cause may be the node itself.
     """
     lab = load_lab("trial")
     node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
@@ -136,7 +140,7 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
 
 
 def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
-    """Run a container like this node in the lab's podman, and where that fails find the program at fault."""
+    """Run a container like this node in the lab's podman. If that fails, find the program at fault."""
     api = Api(paths.lab, paths.socket)
     root = paths.conf / "trial"
     try:
@@ -145,7 +149,7 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
         with _finished_container(api, document) as (error, _):
             if not error:
                 return ContainerTrialResult(parts)
-        # Without a network of its own netavark has no part in it.
+        # Try again on the host's network, which does not involve netavark.
         on_host_network = {key: value for key, value in document.items() if key != "networks"}
         on_host_network["netns"] = {"nsmode": "host"}
         with _finished_container(api, on_host_network) as (second_error, container_id):
@@ -157,7 +161,8 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
         return ContainerTrialResult(parts, "runtime" if runtime_error else "conmon", runtime_error or error)
     finally:
         api.close()
-        # Only links and empty folders: the host's are mounted there in the container's own namespace alone.
+        # This deletes only links and empty directories: the host's directories are mounted there only in the
+        # container's namespace.
         shutil.rmtree(root, ignore_errors=True)
 
 
@@ -169,7 +174,7 @@ def _netavark() -> Program:
 
 
 def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
-    """The error output of running the container's bundle with the runtime alone; empty on success."""
+    """Run the container's bundle directly with the runtime. Returns the error output; "" on success."""
     found = bubble.find(paths)
     if found is None:
         raise ActionFailed(Text("The lab's podman service has exited."), code="podman.unreachable")
@@ -195,7 +200,7 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
 
 
 def _host_root(folder: Path) -> list[dict[str, Any]]:
-    """Make a container's root file system that shows the host's programs; the mounts that belong to it."""
+    """Create a root file system with the host's programs, and return the bind mounts that it needs."""
     folder.mkdir(parents=True, exist_ok=True)
     shown = ["/usr"]
     for top in (Path("/", name) for name in TOP):
@@ -211,7 +216,7 @@ def _host_root(folder: Path) -> list[dict[str, Any]]:
 
 
 def _of_host(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
-    """A node's document (labctl.nodes.engine.container) with the host's programs for an image."""
+    """Change a node's container specification (labctl.nodes.engine.container) to run the host's programs."""
     document = {key: value for key, value in node.items() if key not in ("image", "labels", "hostname")}
     mounts = [*node["mounts"], *_host_root(root)]
     return {**document, "name": NAME, "rootfs": str(root), "mounts": mounts, "command": [PROGRAM]}
@@ -252,7 +257,10 @@ def _remove(api: Api, path: str) -> None:
 
 
 def _parts(api: Api, netavark: Program) -> dict[str, Program]:
-    """What podman runs: podman, runtime, conmon, netavark; the last as given where podman does not tell."""
+    """Return the programs that start a container: podman, runtime, conmon and netavark.
+
+    netavark: used if podman's /info does not describe it.
+    """
     info = api.call("GET", "/info", timeout=SECONDS).json()
     host = info["host"]
     runtime, conmon = host["ociRuntime"], host["conmon"]
@@ -274,5 +282,5 @@ def _parts(api: Api, netavark: Program) -> dict[str, Program]:
 
 
 def _number(text: str) -> str:
-    """The number in what `--version` printed."""
+    """Extract the version number from the output of `--version`."""
     return ".".join(map(str, parse_version(text) or ()))

@@ -44,11 +44,14 @@ from labctl.nodes.storage.base import NONE
 
 @dataclass(frozen=True)
 class UpOutcome:
-    """actions is empty if the lab needed no change.
+    """The result of `up`.
 
+    actions: empty if the lab needed no change.
     disks_refused: shared disks were requested, but this host cannot provide them.
-    wrong: failed checks that were not repaired.  fencing: whether it is enabled; None without a cluster.
-    held: changed keys of the lab file that require recreating the lab.  clusters: their own names.
+    held: changed keys of the lab file that require recreating the lab.
+    wrong: failed checks that were not repaired.
+    fencing: whether fencing is enabled; None without a cluster.
+    clusters: the names that the clusters themselves use.
     """
 
     lab: LabSpec
@@ -68,7 +71,7 @@ class PreparedUp:
     """A valid request, and the lab as `up` found it. Nothing is built yet.
 
     before: None for a new lab, whose family and storage driver in `asked` may still be "auto".
-    is_new: no node was ever created.  began: by time.monotonic().
+    is_new: no node was ever created.  began: the value of time.monotonic() when `up` started.
     """
 
     request: UpRequest
@@ -90,7 +93,7 @@ def locked(request: UpRequest, progress: UpProgress) -> Iterator[None]:
 
 
 def bring_up_locked(request: UpRequest, progress: UpProgress, *, memory_in: Path | None = None) -> UpOutcome:
-    """Both steps of `up`, for a lab whose family and storage driver are decided."""
+    """Run prepare() and carry_out() for a lab whose family and storage driver are already chosen."""
     return carry_out(prepare(request, progress), progress, memory_in=memory_in)
 
 
@@ -141,7 +144,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         images=store.graph_root,
         say=progress.say,
         driver=storage.driver(lab),
-        fencing=request.fencing and not lab.cib_text,  # its devices may be meant to be stopped
+        fencing=request.fencing and not lab.cib_text,  # a lab's own CIB may disable its devices
         keep_nodes=not request.reread,
     )
     if before and before.machines and not request.replaces:
@@ -201,7 +204,10 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
 def _dry_run(
     asked: ResolvedLab, request: UpRequest, paths: LabPaths, store: ImageStore, progress: UpProgress
 ) -> tuple[LabSpec, list[PlanAction], tuple[CheckResult, ...]]:
-    """The actions of `up`, and the failed checks that it would leave. Builds and starts nothing."""
+    """Return the lab, the actions that `up` would take, and the failed checks that it would leave.
+
+    Nothing is built or started.
+    """
     if request.options.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
 
@@ -261,6 +267,7 @@ def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
 
 
 def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
+    """Restart the lab's daemon if it has crashed or lost its Python. If it cannot restart, stop the lab."""
     crash, running = crashes.lasting(paths), bubble.find(paths)
     if running and crash and not daemon.can_restart(paths, running):
         progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))

@@ -72,8 +72,8 @@ class AcceptanceVerdict(Frozen):
 def load(combination: Combination) -> AcceptanceVerdict | None:
     """The cached verdict; None if there is none, or if it is damaged or of another format.
 
-    A pass holds for all commits of a version. A failure ends with any change of the checks, because that
-    may be its correction, and `auto` would never try the combination again.
+    A pass is valid for all commits of a version. A failure expires when the code of the checks changes: the
+    change may have fixed it, and otherwise `auto` would never try the combination again.
     """
     verdict = _read(combination.file)
     return verdict if verdict and (verdict.passed or verdict.judge == judge_digest()) else None
@@ -96,7 +96,10 @@ def latest_passed() -> list[AcceptanceVerdict]:
 
 
 def tolerated_units(image: str) -> frozenset[str]:
-    """The units that may fail in nodes of this image. A lab outlives the kernel and labctl that tested it."""
+    """Return the units that may fail in nodes of this image.
+
+    All verdicts for the image count, because a lab outlives the kernel and the labctl that tested it.
+    """
     tests = [verdict for verdict in load_all() if verdict.combination.image == image]
     return frozenset(unit for verdict in tests for unit in verdict.tolerated_units)
 

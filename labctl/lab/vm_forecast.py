@@ -1,4 +1,4 @@
-"""What a new lab of virtual machines will take on this host, before anything is installed or built."""
+"""Estimates the memory and time that a new lab of VMs needs, before anything is installed or built."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from labctl.lab.machines import guests_of
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS, measured_timeouts
 
-EMULATED_BOOT_SECONDS = 3.0  # of the test VM on a server's core
+EMULATED_BOOT_SECONDS = 3.0  # the boot time of the emulated test VM on a server's CPU core
 # Day 3's lab takes about 450 s at a timeout factor of 19. `ci/bench.py gfs2` measures it.
 BASE_SECONDS, SECONDS_PER_FACTOR = 30, 20
 SLOW_HOST = 3
@@ -21,9 +21,12 @@ SLOW_HOST = 3
 
 @dataclass(frozen=True)
 class VmForecast:
-    """machines: with the sizes that they would get.  memory_mib: of them all, with QEMU's own.
+    """The estimate for a new lab of VMs.
 
-    kvm: None if /dev/kvm opens, but no machine has tested it.  minutes: the least and the most.
+    machines: the VMs, with the sizes that they would get.
+    memory_mib: their total memory, including QEMU's overhead.
+    kvm: whether KVM works; None if /dev/kvm opens, but no VM has tested it yet.
+    minutes: the shortest and the longest expected time to create the lab.
     """
 
     machines: tuple[capacity.Guest, ...]
@@ -73,7 +76,7 @@ class VmForecast:
 
 
 def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
-    """Raises HostLacks if the machines do not fit.
+    """Estimate what the lab needs on this host. Raises HostLacks if its VMs do not fit.
 
     directory: on the file system of the lab's disks.  freed_mib: memory that will be freed first.
     """

@@ -59,7 +59,7 @@ class Pending:
 
 
 def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> None:
-    """Wait until every node has booted. The error for one that does not has its journal's last lines.
+    """Wait until every node has booted. If one does not, the error includes the end of its journal.
 
     nodes: wait only for these.
     """
@@ -75,7 +75,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
             member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
             if not member.failure or context.engine.is_on(node.name):
                 restart = None
-            elif restart is None:  # not before: on a busy host, one query can take longer than the limit
+            elif restart is None:  # start the deadline only now: on a busy host, one query can outlast it
                 restart = Deadline(OFF_SECONDS, context)
             elif restart.expired or gave_up(context.engine, node.name):
                 message = Text("{node} powered off while booting.", node=node.name)
@@ -232,7 +232,10 @@ def has_settled(member: NodeFacts, fencing: bool) -> bool:
 
 
 def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None:
-    """Raise ActionFailed if a node stays off. restarts: kept by the caller between calls."""
+    """Raise ActionFailed if a node stays off for longer than OFF_SECONDS.
+
+    restarts: the deadline of each node that is off, which the caller keeps between calls.
+    """
     for name, machine in context.engine.observe().items():
         if machine.state is not State.OFF:
             restarts.pop(name, None)
@@ -264,7 +267,10 @@ def is_formed(roster: Roster) -> bool:
 
 
 def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_new: bool) -> bool:
-    """Whether a fence device is stopped that the cluster may still start."""
+    """Whether a stopped fence device is worth waiting for, because the cluster may still start it.
+
+    Raises ActionFailed if a new cluster is idle and one of its devices has failed.
+    """
     failures = [failure for failure in view.failures if failure.resource in view.stopped_devices]
     awaited = set(view.stopped_devices) - (set() if is_new else {failure.resource for failure in failures})
     if not (context.fencing and awaited):

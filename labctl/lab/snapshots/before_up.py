@@ -29,7 +29,10 @@ def save(paths: LabPaths, change: Text, say: ProgressCallback) -> None:
 
 
 def names(paths: LabPaths) -> list[str]:
-    """These snapshots, oldest first. A user's snapshot with such a name is not among them."""
+    """Return the names of the snapshots that save() has taken, oldest first.
+
+    A user's snapshot with the same prefix is not included.
+    """
     automatic = []
     for name in snapshot.numbered(paths, PREFIX):
         with contextlib.suppress(LabError):  # an unreadable one is never deleted
@@ -39,7 +42,7 @@ def names(paths: LabPaths) -> list[str]:
 
 
 def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) -> None:
-    """Name the snapshots that this `up` has taken, and delete the oldest beyond KEPT.
+    """Report the snapshots that this `up` has taken, and delete the oldest beyond KEPT.
 
     earlier: names() before this `up`. Only an `up` that has applied its changes calls this, so failed
     attempts do not displace the state from before them.

@@ -143,7 +143,7 @@ def take(
 def write_metadata(
     record: ResolvedLab, partial: Path, name: str, note: str, observed: StateDuringCopy, *, created: str = ""
 ) -> Snapshot:
-    """Describe the tree in a directory that is about to become a snapshot. created: by default now."""
+    """Write meta.json into the directory that is about to become a snapshot. created: defaults to now."""
     lab, tree = record.lab, partial / TREE
     kept = sorted(path.name for path in tree.iterdir())
     used = copying.usage(tree, kept)

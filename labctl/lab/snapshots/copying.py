@@ -241,6 +241,7 @@ def _below(folder: str, name: str) -> Iterator[tuple[str, os.stat_result]]:
 
 
 def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequence[str]) -> bool:
+    """Whether an entry has changed after `since`, is missing in the copy, or differs in these stat fields."""
     if since is not None and info.st_ctime >= since:
         return True
     try:
@@ -270,7 +271,11 @@ def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) ->
 
 @contextlib.contextmanager
 def _reported(target: Path, *, moving: bool) -> Iterator[None]:
-    """Raises OSError for a full disk. Other errors become ActionFailed, unless a later pass will follow."""
+    """Handle the errors of copying one entry.
+
+    A full disk raises OSError. Other errors raise ActionFailed, but are ignored if `moving` is set, because a
+    later pass copies the entry again.
+    """
     try:
         yield
     except OSError as error:

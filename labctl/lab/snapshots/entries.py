@@ -1,4 +1,4 @@
-"""Copies single directory entries exactly, with all that occurs in an overlay's upper layer.
+"""Copies single directory entries exactly, including every kind that an overlay's upper layer can have.
 
 That includes whiteouts (devices), opaque directories and capabilities (extended attributes), and sockets.
 shutil copies no special files, holes or owners, and the cp(1) of uutils fails on a socket with a long path.

@@ -143,6 +143,10 @@ def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: Progre
 
 
 def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
+    """Complete the copy while the lab is frozen.
+
+    since: the result of _copy_most(); None copies everything.
+    """
     content = swap.content(paths)
     if since is None:
         copying.copy_all(paths.root, content, tree)
@@ -178,7 +182,7 @@ def _observe(
         say(Text("could not query the lab's machines: {refused}", refused=error.message))
         return {}, False
     on = [name for name, machine in machines.items() if machine.state is State.ON]
-    if not fast:  # also without disks of the lab: a node may be the target
+    if not fast:  # even if the lab has no shared disks, because a node may serve as a target
         say(Text("flushing the shared disks"))
 
     def flush_and_ask(name: str) -> NodeFacts:

@@ -102,10 +102,11 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
 
 
 def _set_clock(engine: Engine, name: str, say: ProgressCallback) -> None:
-    """Wait for the guest agent, because a machine is slow just after it has resumed.
+    """Set a resumed VM's clock to the host's time, and report it if that fails.
 
-    libvirt gives the agent's first answer five seconds, whatever the command's timeout is
-    (QEMU_AGENT_WAIT_TIME in src/qemu/qemu_agent.c).
+    This retries, because a VM is slow just after it has resumed, and libvirt waits only five seconds for the
+    guest agent's first answer, whatever the command's timeout is (QEMU_AGENT_WAIT_TIME in
+    src/qemu/qemu_agent.c).
     """
     reason = ""
 
@@ -135,6 +136,7 @@ def size(folder: Path) -> int:
 
 
 def _resume(engine: Engine, paths: LabPaths) -> None:
+    """Resume the paused VMs that the marker file lists, and remove that file."""
     states = {**engine.observe(), **engine.appliances()}
     names = [name for name in json.loads(_marker(paths).read_text() or "[]") if name in states]
     in_parallel(engine.thaw, [name for name in names if states[name].state is State.FROZEN])

@@ -104,7 +104,10 @@ def restore(
 
 
 def _is_stored(image: str) -> bool:
-    """This reads the store's index, because podman needs free space even to inspect an image."""
+    """Whether the store has this image.
+
+    It reads the index, because podman needs free space even to inspect.
+    """
     return any(record["id"] == image for record in ImageStore(image_store()).records("images"))
 
 
@@ -129,7 +132,7 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
     tree = snapshot.folder(paths, chosen.name) / TREE
     try:
         kept = resolved.load(paths, tree)
-    except BadFile as error:  # its advice is for the lab's own file
+    except BadFile as error:  # its fix applies to the lab's lab.json, not to a snapshot's
         message = Text("Snapshot {name} is damaged.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message, details=error.message) from None
     if kept is None:
@@ -237,7 +240,11 @@ Commit = Callable[[LabPaths, Sequence[str], str], None]
 
 
 def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, discard_first: bool) -> Commit:
-    """Copy the snapshot next to the lab, and return the function that swaps it in."""
+    """Copy the snapshot next to the lab, and return the function that swaps it in.
+
+    If there is no space for the copy and discard_first is set, nothing is copied yet. The returned function
+    then deletes the lab's content before it copies.
+    """
     needed = chosen.size - chosen.memory  # memory is read in place
     what = Text("restoring snapshot {name}", name=chosen.name)
     lab = paths.lab

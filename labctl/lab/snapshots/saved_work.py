@@ -21,7 +21,7 @@ from labctl.labfile.sections import Frozen
 PREFIX = "unfinished-"
 LABEL = "work.json"
 KEPT = 5
-PROTECTED = 3  # so many of the newest stay, even if they are all of one exercise
+PROTECTED = 3  # this many of the newest are always kept, even if they belong to the same exercise
 
 
 class WorkLabel(Frozen):
@@ -47,12 +47,15 @@ def labels(paths: LabPaths) -> dict[str, WorkLabel]:
 
 
 def attempt_directory(paths: LabPaths, name: str) -> Path:
-    """Where a snapshot of saved work has the files of its attempt."""
+    """Return the directory in which a snapshot of saved work keeps the files of its attempt."""
     return snapshot.folder(paths, name) / undo.ATTEMPT
 
 
 def commit(paths: LabPaths, label: WorkLabel) -> str:
-    """End the transaction, and return the name of what it has replaced. The caller must hold the lock."""
+    """End the transaction by turning the replaced content into a snapshot, and return its name.
+
+    The caller must hold the lab's lock.
+    """
     name = snapshot.next_numbered(paths, PREFIX)
     note = (
         snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise) if label.exercise else snapshot.WORK_ON_EXAM
@@ -78,7 +81,11 @@ def prune(paths: LabPaths) -> list[str]:
 
 
 def _least_needed(subjects: Sequence[tuple[str, str]]) -> int:
-    """The index of the oldest that has a successor, so that resets of one exercise displace no other."""
+    """Return the index of the saved work to delete. subjects: each one's (student, exercise), oldest first.
+
+    It prefers the oldest one whose subject also has a newer snapshot, so that repeated resets of one exercise
+    do not displace the work on others.
+    """
     for index, subject in enumerate(subjects[:-PROTECTED]):
         if subject in subjects[index + 1 :]:
             return index

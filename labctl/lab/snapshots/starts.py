@@ -93,7 +93,10 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
 
 
 def _clear(paths: LabPaths) -> None:
-    """Leave the lab only its secrets and record. The rest goes to the open transaction, or is deleted."""
+    """Remove everything from the lab except its secrets and record.
+
+    The removed content is moved to the open transaction (undo.py) if that keeps it, and is otherwise deleted.
+    """
     kept = [name for name in swap.content(paths) if name in (paths.secrets.name, *swap.IDENTITY_FILES)]
     try:
         needed = 2 * _initial_size(paths)  # for the new lab and its snapshot
@@ -108,7 +111,7 @@ def _clear(paths: LabPaths) -> None:
 
 
 def _initial_size(paths: LabPaths) -> int:
-    """The bytes of a new lab, as far as the snapshots of the other start states tell."""
+    """Estimate the size of a new lab in bytes, from the snapshots of the other start states."""
     sizes = [0]
     for name in INITIAL_SNAPSHOTS.values():
         with contextlib.suppress(BadFile, UsageError):

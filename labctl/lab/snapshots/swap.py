@@ -137,6 +137,7 @@ def finish_interrupted(paths: LabPaths) -> bool:
 
 
 def _swap_if_marked(paths: LabPaths) -> bool:
+    """Perform or resume the swap that the marker describes. Returns False if there is no marker."""
     try:
         wanted = json.loads(_marker(paths).read_text())
     except FileNotFoundError:

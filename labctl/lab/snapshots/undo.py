@@ -28,8 +28,10 @@ _RETURNING = "returning"  # the name of the tree once the content that has repla
 
 @dataclass
 class ContentTransaction:
-    """save: True refuses a replacement that cannot be undone, False keeps nothing, None keeps what fits.
+    """The replacement of a lab's content that is in progress.
 
+    save: True refuses a replacement that cannot be undone, False keeps nothing, and None keeps the old
+    content if there is space.
     is_discarded: the content was replaced without being kept.
     """
 
@@ -38,7 +40,7 @@ class ContentTransaction:
     is_discarded: bool = False
 
     def give_up(self, reason: str) -> None:
-        """Go on without a way back, for lack of space. Raises HostLacks if the work must be saved."""
+        """Continue without the ability to undo, for lack of space. Raises HostLacks if `save` is True."""
         if self.save:
             raise HostLacks(
                 Text("There is not enough disk space to save the work in lab {lab}.", lab=self.paths.lab),
@@ -54,7 +56,7 @@ _RUNNING: ContextVar[ContentTransaction | None] = ContextVar("labctl.undo", defa
 
 @contextlib.contextmanager
 def running(transaction: ContentTransaction) -> Iterator[None]:
-    """Tell the restores in the block about the transaction, so that they do not take it for a dead one."""
+    """Mark the transaction as running, so that restores in the block do not roll it back as abandoned."""
     token = _RUNNING.set(transaction)
     try:
         yield
@@ -89,7 +91,10 @@ def has_content(paths: LabPaths) -> bool:
 
 
 def claim_content(paths: LabPaths) -> bool:
-    """Whether the swap that follows must keep the content that it replaces."""
+    """Return whether the next swap must keep the content that it replaces.
+
+    If the running transaction does not keep the content, this also discards that transaction.
+    """
     transaction = _awaiting_content(paths)
     if transaction is None:
         return False
@@ -100,7 +105,10 @@ def claim_content(paths: LabPaths) -> bool:
 
 
 def release_content(paths: LabPaths, error: HostLacks) -> None:
-    """Call it before the content is deleted to make room. Raises HostLacks if it must be saved."""
+    """Give up keeping the lab's content. Call this before deleting it to free space.
+
+    Raises HostLacks if the content must be saved.
+    """
     if transaction := _awaiting_content(paths):
         transaction.give_up(error.details)
         _discard_content(transaction)
@@ -112,13 +120,15 @@ def _discard_content(transaction: ContentTransaction) -> None:
 
 
 def _awaiting_content(paths: LabPaths) -> ContentTransaction | None:
+    """Return the lab's running transaction, unless it already holds the replaced content."""
     return _RUNNING.get() if is_running(paths) and not has_content(paths) else None
 
 
 def record_power_off(paths: LabPaths) -> None:
-    """Give the replaced content its record of the saved volatile state.
+    """Move the record of the nodes' saved volatile state (power-off.json) into the replaced content.
 
-    Until then the record waits in the transaction, because it is wrong for a lab that keeps running.
+    Until then the record stays in the transaction's directory, because it would be wrong for a lab that keeps
+    running.
     """
     with contextlib.suppress(FileNotFoundError):
         (paths.undo / paths.power_off.name).rename(paths.undo / TREE / paths.power_off.name)
@@ -134,7 +144,7 @@ def recover(paths: LabPaths, say: ProgressCallback) -> None:
 
 
 def roll_back(paths: LabPaths) -> bool:
-    """End the transaction as if it had not begun. True if the content has returned; the lab is then off."""
+    """Undo the open transaction. Returns True if the lab's content was put back; the lab is then off."""
     if not is_open(paths):
         discard(paths)
         return False
@@ -156,13 +166,16 @@ def roll_back(paths: LabPaths) -> bool:
 
 def discard(paths: LabPaths) -> None:
     """End the transaction, and delete what it has kept."""
-    with contextlib.suppress(FileNotFoundError):  # in one step: a part of it would look like another attempt
+    with contextlib.suppress(FileNotFoundError):  # rename first: a partial copy would look like a valid one
         (paths.undo / ATTEMPT).rename(paths.undo / f".{ATTEMPT}")
     remove_tree(paths.undo)
 
 
 def _put_back(copy: Path, file: Path) -> None:
-    """A hard link needs no space, and leaves the copy for a repetition."""
+    """Restore a file from its copy, or delete it if there is no copy.
+
+    A hard link needs no free space, and leaves the copy in place in case the rollback is repeated.
+    """
     if not copy.exists():
         file.unlink(missing_ok=True)
         return

@@ -28,7 +28,10 @@ class CauseWatch:
     def causes(
         self, clusters: Sequence[Roster], reports: Mapping[str, NodeFacts]
     ) -> dict[str, FailureCauses]:
-        """By the cluster's name; the previous ones until the new ones are known."""
+        """Return the causes of failed actions by cluster name, and start a new search if needed.
+
+        The previous causes are returned until that search has finished.
+        """
         operations = [
             operation
             for roster in clusters

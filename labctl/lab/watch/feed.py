@@ -42,16 +42,17 @@ CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
 
 @functools.lru_cache
 def _log_once(message: str) -> None:
-    """A feed that fails is replaced within seconds, and the next one fails in the same way."""
+    """Log each message only once: a failed feed is replaced within seconds, and the next one fails alike."""
     log.error("%s", message)
 
 
 class Feed:
-    """Reads one boot of one node in a thread. on_change is called from that thread.
+    """Reads a node's reports in a thread, for the duration of one boot. That thread calls on_change.
 
-    report: None until the first one.  heard: monotonic time of the last sign of life.
-    ended: wall-clock time at which the connection was lost, else None.
-    crash: set if it was lost because labctl's code failed, in the node or here.
+    report: the latest report; None until the first one arrives.
+    heard: the monotonic time of the last message from the node.
+    ended: the wall-clock time at which the connection was lost; otherwise None.
+    crash: an error message if it was lost because labctl's code failed, in the node or on the host.
     """
 
     def __init__(
@@ -71,7 +72,7 @@ class Feed:
         self._thread.submit(self._run)
 
     def lead(self, leads: bool) -> None:
-        """Whether this node reports Pacemaker's status without delay."""
+        """Set whether this node is to report changes of Pacemaker's status without delay."""
         if leads != self._leads:
             self._leads = leads
             self._send_role()
@@ -121,7 +122,7 @@ class Feed:
         return scripts.command((*MONITOR, "stream"), request)
 
     def _stream(self, cancel: Cancellation) -> int | None:
-        """Read until the connection ends; the exit code."""
+        """Read reports until the connection ends, and return the command's exit code."""
         channel = self._channel = open_channel(self._transport, self._node, self._command())
         try:
             self._read(channel, cancel)
@@ -157,7 +158,10 @@ class Feed:
                     self._receive(line)
 
     def _poll(self, cancel: Cancellation) -> None:
-        """Ask a VM that does not accept ssh through its guest agent; without input, it sends one report."""
+        """Poll a VM through its guest agent until it accepts ssh, and then stream from it.
+
+        Without standard input, the script sends one report and exits.
+        """
         while True:
             done = self._engine.node(self._node.name).run(self._command(), timeout=AGENT_SECONDS)
             for line in done.stdout.encode().splitlines():
@@ -169,6 +173,7 @@ class Feed:
             cancel.sleep(scaled(AGENT_PAUSE_SECONDS, self._engine))
 
     def _receive(self, line: bytes) -> None:
+        """Process one line of the stream: a heartbeat, new journal lines or a new state."""
         if not line.startswith(b"{"):  # from a shell's start-up file
             return
         changed = json.loads(line)
@@ -184,6 +189,7 @@ class Feed:
         self._on_change()
 
     def _send_role(self) -> None:
+        """Send "L" if the node leads (see lead()), and otherwise "F". This is also the host's heartbeat."""
         with self._lock, contextlib.suppress(OSError):  # the reader notices the end of the connection
             if self._channel:
                 os.write(self._channel.fileno(), b"L" if self._leads else b"F")

@@ -13,12 +13,12 @@ MAX_LINES = 500  # of each node
 
 class ReportedJournals:
     def __init__(self) -> None:
-        self._lines: dict[str, dict[str, str]] = {}  # node → line as reported → with the host's time
+        self._lines: dict[str, dict[str, str]] = {}  # node → reported line → same line in host time
         self._names: list[dict[int, str]] = []
         self._events: list[LogEvent] | None = None
 
     def add(self, node: str, lines: Iterable[tuple[str, float]]) -> None:
-        """lines: each with the seconds to add to its time. Known lines are ignored."""
+        """Add a node's new lines, each given with the seconds to add to its time. Known lines are ignored."""
         known = self._lines.setdefault(node, {})
         for line, behind in lines:
             if line not in known and (corrected := shifted(line, behind)):
@@ -28,7 +28,7 @@ class ReportedJournals:
             del known[line]
 
     def events(self, rosters: Sequence[Roster]) -> list[LogEvent]:
-        """The events of all clusters, with the lab's names for nodes; also the kinds "busy" and "idle"."""
+        """Return the events of all clusters, with the lab's names for nodes, including "busy" and "idle"."""
         # The events of a node that has been removed keep its name.
         earlier = self._names if len(self._names) == len(rosters) else [{}] * len(rosters)
         names = [
@@ -46,6 +46,8 @@ class ReportedJournals:
 
 
 def _renamed(event: LogEvent, roster: Roster) -> LogEvent:
+    """Replace the cluster's node names in an event with the names of the lab's machines."""
+
     def machine(name: str) -> str:
         by_host = (node.name for node in roster.lab.nodes if node.hostname == name)
         return roster.machine_of(name) or next(by_host, name)

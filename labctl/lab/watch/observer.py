@@ -38,7 +38,8 @@ from labctl.nodes.storage.base import TARGET
 from labctl.pacemaker.log_events import LogEvent, LogEventKind
 
 MAX_EVENTS = 200
-# Listing the machines costs as much CPU time as ten idle seconds, so it is done when there is a reason.
+# Listing the machines costs as much CPU time as ten seconds of idle watching, so it is done less often while
+# nothing happens.
 LIST_SECONDS, LIST_SECONDS_IDLE = 1.0, 15.0
 LIST_SECONDS_NODE_DOWN, RECENT_SECONDS = 3.0, 60.0
 # These are multiplied by the lab's timeout factor.
@@ -55,9 +56,9 @@ POWER_EVENTS: dict[State, LogEventKind] = {
 class WatchedLab:
     """A lab at one moment.
 
-    known: None if the lab has no record yet.  reports: of the nodes that respond.
-    clusters: each with its partitions.  events: from the journals and from the host, oldest first.
-    failure_causes: by the cluster's name.
+    known: None if the lab has no record yet.  reports: the facts of the nodes that respond.
+    clusters: each cluster with its partitions.  events: from the journals and from the host, oldest first.
+    failure_causes: the causes of failed actions, by cluster name.
     """
 
     exists: bool = False
@@ -78,7 +79,10 @@ class WatchedLab:
 
 
 class Observer:
-    """Call observe() when `changed` is set, and about twice a second for the lab's files."""
+    """Observes one lab.
+
+    Call observe() when `changed` is set, and about twice a second for the lab's files.
+    """
 
     def __init__(self, paths: LabPaths) -> None:
         self.changed = threading.Event()
@@ -109,6 +113,7 @@ class Observer:
             self._run = None
 
     def _follow_lab(self) -> None:
+        """Reload lab.json if it has changed, and end or begin a _Run if the lab has stopped or started."""
         stamp = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
         if stamp != self._stamp:
             self._known = None
@@ -183,7 +188,10 @@ class _Run:
         return replace(self._last, problem=seen.problem or next(iter(self._crashes.values()), None))
 
     def _with_machines(self, seen: WatchedLab) -> WatchedLab:
-        """If the engine does not answer, the machines keep their last known state."""
+        """List the machines, and update the feeds.
+
+        If the engine does not answer, keep the last known states.
+        """
         self._listed = time.monotonic()
         try:
             machines, target = self._engine.observe(), self._engine.appliances().get(TARGET)
@@ -196,6 +204,7 @@ class _Run:
         )
 
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
+        """Derive the clusters and their partitions, and make each partition's reference node its leader."""
         known = {name: report.membership for name, report in reports.items()}
         found = tuple((roster, partitions(roster, known)) for roster in rosters_from(self._known.lab, known))
         leaders = {partition.reference for _, sides in found for partition in sides}
@@ -207,6 +216,7 @@ class _Run:
         return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
     def _should_list(self, last: WatchedLab, seen: WatchedLab) -> bool:
+        """Whether to list the machines now: at once after a sign of change, and otherwise at intervals."""
         lost = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
         if lost or (last.faults, last.holder) != (seen.faults, seen.holder):
             return True
@@ -241,6 +251,7 @@ class _Run:
     def _note_power(
         self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
     ) -> None:
+        """Record an event for each machine whose power state has changed between two listings."""
         for name, old in before.items():
             new, feed = machines.get(name, ObservedMachine(name, State.MISSING)), self._feeds.get(name)
             went = feed.ended if feed and feed.ended else time.time()
@@ -255,6 +266,7 @@ class _Run:
                 self._power_changed = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
+        """Record an event for each resource that has begun to run twice."""
         now = {
             duplicate.resource: [roster.machine_of(node) or node for node in duplicate.nodes]
             for roster in rosters
@@ -268,6 +280,7 @@ class _Run:
     def _note_faults(
         self, before: tuple[record.ActiveFault, ...], active: tuple[record.ActiveFault, ...]
     ) -> None:
+        """Record an event for each fault that was injected or healed since the last observation."""
         old, new = ({fault.id: fault for fault in faults} for faults in (before, active))
         for injected in (new[name] for name in new.keys() - old.keys()):
             self._events.append(LogEvent(injected.since, "fault", injected.id, task=injected.fault.words))

@@ -99,8 +99,12 @@ def local_base(
     fresh: ignore images built from packages, because their packages may be outdated.
     bare: also accept an image without the node's packages.
     """
-    made = [] if fresh else [packages_tag(family), *([bare_tag(family)] if bare else [])]
-    for reference in (family.base, *made):
+    references = [family.base]
+    if not fresh:
+        references.append(packages_tag(family))
+        if bare:
+            references.append(bare_tag(family))
+    for reference in references:
         if store.inspect(reference) is not None:
             return BaseImage(reference, "local")
     return None
@@ -197,10 +201,13 @@ def host_mirrors(suite: str) -> list[str]:
         return []
     lines: list[str] = []
     for words in map(str.split, listed.stdout.splitlines()):
-        if len(words) == 4 and words[:2] == ["Debian", "main"] and words[2].startswith(suite):
-            line = f"deb {words[3]} {words[2]} main"
-            if line not in lines:
-                lines.append(line)
+        if len(words) != 4:
+            continue
+        origin, component, release, uri = words
+        line = f"deb {uri} {release} main"
+        is_debian_main = origin == "Debian" and component == "main"
+        if is_debian_main and release.startswith(suite) and line not in lines:
+            lines.append(line)
     # Sources such as SUITE-updates are useless without the suite itself, which is missing if apt has never
     # fetched its lists.
     return lines if any(line.split()[2] == suite for line in lines) else []

@@ -136,6 +136,7 @@ def _build(family: Family, store: ImageStore, on_line: ProgressCallback, *, forc
 
 
 def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool) -> BuiltImage:
+    """Get the base image and the iSCSI bundle, build the node image from them, and label it."""
     start = time.monotonic()
     store.clear_leftovers()
     base = base_image.get_base(store, family, on_line, fresh=force)
@@ -148,8 +149,9 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
         stage(files, context)
 
         def build_on(parent: str, *target: str) -> None:
+            cache_options = ["--no-cache"] if force else []
             options = [
-                *target, *(["--no-cache"] if force else []), *ulimit_options(container_limits()),
+                *target, *cache_options, *ulimit_options(container_limits()),
                 "--volume", f"{store.archives()}:/var/cache/labctl",
                 "--build-arg", f"BASE={parent}", "--build-arg", f"BUNDLE={bundle_tag()}",
                 "--build-arg", f"FAMILY={MERGED}",
@@ -167,14 +169,16 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
             if not result.ok:
                 raise log.error(family.name, store.root, result.describe())
 
-        if base.reference == family.base:
-            install = partial(build_on, base.reference, "--target=packages")
-            _beside_the_bundle(install, family, store, on_line, force=force)
-            build_on(unlabelled)
+        base_lacks_packages = base.reference == family.base
+        if base_lacks_packages:
+            install_packages = partial(build_on, base.reference, "--target=packages")
+            _install_while_building_bundle(install_packages, family, store, on_line, force=force)
+            build_on(unlabelled)  # the remaining stages, on top of the installed packages
         else:  # mmdebstrap has installed the packages
             get_bundle(store, family.name, on_line, fresh=force)
             build_on(base.reference)
-        _label(family, unlabelled, _labels(family, base, inputs, unlabelled, store), store, context)
+        labels = _labels(family, base, inputs, unlabelled, store)
+        _label(family, unlabelled, labels, store, context)
     shutil.rmtree(store.archives())
     image = _find(family, store)
     if image is None:
@@ -186,7 +190,7 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
     return replace(image, seconds=time.monotonic() - start, rebuilt=True)
 
 
-def _beside_the_bundle(
+def _install_while_building_bundle(
     install: Callable[[], None], family: Family, store: ImageStore, on_line: ProgressCallback, *, force: bool
 ) -> None:
     """Install the packages while the iSCSI bundle is built. A failure of the bundle ends both."""

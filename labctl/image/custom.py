@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Container, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -96,20 +96,31 @@ def remove_unused(store: ImageStore, used: Container[str]) -> None:
     An image stays while a used one is derived from it, as `packages` is from `build`.
     Raises TimedOut during a build, which may be reusing those layers.
     """
-    listed = {str(image["id"]): image.get("names") or [] for image in store.records("images")}
+    names_by_id = {str(image["id"]): image.get("names") or [] for image in store.records("images")}
     needed = _with_ancestors(store, used)
-    for image, names in listed.items():
-        unused = image if names and all(name.startswith(f"{LAB_IMAGES}:") for name in names) else ""
-        base = ""
-        while unused and unused not in needed:
-            details = store.inspect(unused) or {}
-            base = base or (details.get("Labels") or {}).get(BASE, "")
-            with store.locked(lambda _: None, timeout=0):
-                # podman would also remove all parents, even those of nodes, which this podman cannot see.
-                # It refuses the id of an image with several tags (removeRecursive in libimage/image.go).
-                store.podman("rmi", "--no-prune", *(listed[unused] or [unused]), timeout=60, check=False)
-            parent = str(details.get("Parent") or "")
-            unused = "" if parent == base or listed.get(parent, [parent]) else parent
+    for image, names in names_by_id.items():
+        is_lab_image = bool(names) and all(name.startswith(f"{LAB_IMAGES}:") for name in names)
+        if is_lab_image:
+            _remove_with_parents(store, image, names_by_id, needed)
+
+
+def _remove_with_parents(
+    store: ImageStore, image: str, names_by_id: Mapping[str, list[str]], needed: Container[str]
+) -> None:
+    """Remove an image and its untagged parents, stopping at a needed image or at labctl's node image."""
+    base = ""
+    while image and image not in needed:
+        details = store.inspect(image) or {}
+        base = base or (details.get("Labels") or {}).get(BASE, "")
+        with store.locked(lambda _: None, timeout=0):
+            # podman would also remove all parents, even those of nodes, which this podman cannot see.
+            # It refuses the id of an image with several tags (removeRecursive in libimage/image.go).
+            store.podman("rmi", "--no-prune", *(names_by_id[image] or [image]), timeout=60, check=False)
+        parent = str(details.get("Parent") or "")
+        parent_is_untagged = parent in names_by_id and not names_by_id[parent]
+        if parent == base or not parent_is_untagged:
+            return
+        image = parent
 
 
 def _with_ancestors(store: ImageStore, used: Container[str]) -> set[str]:

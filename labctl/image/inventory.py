@@ -97,13 +97,19 @@ def removable(images: Sequence[ImageInfo], *, everything: bool) -> list[ImageInf
 
     everything: also current node images and those that labctl did not make, unless they are in use.
     """
-    kept = [
-        image for image in images if image.used_by or (not everything and image.kind in ("current", "other"))
-    ]
-    nodes = [image for image in kept if image.family]
-    kept += [image for image in images if image.kind == "vm" and any(map(image.is_based_on, nodes))]
-    # An ancestor of a kept image takes no space of its own, and speeds up the next build.
-    unused = [image for image in images if not any(user.is_based_on(image) for user in kept)]
+    kept_kinds = () if everything else ("current", "other")
+    kept = [image for image in images if image.used_by or image.kind in kept_kinds]
+    kept_node_images = [image for image in kept if image.family]
+    for image in images:
+        is_kept_kernel_layer = image.kind == "vm" and any(map(image.is_based_on, kept_node_images))
+        if is_kept_kernel_layer:
+            kept.append(image)
+
+    def is_needed(image: ImageInfo) -> bool:
+        # An ancestor of a kept image takes no space of its own, and speeds up the next build.
+        return any(kept_image.is_based_on(image) for kept_image in kept)
+
+    unused = [image for image in images if not is_needed(image)]
     return sorted(unused, key=lambda image: (len(image.layers), image.created), reverse=True)
 
 

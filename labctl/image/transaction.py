@@ -68,13 +68,11 @@ class Transaction:
     def _restore(self, name: str, before: dict[str, list[str]]) -> None:
         """Return a borrowed name to the image that had it. before: the names by image id from the journal."""
         after = _names_by_id(self.store)
-        old, new = (
-            next((candidate for candidate in known if name in known[candidate]), "")
-            for known in (before, after)
-        )
+        old, new = _image_named(name, before), _image_named(name, after)
         if new in ("", old):
             return
-        if new not in before and after[new] == [name]:
+        is_temporary_image = new not in before and after[new] == [name]
+        if is_temporary_image:
             self.store.podman("rmi", "--no-prune", new, timeout=PODMAN_SECONDS)
         elif "@" not in name:  # podman cannot remove a name with a digest
             self.store.podman("untag", new, name, timeout=PODMAN_SECONDS)
@@ -114,6 +112,11 @@ def transaction(store: ImageStore, say: ProgressCallback) -> Iterator[Transactio
                 current.clean_up()
             raise
         current.clean_up()
+
+
+def _image_named(name: str, names_by_id: dict[str, list[str]]) -> str:
+    """Return the id of the image that has this name; "" if none has."""
+    return next((image for image, names in names_by_id.items() if name in names), "")
 
 
 def _names_by_id(store: ImageStore) -> dict[str, list[str]]:

@@ -46,21 +46,31 @@ class Output:
 
     def feed(self, data: bytes) -> None:
         *lines, self._rest = (self._rest + data).split(b"\n")
-        for line in (without_colours(raw.decode(errors="replace")).strip() for raw in lines):
+        for raw in lines:
+            line = without_colours(raw.decode(errors="replace")).strip()
             if line.startswith(_BEFORE_MANIFEST):
                 self.searching_since = time.monotonic()
             elif line.startswith(_AFTER_MANIFEST):
                 self.searching_since = math.inf
             if bar := _BAR.match(line):
-                done = total = self._blobs.get(bar[1], (0, 0))[1]
-                if bar[2]:
-                    done, total = (float(bar[at]) * _UNITS.get(bar[at + 1], 1) for at in (2, 4))
-                self._blobs[bar[1]] = (done, total)
+                self._read_bar(bar)
             elif line and not line.startswith(_ROUTINE):
                 self.messages = [*self.messages[-19:], line]
 
+    def _read_bar(self, bar: re.Match[str]) -> None:
+        """Record the copied and total bytes of the blob that a progress bar describes."""
+        blob, done, done_unit, total, total_unit = bar.groups()
+        if done:
+            done_bytes = float(done) * _UNITS.get(done_unit, 1)
+            total_bytes = float(total) * _UNITS.get(total_unit, 1)
+            self._blobs[blob] = (done_bytes, total_bytes)
+        else:  # the bar says "done" or "skipped"
+            _, total_bytes = self._blobs.get(blob, (0, 0))
+            self._blobs[blob] = (total_bytes, total_bytes)
+
     def progress(self, step: str) -> Measured:
-        done, total = (int(sum(blob[at] for blob in self._blobs.values())) for at in (0, 1))
+        done = int(sum(done_bytes for done_bytes, _ in self._blobs.values()))
+        total = int(sum(total_bytes for _, total_bytes in self._blobs.values()))
         # After the last byte podman unpacks the layers, for which it reports no progress.
         return Measured(step, done, total if done < total else 0)
 

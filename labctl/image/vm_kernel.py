@@ -16,6 +16,7 @@ from collections.abc import Iterator
 _SETUP_SECTS, _MAGIC, _PAYLOAD = 0x1F1, 0x202, 0x248
 _PHYS32_ENTRY = 18
 _PT_NOTE = 4
+_NOTE_HEADER_BYTES = 12
 
 
 def startable(bzimage: bytes) -> bytes | None:
@@ -57,15 +58,21 @@ def _xen_notes(kernel: bytes) -> Iterator[int]:
     """Yield the type of each note named "Xen" in a 64-bit ELF file."""
     if kernel[:5] != b"\x7fELF\x02":
         raise ValueError("not a 64-bit ELF file")
-    (headers,) = struct.unpack_from("<Q", kernel, 0x20)
-    size, count = struct.unpack_from("<HH", kernel, 0x36)
+    (headers,) = struct.unpack_from("<Q", kernel, 0x20)  # e_phoff
+    size, count = struct.unpack_from("<HH", kernel, 0x36)  # e_phentsize, e_phnum
     for index in range(count):
         kind, _, offset, _, _, length = struct.unpack_from("<IIQQQQ", kernel, headers + index * size)
         if kind != _PT_NOTE:
             continue
-        at, end = offset, offset + length
-        while at + 12 <= end:
-            name, data, note = struct.unpack_from("<III", kernel, at)
-            if kernel[at + 12 : at + 12 + name] == b"Xen\x00":
-                yield note
-            at += 12 + (name + 3) // 4 * 4 + (data + 3) // 4 * 4
+        position, end = offset, offset + length
+        while position + _NOTE_HEADER_BYTES <= end:
+            name_size, data_size, note_type = struct.unpack_from("<III", kernel, position)
+            name_start = position + _NOTE_HEADER_BYTES
+            if kernel[name_start : name_start + name_size] == b"Xen\x00":
+                yield note_type
+            position = name_start + _padded(name_size) + _padded(data_size)
+
+
+def _padded(size: int) -> int:
+    """Round a size up to the four-byte alignment of a note's name and data."""
+    return (size + 3) // 4 * 4

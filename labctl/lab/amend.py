@@ -49,8 +49,8 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
         if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
-        pairs = _of_clusters(context, before) if part in OF_CLUSTER else []
-        if part is Component.COROSYNC and any(_is_edited(new, old) for new, old in pairs):
+        clusters = _of_clusters(context, before) if part in OF_CLUSTER else []
+        if part is Component.COROSYNC and any(_is_edited(new, old) for new, old in clusters):
             values = {"keys": ", ".join(keys)}
             note(
                 Text(
@@ -63,9 +63,11 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
             left |= {f"cluster.totem.{name}" for lab in (before, context.lab) for name in lab.cluster.totem}
         elif part is Component.CIB:
             own_cib.reload(context)
+        elif part in OF_CLUSTER:
+            for cluster_context, old_cluster in clusters:
+                _DO[part](cluster_context, old_cluster)
         else:
-            for view, old in pairs if part in OF_CLUSTER else [(context, before)]:
-                _DO[part](view, old)
+            _DO[part](context, before)
     return left
 
 

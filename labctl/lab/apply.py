@@ -189,15 +189,20 @@ def _cluster_configuration(
     They are copied from an existing member, because a cluster that a user has built has its own.
     """
     found: dict[str, Contents] = {}
-    known = {name: member.membership for name, member in members.items()}
-    for roster in rosters_from(context.lab, known) if joining else ():
-        having = [node.name for node in roster.lab.nodes if node.name in known and known[node.name].conf]
-        if not having or not set(joining) & set(roster.machines):
+    memberships = {name: member.membership for name, member in members.items()}
+    if not joining:
+        return found
+    for roster in rosters_from(context.lab, memberships):
+        observed = [node.name for node in roster.lab.nodes if node.name in memberships]
+        configured = [name for name in observed if memberships[name].conf]
+        has_joining_node = not set(joining).isdisjoint(roster.machines)
+        if not (configured and has_joining_node):
             continue
-        source = max(having, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
-        conf, *keys = SHARED
-        files = {conf: members[source].conf.encode()}
-        files |= existing_files(context.engine.node(source), keys)  # a cluster need not have keys
+        # Prefer the cluster's reference node, and then a node that runs corosync.
+        source = max(configured, key=lambda name: (name == roster.reference, members[name].runs("corosync")))
+        conf_path, *key_paths = SHARED
+        files = {conf_path: members[source].conf.encode()}
+        files |= existing_files(context.engine.node(source), key_paths)  # a cluster need not have keys
         found |= dict.fromkeys(roster.machines, files)
     return found
 
@@ -356,8 +361,11 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
     if not errors:
         return
     known = [error for error in errors if isinstance(error, LabError)]
-    if len(known) < len(errors) or len(set(errors)) == 1:  # what the host lacks is one error for all nodes
-        raise next((error for error in errors if error not in known), errors[0])
+    unexpected = [error for error in errors if not isinstance(error, LabError)]
+    if unexpected:
+        raise unexpected[0]
+    if len(set(errors)) == 1:  # a problem of the host is the same error object for all nodes
+        raise errors[0]
     raise ActionFailed(
         Text("The operation failed on {count} nodes.", count=len(errors)),
         details=Joined("\n", [error.text for error in known]),

@@ -89,33 +89,39 @@ def compare(
     is_bare: the lab has only its nodes, as after --until nodes, so its cluster can still be disabled.
     """
     found = differences(before, now)
-    others = _names(before) ^ _names(now)
+    added_or_removed = _names(before) ^ _names(now)
     held = {key for key in found if not _can_change(key, before, now, made=made, whole=whole)}
-    if "cluster.enabled" in found and (now.cluster.enabled or not is_bare):
+    disables_unbuilt_cluster = is_bare and not now.cluster.enabled
+    if "cluster.enabled" in found and not disables_unbuilt_cluster:
         # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
         # old value of cluster.enabled.
-        held |= {"cluster.enabled", *(key for key in found if _node_of(key) in others)}
+        held |= {"cluster.enabled", *(key for key in found if _node_of(key) in added_or_removed)}
     if any(_PLACES.fullmatch(key) for key in held):
         held |= {key for key in found if _PLACES.fullmatch(key)}
 
-    def told(key: str) -> str:
+    def reported_key(key: str) -> str:
         name = _node_of(key)
-        return f"services.{name}" if name in others else file_key(key)
+        return f"services.{name}" if name in added_or_removed else file_key(key)
 
     parts: dict[Component, tuple[str, ...]] = {}
     nodes: dict[str, tuple[str, ...]] = {}
     for key in found:
         if key in held:
             continue
-        word = told(key)
+        reported = reported_key(key)
         for part in _parts(key) or ():
-            parts[part] = tuple(dict.fromkeys([*parts.get(part, ()), word]))
+            parts[part] = _with_key(parts.get(part, ()), reported)
         if key.startswith("nodes."):
-            name = key.split(".")[1]
-            nodes[name] = tuple(dict.fromkeys([*nodes.get(name, ()), word]))
+            name = _node_of(key)
+            nodes[name] = _with_key(nodes.get(name, ()), reported)
     described = merged(before, now, held) if held else now
-    ordered = {part: parts[part] for part in Component if part in parts}
-    return LabChanges(described, ordered, tuple(dict.fromkeys(map(told, sorted(held)))), nodes)
+    ordered_parts = {part: parts[part] for part in Component if part in parts}
+    held_keys = tuple(dict.fromkeys(map(reported_key, sorted(held))))
+    return LabChanges(described, ordered_parts, held_keys, nodes)
+
+
+def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
+    return keys if key in keys else (*keys, key)
 
 
 def _parts(key: str) -> tuple[Component, ...] | None:
@@ -130,9 +136,10 @@ def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole
     if key in ("family", "storage.driver"):
         return _value(now, key) in ("auto", _value(made, key))
     if ".interfaces." in key:  # the other members know a node by its addresses in the cluster's links
-        changed = {nic.network for lab in (before, now) for nic in lab.node(key.split(".")[1]).interfaces
-                   if nic.name == key.split(".")[3]}  # fmt: skip
-        return not changed & {*before.cluster.links, *now.cluster.links}
+        segments = key.split(".")  # nodes.NODE.interfaces.INTERFACE.FIELD
+        nics = [*before.node(segments[1]).interfaces, *now.node(segments[1]).interfaces]
+        networks = {nic.network for nic in nics if nic.name == segments[3]}
+        return networks.isdisjoint([*before.cluster.links, *now.cluster.links])
     if key == "cluster.links":  # host names resolve to the addresses on the first link
         return before.cluster.links[0] == now.cluster.links[0]
     return _parts(key) is not None

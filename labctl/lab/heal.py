@@ -77,13 +77,12 @@ def unrepaired(wrong: Iterable[CheckResult], done: Iterable[PlanAction] = ()) ->
     failure.
     """
     tried = {(action.node, action.argv) for action in done}
-    return tuple(
-        replace(result, hint=result.look)
-        if re.search(r"(^|&& )labctl up\b", result.hint)
-        or (result.fix and (result.fix.node, result.fix.argv) in tried)
-        else result
-        for result in wrong
-    )
+    results = []
+    for result in wrong:
+        suggests_up = re.search(r"(^|&& )labctl up\b", result.hint)
+        was_tried = result.fix and (result.fix.node, result.fix.argv) in tried
+        results.append(replace(result, hint=result.look) if suggests_up or was_tried else result)
+    return tuple(results)
 
 
 def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[list[PlanAction], Examined]:
@@ -93,13 +92,15 @@ def heal(context: UpContext, seen: Examined | None, *, repair: bool) -> tuple[li
     """
     done: dict[tuple[Do, str, tuple[str, ...]], PlanAction] = {}
     seen = seen or examine(context.engine, context.known, active_tests=True)
-    if repair and any(repair.do is Do.RESTORE_FENCING for repair in repairs(seen.failures, context.until)):
+    if not repair:
+        return [], seen
+    if any(action.do is Do.RESTORE_FENCING for action in repairs(seen.failures, context.until)):
         # A fence device that moves to a node that has just come back is stopped for a moment.
         _await_idle(context)
         seen = examine(context.engine, context.known, active_tests=True)
     for _ in range(ROUNDS):
-        planned = {_key(repair): repair for repair in repairs(seen.failures, context.until)} if repair else {}
-        untried = {key: repair for key, repair in planned.items() if key not in done}
+        planned = {_key(action): action for action in repairs(seen.failures, context.until)}
+        untried = {key: action for key, action in planned.items() if key not in done}
         if not untried:
             break
         perform(list(untried.values()), context)

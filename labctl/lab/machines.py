@@ -131,13 +131,14 @@ def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) ->
     factor: the timeout factor.
     given: the sizes, as sizes() returns them. Nodes that it omits keep their size.
     """
-    fitting = tuple(
-        node.model_copy(update=dict(zip(("memory_mib", "cpus"), given[node.name], strict=True)))
-        if node.name in given
-        else node
-        for node in lab.nodes
-    )
-    lab = lab.model_copy(update={"nodes": fitting})
+    sized_nodes = []
+    for node in lab.nodes:
+        if node.name in given:
+            memory_mib, cpus = given[node.name]
+            sized_nodes.append(node.model_copy(update={"memory_mib": memory_mib, "cpus": cpus}))
+        else:
+            sized_nodes.append(node)
+    lab = lab.model_copy(update={"nodes": tuple(sized_nodes)})
     if factor <= EMULATED:
         return lab
     speed = ClusterTimeouts(factor)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from labctl.base.text import Text
 from labctl.guest import scripts
 from labctl.lab.prompt_rule import Rule, literal
-from labctl.labfile.kernel_features import FEATURES, vm_command
+from labctl.labfile.kernel_features import FEATURES, KernelFeature, vm_command
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.other_lab import name_next_to
 from labctl.nodes.cluster.cib import fence_options
@@ -31,32 +31,39 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
     """Yield the rules for commands that need a kernel feature that a container node lacks."""
     for feature in FEATURES:
         advice = _with_vm_lab(feature.limit)
-        agents, units, file_systems = map("|".join, (feature.agents, feature.units, feature.file_systems))
-        # These succeed, and the failure comes later or only shows in a log.
-        accepted = [
-            agents and f"{CREATE}([^ ]*:)?({agents}|{agents.lower()})",
-            units
-            and rf"({CREATE}(systemd|service):|"
-            rf"systemctl +(start|restart|enable) +([^;&|]* )?)({units})(\.service)?",
-            file_systems and rf"(fstype=.?|mkfs\.)({file_systems})",
-            feature.devices and f"{CREATE}.*device=.?{feature.devices}",
-        ]
-        refused = [
-            *feature.commands,
-            feature.devices,
-            units and rf"(systemctl .*|modprobe) +({units})(\.service)?",
-            file_systems and rf"(mount .*-t *|mount\.|modprobe +)({file_systems})",
-        ]
-        for condition, patterns in (("always", accepted), ("failed", refused)):
-            yield Rule(
-                condition, "|".join(filter(None, patterns)), advice, feature.command(lab), topic="kernel"
-            )
+        for condition, patterns in (("always", _accepted(feature)), ("failed", _refused(feature))):
+            pattern = "|".join(filter(None, patterns))
+            yield Rule(condition, pattern, advice, feature.command(lab), topic="kernel")
     yield Rule(
         "succeeded",
         f"{CREATE}(stonith:)?({'|'.join(UNFENCING_AGENTS)})",
         Text("In this lab, no resource can start until you delete the device:"),
         "pcs stonith delete DEVICE",
     )
+
+
+def _accepted(feature: KernelFeature) -> Iterator[str]:
+    """Yield the patterns of commands that succeed without the feature, but fail later or only in a log."""
+    if agents := "|".join(feature.agents):
+        yield f"{CREATE}([^ ]*:)?({agents}|{agents.lower()})"
+    if units := "|".join(feature.units):
+        resource_or_start = f"{CREATE}(systemd|service):|systemctl +(start|restart|enable) +([^;&|]* )?"
+        yield rf"({resource_or_start})({units})(\.service)?"
+    if file_systems := "|".join(feature.file_systems):
+        yield rf"(fstype=.?|mkfs\.)({file_systems})"
+    if feature.devices:
+        yield f"{CREATE}.*device=.?{feature.devices}"
+
+
+def _refused(feature: KernelFeature) -> Iterator[str]:
+    """Yield the patterns of commands that fail at once without the feature."""
+    yield from feature.commands
+    if feature.devices:
+        yield feature.devices
+    if units := "|".join(feature.units):
+        yield rf"(systemctl .*|modprobe) +({units})(\.service)?"
+    if file_systems := "|".join(feature.file_systems):
+        yield rf"(mount .*-t *|mount\.|modprobe +)({file_systems})"
 
 
 def _shared_kernel(lab: LabSpec) -> Iterator[Rule]:

@@ -114,10 +114,10 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
     awaited: list[Remote] = []
     for remote_node in find(context.engine, context.lab, observed):
         actions = plan(remote_node)
-        kinds = {action.do for action in actions}
-        if not configure and (
-            Do.ADD_REMOTE in kinds or (remote_node.daemon and not remote_node.daemon.enabled)
-        ):
+        daemon, view = remote_node.daemon, remote_node.roster.view
+        is_missing_from_cluster = any(action.do is Do.ADD_REMOTE for action in actions)
+        is_daemon_disabled = daemon and not daemon.enabled
+        if not configure and (is_missing_from_cluster or is_daemon_disabled):
             continue
         for action in actions:
             context.announce(action, Text("connecting the remote node"))
@@ -126,11 +126,9 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
             elif action.do is Do.ADD_REMOTE:
                 _add(context, remote_node)
         done += actions
-        view = remote_node.roster.view
-        is_online = (
-            view and remote_node.name in view.healthy and remote_node.daemon and remote_node.daemon.connected
-        )
-        if not (is_online or (view and _is_disabled(view, remote_node.name))):
+        is_online = view and remote_node.name in view.healthy and daemon and daemon.connected
+        is_connection_disabled = view and _is_disabled(view, remote_node.name)
+        if not (is_online or is_connection_disabled):
             awaited.append(remote_node)
     if awaited:
         context.say(Text("waiting for the remote nodes"))
@@ -141,7 +139,8 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
 def _start(context: UpContext, remote_node: Remote) -> None:
     """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
     engine, machine = context.engine, context.engine.node(remote_node.node.name)
-    if remote_node.daemon and not remote_node.daemon.installed:
+    daemon = remote_node.daemon
+    if daemon and not daemon.installed:
         raise ActionFailed(
             Text(
                 "The image of {node} lacks Pacemaker Remote (pacemaker-remoted).", node=remote_node.node.name
@@ -150,7 +149,8 @@ def _start(context: UpContext, remote_node: Remote) -> None:
             code="remote.not_installed",
         )
     action = "start"
-    if not (remote_node.daemon and remote_node.daemon.key and remote_node.daemon.key == remote_node.key):
+    has_cluster_key = daemon and daemon.key and daemon.key == remote_node.key
+    if not has_cluster_key:
         if remote_node.key:
             key = engine.node(remote_node.member).get(remote.KEY)
         else:
@@ -158,11 +158,10 @@ def _start(context: UpContext, remote_node: Remote) -> None:
             for member in filter(engine.is_on, (spec.name for spec in remote_node.roster.lab.nodes)):
                 engine.node(member).put(pacemaker_key_files(key))
         machine.put(pacemaker_key_files(key))
-        action = (
-            "start" if remote_node.daemon and remote_node.daemon.connected else "restart"
-        )  # it caches the key
-    for words in ("enable", action):
-        machine.run(["systemctl", words, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
+        if not (daemon and daemon.connected):
+            action = "restart"  # the daemon caches the key
+    for verb in ("enable", action):
+        machine.run(["systemctl", verb, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
 
 
 def _add(context: UpContext, remote_node: Remote) -> None:
@@ -202,11 +201,12 @@ def _await(context: UpContext, remote: Remote) -> None:
     The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.
     """
     engine, members = context.engine, [node.name for node in remote.roster.lab.nodes]
-    idle, is_cleaned = 0, False
+    idle_polls, is_cleaned = 0, False
     fix = f"labctl why {remote.node.name}{lab_flag(context.lab.name)}"
 
     def outcome() -> str:
-        nonlocal idle, is_cleaned
+        """Return "online" or "offline" once that is settled, and "" to keep waiting."""
+        nonlocal idle_polls, is_cleaned
         member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
         daemon = _daemon(engine, remote.node)
         if view is None or daemon is None or not daemon.running:
@@ -214,14 +214,20 @@ def _await(context: UpContext, remote: Remote) -> None:
         is_online = remote.name in view.healthy
         if is_online and not daemon.connected:
             return ""
-        if is_online and not (context.fencing and fence_device(remote.node) in view.stopped_devices):
+        awaits_fence_device = context.fencing and fence_device(remote.node) in view.stopped_devices
+        if is_online and not awaits_fence_device:
             return "online"
         is_lost = any(node.name == remote.name and node.unclean for node in view.nodes)
-        idle = 0 if is_lost or dc_is_busy(engine.node(member)) else idle + 1
-        if idle and not (is_online or is_cleaned) and _has_failed(view, remote.name):
+        is_busy = is_lost or dc_is_busy(engine.node(member))
+        idle_polls = 0 if is_busy else idle_polls + 1
+        needs_cleanup = not is_online and not is_cleaned and _has_failed(view, remote.name)
+        if needs_cleanup and not is_busy:
             argv = ["crm_resource", "--cleanup", f"--resource={remote.name}"]
-            idle, is_cleaned = 0, engine.node(member).run(argv, timeout=SYSTEMCTL_SECONDS, check=False).ok
-        return "" if idle < IDLE_POLLS else "online" if is_online else "offline"
+            is_cleaned = engine.node(member).run(argv, timeout=SYSTEMCTL_SECONDS, check=False).ok
+            idle_polls = 0
+        if idle_polls < IDLE_POLLS:
+            return ""
+        return "online" if is_online else "offline"
 
     found = wait_until(
         Text("the remote node {node} to come online", node=remote.node.name),

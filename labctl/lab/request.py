@@ -110,12 +110,11 @@ def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, optio
     A CIB must never be loaded into a lab that differs from the one that its file describes.
     """
     same_nodes = [node.name for node in before.nodes] == [node.name for node in now.nodes]
-    if (
-        before.isolated != now.isolated
-        or bool(before.cib_text) != bool(now.cib_text)
-        or (now.cib_text and not same_nodes)
-        or (before.cib_text != now.cib_text and changes.held)
-    ):
+    isolation_changed = before.isolated != now.isolated
+    cib_added_or_removed = bool(before.cib_text) != bool(now.cib_text)
+    cib_has_other_nodes = now.cib_text and not same_nodes
+    cib_changed_with_held_keys = before.cib_text != now.cib_text and changes.held
+    if isolation_changed or cib_added_or_removed or cib_has_other_nodes or cib_changed_with_held_keys:
         flag = lab_flag(now.name)
         raise UsageError(
             Text(

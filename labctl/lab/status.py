@@ -144,12 +144,12 @@ def _addresses_set(node: NodeSpec, state: State, facts: Facts) -> dict[str, bool
     answer = facts.get(node.name)
     if state is not State.ON or not isinstance(answer, NodeFacts):
         return {interface.network: False if state in GONE else None for interface in node.interfaces}
-    return {
-        interface.network: interface.name in answer.nics
-        and str(interface.address)
-        in {address.partition("/")[0] for address in answer.nics[interface.name].addresses}
-        for interface in node.interfaces
-    }
+    is_set: dict[str, bool | None] = {}
+    for interface in node.interfaces:
+        nic = answer.nics.get(interface.name)
+        addresses = {address.partition("/")[0] for address in nic.addresses} if nic else set()
+        is_set[interface.network] = str(interface.address) in addresses
+    return is_set
 
 
 def member_state(node: ClusterNode) -> MemberState:
@@ -272,13 +272,18 @@ def storage_status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> Storage
                 size=disk.size * 1024 * 1024,
                 served=disk.name in (storage.target.luns or {}),
                 wwn=wwns[disk.name],
-                nodes=[
-                    node.name
-                    for node in lab.members
-                    if isinstance(answer := facts.get(node.name), NodeFacts)
-                    and any(device.wwn == wwns[disk.name] for device in answer.disks.values())
-                ],
+                nodes=_members_with_disk(lab, facts, wwns[disk.name]),
             )
             for disk in lab.storage.disks
         ],
     )
+
+
+def _members_with_disk(lab: LabSpec, facts: Facts, wwn: str) -> list[str]:
+    """Return the names of the members that see the disk with this WWN."""
+    names = []
+    for node in lab.members:
+        answer = facts.get(node.name)
+        if isinstance(answer, NodeFacts) and any(device.wwn == wwn for device in answer.disks.values()):
+            names.append(node.name)
+    return names

@@ -150,10 +150,11 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     if before and before.machines and not request.replaces:
         machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
     changes = known.changes if before else None
-    # If this call is interrupted, the next one must find the same changes.
-    resolved.save(
-        paths, before.model_copy(update={"options": known.options}) if before and changes else known
-    )
+    if before and changes:
+        # Keep the old description for now: if this call is interrupted, the next must find the same changes.
+        resolved.save(paths, before.model_copy(update={"options": known.options}))
+    else:
+        resolved.save(paths, known)
     host_network = context.host_network  # refuses a wrong setting before anything starts
     examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
     earlier_snapshots = before_up.names(paths)
@@ -166,10 +167,11 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
     before_up.conclude(paths, earlier_snapshots, progress.notes.append)
-    made = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
     if not request.boot_only:
         actions += remotes.connect(context, progress, observed, actions, repair=request.check)
-    if request.options.snapshot and prepared.is_new and made == {node.name for node in lab.nodes}:
+    if request.options.snapshot and is_initial_state:
         with progress.during(Text("snapshot")):
             progress.say(Text("taking a snapshot of the initial state"))
             capture.snapshot_initial_state(paths, known, say=progress.say)
@@ -179,26 +181,26 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         with progress.during(Text("checks")):
             repaired, healed = heal(context, None if actions else examined, repair=request.repair)
         clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
-    views = [roster.view for roster in clusters]
+    stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
     actions += repaired
-    refused = (
-        before is None
-        and known.until.with_storage
-        and asked.described.storage.driver == "auto"
-        and lab.storage.driver == NONE
-    )
     return UpOutcome(
         lab=lab,
         seconds=time.monotonic() - prepared.began,
         stages=progress.times,
         actions=tuple(actions),
         forwards=tuple(bubble.forwards(paths)),
-        disks_refused=refused,
+        disks_refused=before is None and _lacks_requested_disks(asked, known),
         held=held,
         wrong=wrong,
-        fencing=all(view.stonith for view in views if view) if any(views) else None,
+        fencing=all(stonith_enabled) if stonith_enabled else None,
         clusters=tuple(roster.name for roster in clusters),
     )
+
+
+def _lacks_requested_disks(asked: ResolvedLab, known: ResolvedLab) -> bool:
+    """Whether the lab should have shared disks, but `auto` found no storage driver for this host."""
+    wants_any_driver = known.until.with_storage and asked.described.storage.driver == "auto"
+    return wants_any_driver and known.lab.storage.driver == NONE
 
 
 def _dry_run(

@@ -80,12 +80,15 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
 
     directory: on the file system of the lab's disks.  freed_mib: memory that will be freed first.
     """
-    host, (guests, disks_mib) = capacity.read_host(directory).with_freed(freed_mib), guests_of(lab)
+    host = capacity.read_host(directory).with_freed(freed_mib)
+    guests, disks_mib = guests_of(lab)
     emulated = acceleration.Acceleration("tcg", "", EMULATED_BOOT_SECONDS)
-    known = acceleration.remembered(acceleration.cache_file()) or (
-        emulated if acceleration.excluded() else None
-    )
+    known = acceleration.remembered(acceleration.cache_file())
+    if known is None and acceleration.excluded():
+        known = emulated
+    # If KVM is untested, the estimate ranges from working KVM to emulation.
     best = known or acceleration.Acceleration("kvm", "", REFERENCE_BOOT_SECONDS)
+    worst = known or emulated
     fit = capacity.fit(guests, host, best.kind, disk=directory, disks_mib=disks_mib)
     overhead = capacity.DEVICES_MIB + (fit.translations_mib if best.kind == "tcg" else 0)
 
@@ -98,5 +101,5 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
         memory_mib=sum(guest.memory_mib + overhead for guest in fit.guests),
         available_mib=host.available_mib,
         kvm=known.kind == "kvm" if known else None,
-        minutes=(math.ceil(minutes(best)), math.ceil(SLOW_HOST * minutes(known or emulated))),
+        minutes=(math.ceil(minutes(best)), math.ceil(SLOW_HOST * minutes(worst))),
     )

@@ -272,7 +272,9 @@ def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_n
     Raises ActionFailed if a new cluster is idle and one of its devices has failed.
     """
     failures = [failure for failure in view.failures if failure.resource in view.stopped_devices]
-    awaited = set(view.stopped_devices) - (set() if is_new else {failure.resource for failure in failures})
+    awaited = set(view.stopped_devices)
+    if not is_new:  # in an existing cluster, a failed device is left to the checks
+        awaited -= {failure.resource for failure in failures}
     if not (context.fencing and awaited):
         return False
     try:

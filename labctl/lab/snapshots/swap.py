@@ -139,28 +139,35 @@ def finish_interrupted(paths: LabPaths) -> bool:
 def _swap_if_marked(paths: LabPaths) -> bool:
     """Perform or resume the swap that the marker describes. Returns False if there is no marker."""
     try:
-        wanted = json.loads(_marker(paths).read_text())
+        marker = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
         return False
-    names, snapshot = frozenset(wanted["names"]), str(wanted["snapshot"])
+    names, snapshot = frozenset(marker["names"]), str(marker["snapshot"])
     end_processes(paths)
-    if not wanted["whole"]:
+    is_copy_complete = marker["whole"]
+    if not is_copy_complete:
         _copy(paths, names, snapshot)
         _mark(paths, names, snapshot, whole=True)
-    old = paths.undo / "tree" if wanted.get("undoable") else _folder(paths) / "old"
-    tree = _folder(paths) / "tree"
-    old.mkdir(exist_ok=True)
-    for name in [*content(paths), *sorted(names)]:
-        here = paths.root / name
-        if name in names and not os.path.lexists(tree / name):
-            continue  # already moved, or to be kept
-        if os.path.lexists(here):
-            here.rename(old / name)
-        if name in names:
-            (tree / name).rename(here)
+    old_tree = paths.undo / "tree" if marker.get("undoable") else _folder(paths) / "old"
+    _exchange_entries(paths, names, old_tree)
     paths.restored.write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
     _marker(paths).unlink()
     return True
+
+
+def _exchange_entries(paths: LabPaths, new_names: Collection[str], old_tree: Path) -> None:
+    """Move the lab's entries to old_tree, and the prepared ones into the lab. This can be repeated."""
+    new_tree = _folder(paths) / "tree"
+    old_tree.mkdir(exist_ok=True)
+    for name in [*content(paths), *sorted(new_names)]:
+        entry = paths.root / name
+        is_wanted = name in new_names
+        if is_wanted and not os.path.lexists(new_tree / name):
+            continue  # the entry was already exchanged, or is to be kept
+        if os.path.lexists(entry):
+            entry.rename(old_tree / name)
+        if is_wanted:
+            (new_tree / name).rename(entry)
 
 
 def _mark(

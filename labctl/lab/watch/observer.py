@@ -254,15 +254,11 @@ class _Run:
         """Record an event for each machine whose power state has changed between two listings."""
         for name, old in before.items():
             new, feed = machines.get(name, ObservedMachine(name, State.MISSING)), self._feeds.get(name)
-            went = feed.ended if feed and feed.ended else time.time()
-            if old.state in (State.OFF, State.MISSING):
-                kinds: list[LogEventKind] = ["power-on"] if new.state is State.ON else []
-            elif new.state is State.ON and not _same_boot(old, new):
-                kinds = ["power-off", "power-on"]
-            else:
-                kinds = [] if new.state is old.state else [POWER_EVENTS.get(new.state, "thawed")]
-            for kind in kinds:
-                self._events.append(LogEvent(went if kind == "power-off" else time.time(), kind, name, name))
+            # The feed ends at the moment of a power-off, which the listing may show only later.
+            powered_off_at = feed.ended if feed and feed.ended else time.time()
+            for kind in _power_events(old, new):
+                at = powered_off_at if kind == "power-off" else time.time()
+                self._events.append(LogEvent(at, kind, name, name))
                 self._power_changed = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
@@ -287,6 +283,18 @@ class _Run:
         for injected in (old[name] for name in old.keys() - new.keys()):
             if injected.fault.kind not in KINDS or KINDS[injected.fault.kind].lasts:
                 self._events.append(LogEvent(time.time(), "healed", injected.id, task=injected.fault.words))
+
+
+def _power_events(old: ObservedMachine, new: ObservedMachine) -> list[LogEventKind]:
+    """Return the events that explain how a machine has changed between two listings."""
+    if old.state in (State.OFF, State.MISSING):
+        return ["power-on"] if new.state is State.ON else []
+    has_rebooted = new.state is State.ON and not _same_boot(old, new)
+    if has_rebooted:
+        return ["power-off", "power-on"]
+    if new.state is old.state:
+        return []
+    return [POWER_EVENTS.get(new.state, "thawed")]
 
 
 def _same_boot(old: ObservedMachine | None, new: ObservedMachine | None) -> bool:

@@ -1,7 +1,7 @@
 """The facts of a node, parsed from the JSON document of labctl.guest.scripts.probe, and of the shared disks.
 
-A tool that is missing or a daemon that does not answer leaves its facts empty or None, and its
-reason in `silent`; nothing here raises for it.
+A missing tool or an unresponsive daemon raises no exception. Its facts stay empty or None, and
+`NodeFacts.silent` has the reason.
 """
 
 from __future__ import annotations
@@ -24,7 +24,8 @@ from labctl.pacemaker.status import ClusterView, parse_crm_mon
 
 FORMAT = 1
 TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow
-# What says something by its exit code, and a tool that a node can do without.
+# A non-zero exit code of these is not an error: it is part of the answer (boot), or the tool is optional
+# (filter).
 MAY_FAIL = frozenset({"boot", "filter"})
 # pcsd, and what waits for it at boot.
 LATE_UNITS = frozenset(
@@ -34,9 +35,12 @@ LATE_UNITS = frozenset(
 
 @dataclass(frozen=True)
 class Unit:
-    """A systemd unit; enabled is systemd's word ("enabled", "disabled", "static", ""); age in seconds.
+    """The state of a systemd unit.
 
-    sub: what systemd adds to `active`: "auto-restart" for one that fails again and again.
+    active: its ActiveState.
+    enabled: its UnitFileState, e.g. "enabled", "disabled", "static" or "".
+    age: the seconds since it became active.
+    sub: its SubState, e.g. "auto-restart" for a unit that keeps failing.
     """
 
     name: str
@@ -48,7 +52,7 @@ class Unit:
 
 @dataclass(frozen=True)
 class NicFacts:
-    """A network interface: its IPv4 addresses as "192.0.2.1/24". carrier: its link is up, too."""
+    """A network interface. addresses: IPv4, such as "192.0.2.1/24". carrier: whether its link is up."""
 
     name: str
     up: bool
@@ -67,9 +71,10 @@ class TimeSource:
 
 @dataclass(frozen=True)
 class DiskFacts:
-    """A shared disk in a node: name (sdb), size in bytes, its world-wide name as /dev/disk/by-id has it.
+    """A shared disk as a node sees it.
 
-    trouble: why its first block could not be read, "" when it could.
+    name: e.g. sdb. size: in bytes. wwn: its world-wide name in /dev/disk/by-id.
+    trouble: the error from reading its first block; empty if that succeeded.
     """
 
     name: str
@@ -80,10 +85,12 @@ class DiskFacts:
 
 @dataclass(frozen=True)
 class TargetFacts:
-    """What the lab's target says of itself.
+    """The state that the lab's iSCSI target reports.
 
-    trouble: why it says nothing, "" when it does.  luns: disk name → size in bytes.
-    acls: initiator names that may log in.  sessions: (initiator, address) of those that have.
+    trouble: why the target could not be queried; empty if it answered.
+    luns: the size of each disk in bytes, by name.
+    acls: the initiator names that may log in.
+    sessions: the initiator name and address of each session.
     """
 
     trouble: str = ""
@@ -95,10 +102,12 @@ class TargetFacts:
 
 @dataclass(frozen=True)
 class DataTestFacts:
-    """A block written by one node and read by another, and a login under a name that is on no list.
+    """The result of the test of the shared disks (labctl.nodes.storage.trial).
 
-    writer, reader: the nodes.  written, read, stranger: "" if it went as it should, else what happened.
-    untried: why nothing was tried, "" when it was.
+    untried: why the test did not run; empty if it ran.
+    writer, reader: the node that wrote a block, and the node that read it back.
+    written, read: the error of that step; empty on success.
+    stranger: a message if an initiator without an ACL could log in; otherwise empty.
     """
 
     untried: str = ""
@@ -111,7 +120,7 @@ class DataTestFacts:
 
 @dataclass(frozen=True)
 class StorageFacts:
-    """The lab's side of the shared disks; reason: why the lab has this driver."""
+    """The state of the shared disks outside the nodes. reason: why the lab has this driver."""
 
     driver: str
     reason: str = ""
@@ -121,7 +130,7 @@ class StorageFacts:
 
 @dataclass(frozen=True)
 class ProbeFailure:
-    """Why there are no facts of a node. state: its machine's ("off", "missing", "frozen", "on") or ""."""
+    """Why a node could not be probed. state: of its machine ("off", "missing", "frozen", "on"), or ""."""
 
     node: str
     state: str
@@ -135,17 +144,17 @@ class NodeFacts:
     hostname: str = ""
     uptime: float = 0.0
     failure: str = ""  # why the node did not answer; only from labctl.nodes.cluster.state.ask
-    clock: tuple[float, float] = (0.0, 0.0)  # the least and most seconds that it is ahead of labctl's
+    clock: tuple[float, float] = (0.0, 0.0)  # bounds of the seconds by which it is ahead of the host
     units: Mapping[str, Unit] = field(default_factory=dict)  # only those that are loaded
     failed_units: tuple[str, ...] = ()
     jobs: tuple[str, ...] = ()  # units that systemd is still starting or stopping
     nics: Mapping[str, NicFacts] = field(default_factory=dict)
     gateway: str = ""
-    names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # with their IPv4 addresses
-    reach: Mapping[str, bool] = field(default_factory=dict)  # whether each address answered an echo
+    names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # name → its IPv4 addresses
+    reach: Mapping[str, bool] = field(default_factory=dict)  # whether each address answered a ping
     outside: bool | None = None  # whether a name server outside answered
-    disk_free: int = 0  # bytes of the root file system
-    full: tuple[str, ...] = ()  # mount points of other file systems without room
+    disk_free: int = 0  # free bytes in the root file system
+    full: tuple[str, ...] = ()  # mount points of other file systems that are full
     blocks: Mapping[str, int] = field(default_factory=dict)  # the block devices' sizes in bytes
     mounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)  # mount point → (type, source)
     stratum: int | None = None  # chronyd's own; None if it does not answer
@@ -156,12 +165,12 @@ class NodeFacts:
     controller: str = ""  # the state of pacemaker-controld; "S_IDLE" only on a DC with nothing to do
     fencing: FenceSetup | None = None
     cib: str = ""  # a digest of the configuration, without the status
-    configuration_xml: str = ""  # that section
+    configuration_xml: str = ""  # the CIB's configuration section
     whole_cib: str = ""  # the XML with the status; only from a probe of the resources
     pcs_hosts: tuple[str, ...] | None = None  # None if there is no such file
     disks: Mapping[str, DiskFacts] = field(default_factory=dict)
     power: Mapping[str, str] = field(default_factory=dict)  # by its BMC: "on", "off" or "no answer: REASON"
-    silent: Mapping[str, str] = field(default_factory=dict)  # tool → why it said nothing
+    silent: Mapping[str, str] = field(default_factory=dict)  # tool → why it failed
     configuration: ClusterPolicy | None = None
     clones: tuple[Clone, ...] = ()
     pcsd: Mapping[str, str] = field(default_factory=dict)  # by host; see pcsd() in the probe
@@ -169,7 +178,7 @@ class NodeFacts:
     at_boot: frozenset[str] = frozenset()  # the units that systemd starts by itself
     filters: bool = False  # whether the node has packet filter rules
     conf: str = ""  # corosync.conf
-    boot: str = ""  # of `systemctl is-system-running`
+    boot: str = ""  # the output of `systemctl is-system-running`
     answers: tuple[str, ...] = ()  # the output of the request's question
     scores: Scores = field(default_factory=dict)
     journal: tuple[str, ...] = ()  # lines about events
@@ -200,11 +209,11 @@ class NodeFacts:
         return unit in self.units and self.units[unit].active in ("active", *other_states)
 
     def unit(self, *names: str) -> Unit | None:
-        """The first of these units that the node has: families name some differently."""
+        """Return the first of these units that the node has. Families name some units differently."""
         return next((self.units[name] for name in names if name in self.units), None)
 
     def is_starting(self, unit: str) -> bool:
-        """Whether systemd is about to start it, or at it; one that it starts again after a failure is not."""
+        """Whether the unit is starting or has a queued job. Waiting for an auto-restart does not count."""
         if (known := self.units.get(unit)) is None or known.active == "active":
             return False
         return f"{unit}.service" in self.jobs or (
@@ -216,10 +225,10 @@ Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
 
 
 def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0, 0.0)) -> NodeFacts:
-    """Facts from the probe's document.
+    """Parse the probe's document.
 
-    Raises ValueError for a document of another format, KeyError or TypeError for one that is
-    not the probe's at all; labctl.nodes.probe_client turns these into a ProbeFailure.
+    Raises ValueError if the document has another format version, and KeyError or TypeError if it is not from
+    the probe. labctl.nodes.probe_client converts these into a ProbeFailure.
     """
     if document["format"] != FORMAT:
         raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
@@ -296,7 +305,10 @@ def _configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, t
 
 
 def parse_failed_units(listing: str) -> tuple[str, ...]:
-    """The units in `systemctl list-units --failed`, except scopes: a session that ends early leaves one."""
+    """Return the units in the output of `systemctl list-units --failed`.
+
+    Scopes are omitted, because a login session that ends early leaves a failed one.
+    """
     units = [line.split()[0] for line in listing.splitlines() if line.strip()]
     return tuple(unit for unit in units if not unit.endswith(".scope"))
 
@@ -306,7 +318,7 @@ def _rows(outputs: Mapping[str, str], name: str) -> list[str]:
 
 
 def _units(text: str, now: float) -> dict[str, Unit]:
-    """Blocks of `systemctl show`; an alias such as sshd shows the unit it stands for."""
+    """Parse the output of `systemctl show`. An alias such as sshd appears under the unit's real name."""
     units = {}
     for block in text.split("\n\n"):
         values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
@@ -331,13 +343,13 @@ def _nic(item: Mapping[str, Any]) -> NicFacts:
 
 
 def _stratum(text: str) -> int | None:
-    """The third value of a line of commas: reference, its name, stratum, …"""
+    """Return the stratum from the CSV output of `chronyc tracking`: reference, its name, stratum, …"""
     values = text.strip().split(",")
     return int(values[2]) if len(values) >= 14 and values[2].isdecimal() else None
 
 
 def _sources(text: str) -> tuple[TimeSource, ...]:
-    """Lines of commas: mode, state, address, stratum, poll, reach (octal), …"""
+    """Parse the CSV output of `chronyc sources`: mode, state, address, stratum, poll, reach (octal), …"""
     rows = [line.split(",") for line in text.splitlines()]
     rows = [row for row in rows if len(row) >= 6 and row[3].isdecimal() and row[5].isdecimal()]
     return tuple(TimeSource(row[2], row[1], int(row[5], 8)) for row in rows)

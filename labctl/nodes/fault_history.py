@@ -1,7 +1,7 @@
-"""What only the host knows about an outage: when labctl caused it, and what a lesson or drill has measured.
+"""The host's record of outages: when labctl caused them, and what a lesson or drill has measured.
 
 The timeline and `why` read it, so that they give an outage the same start and length. The file has one JSON
-object per line. It is an aid: a line that cannot be written or read is skipped.
+object per line. Nothing depends on its completeness, so a line that cannot be written or read is skipped.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class MeasuredOutage:
 
 @dataclass(frozen=True)
 class FaultHistory:
-    """events: of the kinds fault, healed and power-off, oldest first."""
+    """The content of the file. events: of the kinds fault, healed and power-off, oldest first."""
 
     events: tuple[LogEvent, ...] = ()
     outages: tuple[MeasuredOutage, ...] = ()

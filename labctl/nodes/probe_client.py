@@ -50,9 +50,10 @@ _parsing = threading.Lock()  # so that each node finds the others' identical CIB
 def probe_node(
     node: NodeAccess, request: Mapping[str, Any], *, timeout: float, fresh: bool
 ) -> NodeFacts | ProbeFailure:
-    """Never raises for the node's state.
+    """Return a node's facts, or a ProbeFailure if it does not answer or the probe crashes.
 
-    request: what differs from BASIC_REQUEST.  fresh: run every tool in a new process, and start no monitor.
+    request: the keys that differ from BASIC_REQUEST.
+    fresh: run every tool in a new process, and do not start a monitor.
     """
     request = {**BASIC_REQUEST, "pace": node.timeout_factor, **request}
     try:
@@ -87,7 +88,7 @@ class _ProbeCrash(ActionFailed):
 
 
 def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fresh: bool) -> NodeFacts:
-    """Raises LabError."""
+    """Get the probe's document from the monitor or from a direct run, and parse it. Raises LabError."""
     before = time.time()
     output = None if fresh else _ask_monitor(node, request, timeout)
     if output is None:
@@ -96,7 +97,7 @@ def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fr
     after = time.time()
     try:
         answer = json.loads(output)
-        # The probe ran between these two readings of our clock, so the node's lies between those.
+        # The probe ran between `before` and `after`, which bounds the offset of the node's clock.
         clock = (float(answer["ended"]) - after, float(answer["started"]) - before)
         if answer.get("commands", {}) is None:
             raise TimedOut(Text("The probe's programs did not finish in time."))
@@ -141,7 +142,10 @@ class MonitorRunner:
 
 
 def access_version(node: NodeAccess) -> str | None:
-    """Differs after each change in the node that can affect votes or connections; None if not known."""
+    """Return a value that changes whenever something in the node can affect votes or connections.
+
+    Returns None if the node's monitor cannot provide it.
+    """
     with contextlib.suppress(LabError):
         version = _ask_monitor(node, {"pace": node.timeout_factor, "access": True}, START_SECONDS)
         return None if version == "null\n" else version
@@ -149,7 +153,10 @@ def access_version(node: NodeAccess) -> str | None:
 
 
 def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -> str | None:
-    """None if the node has to be asked directly."""
+    """Send a request to the node's monitor, which is started if necessary, and return its answer.
+
+    Returns None if the node must be asked directly.
+    """
     directory, name = node.run_directory(), _socket_name(node.name)
     if directory is None:
         return None
@@ -181,13 +188,16 @@ def _warn_once(node: str, reason: str) -> None:
 
 @functools.cache
 def _socket_name(node: str) -> str:
-    """It differs by the monitor's version, and by node, which makes a reused process id harmless."""
+    """Return the name of the monitor's socket, which depends on the monitor's code and on the node.
+
+    The host reaches the socket through a process id, so a reused id must not lead to another node's monitor.
+    """
     digest = hashlib.sha256("".join([node, *scripts.command(MONITOR, None)]).encode()).hexdigest()
     return f"labctl-monitor-{digest[:12]}.sock"
 
 
 def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, deadline: Deadline) -> str:
-    """Raises OSError, also for an answer that is cut off."""
+    """Send a request to the monitor and return the answer. Raises OSError, also if that is truncated."""
     # The host must not follow a link that was made in the node.
     descriptor = os.open(path, os.O_PATH | os.O_NOFOLLOW)
     with contextlib.ExitStack() as stack, socket.socket(socket.AF_UNIX) as monitor:

@@ -1,4 +1,4 @@
-"""When a node that was lost may start again. `up` and the lab's power supply share this rule (ADR 8)."""
+"""Decides when a lost node may start again. `up` and the lab's power supply share this rule (ADR 8)."""
 
 from __future__ import annotations
 
@@ -39,7 +39,11 @@ class BootGate:
         is_vm: bool,
         peers: Collection[str] | None = None,
     ) -> None:
-        """is_vm: its boot takes longer than a recovery.  peers: the only nodes to ask (default: all)."""
+        """Create the gate for one start of the node with this name and these addresses.
+
+        is_vm: the node is a VM. Its boot takes longer than a recovery, so the gate does not wait for that.
+        peers: the only nodes to ask (default: all).
+        """
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
         self._peers, self._timeout_factor = peers, timeout_factor
         self._deadline = Deadline(FENCING_SECONDS, timeout_factor)
@@ -80,10 +84,10 @@ class BootGate:
 
 
 def _witness(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[NodeAccess | None, bool]:
-    """The peer that speaks for the node's cluster, and whether it counts the node as a corosync member.
+    """Return the peer to ask about the node's cluster, and whether it lists the node as a corosync member.
 
-    That is the first peer that has ever known the addresses; nodes of other clusters have not. No peer knows
-    a Pacemaker Remote node, so the fallback is the first one that runs corosync.
+    That is the first peer that has ever known one of the node's addresses; nodes of other clusters have not.
+    No peer knows a Pacemaker Remote node, so the fallback is the first peer that runs corosync.
     """
     fallback = None
     for peer in peers:
@@ -101,6 +105,6 @@ def _witness(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[No
 
 def _is_fencing(peer: NodeAccess) -> bool:
     known = state.membership(peer)
-    if known is None:  # it has just answered; the next poll asks it again, or another peer
+    if known is None:  # it answered a moment ago; the next poll asks it again, or another peer
         return True
     return bool(known.view and known.view.being_fenced)

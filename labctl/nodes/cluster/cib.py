@@ -1,6 +1,6 @@
 """The cluster's first CIB: properties, one fence_ipmilan per node, and the topology for them.
 
-Put in place before the daemons start, so that fencing is on from the first transition.
+It is installed before the daemons start, so that fencing is enabled from the first transition.
 Pacemaker Explained, https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/
 """
 
@@ -12,9 +12,9 @@ from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.pacemaker.cib.building import child, option_set, primitive, rule_location
 from labctl.pacemaker.cib.elements import ResourceAgent, parse_xml
 
-MONITOR = "60s"  # what pcs gives a fence device
+MONITOR = "60s"  # pcs's default monitor interval for a fence device
 # Above this load average Pacemaker runs fewer actions at a time (pacemaker-controld(7)). A container reads
-# that of the whole host, so a busy host, or another lab, would hold a recovery up.
+# the load of the whole host, so a busy host, or another lab, would delay a recovery.
 LOAD_THRESHOLD = "10000%"
 AWAITING = "labctl-awaiting-cib"  # marks a cluster that has yet to get the lab's own CIB
 
@@ -25,10 +25,10 @@ def fence_device(node: NodeSpec) -> str:
 
 
 def first_cib(lab: LabSpec, empty: str) -> str:
-    """A CIB to start the lab's cluster with.
+    """Return the CIB with which the lab's cluster starts.
 
-    empty: what `cibadmin --empty` of the nodes' own Pacemaker prints, so that feature set and
-    schema are its own.
+    empty: the output of `cibadmin --empty` in the node image, so that the feature set and the schema match
+    the nodes' Pacemaker.
     """
     cib = parse_xml(empty)
     configuration = child(cib, "configuration")
@@ -58,9 +58,9 @@ def cluster_properties(lab: LabSpec) -> dict[str, str]:
 
 
 def fence_devices(lab: LabSpec, without_level: frozenset[str] = frozenset()) -> str:
-    """The part of a configuration that holds the fence devices, for `cibadmin --modify`.
+    """Return the part of a configuration that holds the fence devices, for `cibadmin --modify`.
 
-    without_level: the nodes, by their names in the cluster, whose topology stays as it is.
+    without_level: the names in the cluster of the nodes whose fencing levels must not change.
     """
     configuration = ET.Element("configuration")
     _fence_devices(lab, configuration)
@@ -76,7 +76,7 @@ def remote_fence_device(lab: LabSpec, node: NodeSpec, configuration: ET.Element)
 
 
 def fence_monitor(lab: LabSpec, node: NodeSpec) -> str:
-    """The id of the operation that looks at the node's fence device; its interval is in it."""
+    """Return the id of the monitor operation of the node's fence device. The id contains the interval."""
     return f"{fence_device(node)}-monitor-interval-{lab.fencing.monitor or MONITOR}"
 
 
@@ -104,10 +104,11 @@ def _fence_devices(lab: LabSpec, configuration: ET.Element) -> None:
 
 
 def _without_probes(device: str, constraints: ET.Element) -> None:
-    """Probing every device on every node takes a third of the start of 16 nodes, and finds nothing.
+    """Add a constraint that disables probes of a fence device.
 
-    Only Pacemaker can start a fence device. The score leaves the placement as it is (Pacemaker Explained,
-    "Location Properties": resource-discovery).
+    Probing every device on every node takes a third of the start of 16 nodes, and finds nothing, because only
+    Pacemaker can start a fence device. The constraint's score does not affect the placement (Pacemaker
+    Explained, "Location Properties": resource-discovery).
     """
     constraints.append(rule_location(f"no-probes-{device}", device, "#uname defined", discovery="never"))
 

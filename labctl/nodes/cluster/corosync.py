@@ -5,20 +5,21 @@ from __future__ import annotations
 from labctl.labfile.model import LabSpec
 from labctl.pacemaker.corosync_conf import section
 
-TOKEN_MS = 3000  # corosync's own
-# A link counts as up after two pongs. At the default interval, a quarter of the token, that is
-# over three seconds of every start; the timeout after which a link is dead stays the default.
-# It grows with the token: encrypting pings is expensive for an emulated machine.
+TOKEN_MS = 3000  # corosync's default token timeout
+# A link counts as up after two pongs. At the default ping interval, a quarter of the token timeout, that adds
+# over three seconds to every start. The timeout after which a link is dead keeps its default. The interval
+# grows with the token timeout, because encrypting pings is expensive for an emulated VM.
 PINGS_PER_TOKEN = 15
-# libknet looks at its links every 200 ms (KNET_THREADS_TIMERES) and refuses shorter timers; from 3.1.8 on
-# corosync then ends. By itself it takes half the token for the timeout, to which each node after the second
+# libknet checks its links every 200 ms (KNET_THREADS_TIMERES) and refuses shorter timers; corosync 3.1.8 and
+# later then exits. The default ping timeout is half the token timeout, to which each node after the second
 # adds token_coefficient (corosync.conf(5)).
 SHORTEST_TIMER_MS = 200
 TOKEN_COEFFICIENT_MS = 650
-# A lost token is sent again four times before it counts as lost, 30 ms apart at least, or corosync ends.
+# By default a token is retransmitted four times before it counts as lost. corosync exits if that leaves less
+# than 30 ms between retransmissions.
 SHORTEST_TOKEN_MS = 126
-# After each message the token goes round 30 times as fast as it can before it rests, encrypted at every
-# step: about half of corosync's CPU time in a start.
+# By default the token circulates 30 times at full speed after each message before it is held. It is encrypted
+# at every hop, which takes about half of corosync's CPU time during a start.
 ROUNDS_BEFORE_REST = 3
 # Containers share the host's scheduler. While a large ring forms, a few corosyncs at real-time priority keep
 # every CPU busy, and starve the nodes and clients that they are waiting for.
@@ -26,10 +27,11 @@ NOT_REAL_TIME = (("sched_rr", "no"), ("priority", -5))
 
 
 def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool = False) -> str:
-    """The whole file. ring N is lab.cluster.links[N], by address: no name can be resolved wrongly.
+    """Return the content of corosync.conf.
 
-    The layout must stay as it is: labctl.lab.amend takes a node's file that differs for one that was edited.
-    legacy: the file of a lab that an older labctl created.
+    Ring N is lab.cluster.links[N]. Nodes are listed by address, so that no name can be resolved wrongly. The
+    layout must not change: labctl.lab.amend assumes that a node's file was edited if it differs.
+    legacy: return the file of a lab that an older labctl created.
     """
     totem: list[tuple[str, object]] = [
         ("version", 2),
@@ -80,7 +82,7 @@ def _quorum(lab: LabSpec) -> list[tuple[str, object]]:
     if len(lab.nodes) == 2:
         options["two_node"] = 1
     if lab.has_machines and lab.has_containers:
-        # Containers boot in seconds and would fence a machine that boots for a minute (votequorum(5)).
+        # Containers boot in seconds and would fence a VM that boots for a minute (votequorum(5)).
         options["wait_for_all"] = 1
     options.update(lab.cluster.quorum.items())
     return list(options.items())

@@ -1,7 +1,7 @@
 """The files that make a machine a node of the lab, and a node a member of the cluster.
 
-Placed before the node boots (or before its daemons start), they do in one step what
-`pcs host auth` and `pcs cluster setup` do in many: afterwards pcs finds what it would have made.
+They are installed before the node boots, or before its daemons start. They have the same effect as `pcs host
+auth` and `pcs cluster setup`, so pcs afterwards finds the files that it would have written.
 """
 
 from __future__ import annotations
@@ -27,9 +27,10 @@ HACLUSTER = 189
 HACLIENT = 189
 CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
 KNOWN_HOSTS, PCS_USERS = PCS_FILES = ("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf")
-SHARED = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # by all members
+SHARED = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # identical on all members
 QNETD = "corosync-qnetd.service"
-# The image has no certificate authority. Only once: after `pcs qdevice destroy`, the setup is the user's.
+# The image has no certificate authority, so the first start creates one. Later starts do not, because after
+# `pcs qdevice destroy` the setup is left to the user.
 QNETD_FIRST_START = """[Service]
 ExecStartPre=+/bin/sh -c '[ -e /var/lib/labctl-qnetd ] || [ -e /etc/corosync/qnetd/nssdb ] \\
     || corosync-qnetd-certutil -i && touch /var/lib/labctl-qnetd'
@@ -41,9 +42,9 @@ NO_IPV6 = "w /proc/sys/net/ipv6/conf/all/disable_ipv6 - - - - 1\n"
 
 
 def base_files(lab: LabSpec, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
-    """The files of every node: hostnames, time service, SSH key, and pcsd's certificate.
+    """Return the files of every node: hostnames, time service, SSH key, and pcsd's certificate.
 
-    paths: the family's places; chrony_conf and chrony_dropins are used.
+    paths: the file locations of the node's family, of which chrony_conf is used.
     """
     return [
         _text("/etc/hosts", lab.hosts_table()),
@@ -63,9 +64,9 @@ def base_files(lab: LabSpec, node: NodeSpec, secrets: Secrets, paths: Mapping[st
 
 
 def _settings(node: NodeSpec) -> list[File]:
-    """The variables and kernel settings that the lab file gives a node.
+    """Return the files for the environment variables and sysctls that the lab file gives a node.
 
-    Services, and with them resource agents, get variables from systemd alone (systemd-system.conf(5)).
+    Services, including resource agents, get their variables only from systemd (systemd-system.conf(5)).
     """
     files = []
     if variables := node.extras.environment:
@@ -75,7 +76,7 @@ def _settings(node: NodeSpec) -> list[File]:
             _text("/etc/systemd/system.conf.d/lab.conf", f"[Manager]\nDefaultEnvironment={assignments}\n")
         )
         lines = [f"{name}={value}\n" for name, value in variables.items() if "\n" not in value]
-        files.append(_text("/etc/environment", "".join(lines)))  # for those who log in: pam_env(8)
+        files.append(_text("/etc/environment", "".join(lines)))  # for login sessions: pam_env(8)
     if node.extras.sysctls:  # podman sets them too, but the distribution's defaults apply after that
         lines = [f"{name} = {value}\n" for name, value in node.extras.sysctls.items()]
         files.append(_text("/etc/sysctl.d/90-lab.conf", "".join(lines)))
@@ -83,7 +84,10 @@ def _settings(node: NodeSpec) -> list[File]:
 
 
 def hosts_with(lab: LabSpec, present: str) -> File:
-    """/etc/hosts with the lab's names as they should be, and with the names that somebody has added."""
+    """Return /etc/hosts with the lab's entries restored, keeping the names that a user has added.
+
+    present: the file's current content.
+    """
     lab_names = set(lab.hosts_table().lower().split())
     added = []
     for line in filter(str.strip, present.splitlines()):
@@ -98,9 +102,10 @@ def hosts_with(lab: LabSpec, present: str) -> File:
 
 
 def chrony_conf(lab: LabSpec, node: NodeSpec) -> str:
-    """The time server serves its own clock; the others follow it over the first cluster link.
+    """Return a node's chrony.conf(5).
 
-    chrony.conf(5). The clock itself belongs to the kernel, so chronyd runs with -x.
+    The time server serves its own clock, and the other nodes follow it over the first cluster link. The clock
+    itself belongs to the kernel, so chronyd runs with -x.
     """
     network = lab.network(lab.cluster.links[0])
     if node.name == lab.time.server:
@@ -114,9 +119,10 @@ def chrony_conf(lab: LabSpec, node: NodeSpec) -> str:
 def pcs_token_files(
     lab: LabSpec, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
 ) -> list[File]:
-    """What `pcs host auth` writes: the token for each host, and the token that this node accepts.
+    """Return the files that `pcs host auth` writes: a token for each host, and the token that is accepted.
 
-    names: more names for machines of the lab.  present: the node's PCS_FILES, whose other entries are kept.
+    names: additional names for the lab's machines.
+    present: the content of the node's PCS_FILES. Their other entries are kept.
     """
     before = _json(present.get(KNOWN_HOSTS), dict)
     hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
@@ -138,9 +144,9 @@ def pcs_token_files(
 
 
 def pcs_files(lab: LabSpec, secrets: Secrets, cluster: LabSpec | None = None) -> list[File]:
-    """The tokens, and pcsd's list of clusters and permissions.
+    """Return pcsd's token files, and its list of clusters and permissions.
 
-    cluster: the lab as the node's cluster sees it; None for a machine that belongs to none.
+    cluster: the view of the lab for the node's cluster; None for a machine that belongs to no cluster.
     """
     settings = {
         "format_version": 2,
@@ -159,10 +165,11 @@ def pcs_files(lab: LabSpec, secrets: Secrets, cluster: LabSpec | None = None) ->
 
 
 def other_files(lab: LabSpec, node: NodeSpec, secrets: Secrets) -> list[File]:
-    """The files of a node that is not a cluster member.
+    """Return the files of a node that is not a cluster member.
 
-    corosync-qnetd's certificates get the owner of their directory (corosync-qnetd-certutil), which is root in
-    older Debian images: what `pcs qdevice setup` makes could not be read.
+    A qnetd node gets a rule that sets the owner of /etc/corosync/qnetd. Certificates get the owner of that
+    directory (corosync-qnetd-certutil), which is root in older Debian images, so corosync-qnetd could not
+    read those that `pcs qdevice setup` creates.
     """
     files = pcs_files(lab, secrets)
     if node.is_remote:
@@ -192,11 +199,13 @@ def cluster_files(
     living: Mapping[str, bytes] = {},
     whole: LabSpec | None = None,
 ) -> list[File]:
-    """The files that make a node a cluster member and start the cluster at boot.
+    """Return the files that make a node a cluster member and start the cluster at boot.
 
-    lab: as its cluster sees it.  whole: all of the lab, whose machines pcs is to know.
-    first: this is a new cluster, so the node gets the first CIB; one that joins a running cluster
-    gets the CIB from the others.  living: path → content of the SHARED files of the cluster that it joins.
+    lab: the view of the lab for the node's cluster.
+    first: the cluster is new, so the node gets the first CIB. A node that joins a running cluster gets the
+    CIB from the other members.
+    living: the content of the SHARED files in the running cluster that the node joins, by path.
+    whole: the entire lab, so that pcs knows all of its machines.
     """
     conf = corosync_conf(lab, cluster_uuid=secrets.cluster_uuid, logfile=corosync_log)
     files = [
@@ -213,7 +222,7 @@ def cluster_files(
 
 
 def _json(content: bytes | None, kind: type[Any]) -> Any:
-    """A JSON document of this type; an empty one for anything else."""
+    """Parse a JSON document of this type. Returns an empty value of the type for any other content."""
     try:
         found = json.loads(content or b"")
     except ValueError:

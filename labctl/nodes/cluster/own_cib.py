@@ -1,4 +1,4 @@
-"""What `up` makes of a lab's own CIB (x-lab.cluster.cib): its configuration and its initial state. Pure."""
+"""Derives a cluster's configuration and initial state from a lab's CIB (x-lab.cluster.cib), without I/O."""
 
 from __future__ import annotations
 
@@ -50,10 +50,10 @@ def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.El
 
 
 def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
-    """The configurations that lead to the placement in the CIB's status. The last one is the element.
+    """Return the configurations to load in turn, so that resources run where the CIB's status shows them.
 
-    A probe finds a stub where `up` has put it. Fence devices, remote connections and real agents have to be
-    started, so constraints hold them in place until then.
+    The last one is `element` itself. A probe finds a stub on the node where `up` has put it. Fence devices,
+    remote connections and real agents have to be started, so temporary constraints pin them to their nodes.
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
@@ -85,9 +85,9 @@ def _starts_early(agent: ResourceAgent) -> bool:
 
 
 def _unmanaged(element: ET.Element) -> ET.Element:
-    """A copy in which Pacemaker only probes the resources, so that it moves none on partial knowledge.
+    """Return a copy in which Pacemaker only probes the resources, so that none moves before all are probed.
 
-    Unlike maintenance-mode, it lets remote nodes connect and be probed, too.
+    Unlike maintenance-mode, this still lets remote nodes connect and be probed.
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     for primitive in configuration.primitives():
@@ -100,14 +100,21 @@ def _unmanaged(element: ET.Element) -> ET.Element:
 
 @dataclass(frozen=True)
 class NodeState:
-    """roles: "started" or "promoted" by resource instance. attributes: transient node attributes."""
+    """The state in which a node of a twin starts.
+
+    roles: "started" or "promoted", by resource instance.
+    attributes: its transient node attributes.
+    """
 
     roles: dict[str, str]
     attributes: dict[str, str]
 
 
 def initial_state(cib: ET.Element) -> dict[str, NodeState]:
-    """By lowercase node name. It reads only the probes that labctl.labfile.twin.state writes."""
+    """Return the initial state of each node, by lowercase name.
+
+    Roles are read only from the probe records that labctl.labfile.twin.state writes.
+    """
     names = maintained(CibConfiguration(cib))
     return {
         name: NodeState(

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 PCSD_PORT: Final = 2224
 START_SECONDS = 120.0
 
-# pcsd.service starts after pcsd-ruby.service. Both then use the seconds in which Pacemaker only waits,
-# instead of competing with corosync.
+# pcsd.service starts after pcsd-ruby.service, so this delays both. They then start while Pacemaker only
+# waits, instead of competing with corosync for the CPU.
 AFTER_CLUSTER = "[Unit]\nAfter=corosync.service pacemaker.service\n"
 # By default pcsd starts ten workers, which from pcs 0.12 on each import pcs, and polls them ten times a
 # second. It adds temporary workers when all are blocked (pcs, pcs/daemon/async_tasks/scheduler.py).

@@ -50,7 +50,7 @@ class RemoteDaemonState:
 
 
 def ask(node: NodeAccess, timeout_factor: float) -> RemoteDaemonState:
-    """Raises LabError if the machine does not respond."""
+    """Query the state of pacemaker-remoted. Raises LabError if the machine does not respond."""
     seconds = f"{scaled(5, timeout_factor):.0f}"
     lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
@@ -60,7 +60,7 @@ def ask(node: NodeAccess, timeout_factor: float) -> RemoteDaemonState:
 
 
 def has_resource(configuration: str, name: str) -> bool:
-    """Whether this id is taken, so that no resource can have it."""
+    """Whether any element of the configuration has this id, so that a new resource cannot use it."""
     cib = read_configuration(configuration)
     return cib is not None and cib.has_id(name)
 
@@ -68,9 +68,10 @@ def has_resource(configuration: str, name: str) -> bool:
 def additions(
     lab: LabSpec, node: NodeSpec, configuration: str, lengthen: Callable[[float], int]
 ) -> ET.Element:
-    """The part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
+    """Return the part of a configuration that makes a machine a remote node, for `cibadmin --modify`.
 
-    configuration: the cluster's. The node gets a fence device unless one names it already.
+    The node gets a fence device unless an existing one lists it.
+    configuration: the XML of the cluster's current configuration.
     lengthen: adjusts a number of seconds for the lab's timeout factor.
     """
     name, added = node.member_name, ET.Element("configuration")

@@ -1,4 +1,4 @@
-"""The lab's own secrets, made once and kept in its directory with mode 0600."""
+"""The lab's secrets, which are generated once and stored in its directory with mode 0600."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from labctl.base.advice import restore_or_recreate
 from labctl.base.errors import BadFile, raise_if_unreadable
 from labctl.base.text import Text
 
-KEY_BYTES = 256  # what pcs makes; corosync asks for 128 to 4096 (corosync-keygen(8))
+KEY_BYTES = 256  # as pcs generates them; corosync requires 128 to 4096 (corosync-keygen(8))
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class Secrets:
     pcsd_certificate: str
 
     def of_cluster(self, name: str) -> Secrets:
-        """With the keys of a further cluster, which follow from the lab's; "" is the lab's first one."""
+        """Return the secrets of another cluster, derived from the lab's. "" names the main cluster."""
 
         def own(key: bytes, length: int) -> bytes:
             return hashlib.shake_256(key + name.encode()).digest(length)
@@ -53,7 +53,7 @@ class Secrets:
 
 
 def load_or_make(folder: Path, lab: str) -> Secrets:
-    """The lab's secrets; made when there are none. Raises BadFile when the file is damaged."""
+    """Load the lab's secrets, or generate them if it has none. Raises BadFile if the file is damaged."""
     path = folder / "secrets.json"
     if not path.exists():
         made = _make(folder, lab)
@@ -109,9 +109,9 @@ def _ssh_pair(comment: str) -> tuple[str, str]:
 
 
 def _certificate(name: str) -> tuple[str, str]:
-    """A self-signed certificate for pcsd: ten years, as pcsd itself makes it.
+    """Generate a private key and a self-signed certificate for pcsd, valid for ten years like pcsd's own.
 
-    Elliptic, because making four RSA keys takes a small laptop seconds.
+    The key is an elliptic-curve key, because generating four RSA keys takes seconds on a small laptop.
     """
     import datetime as dt
 

@@ -1,4 +1,4 @@
-"""Short questions to one node, for planning and waiting."""
+"""Quick queries of a node's state, for planning and waiting."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from labctl.pacemaker.membership import Membership
 from labctl.pacemaker.status import ClusterView
 
 ASK_TIMEOUT = 15.0
-TOOL_TIME_FACTOR = 2.5  # a few tools may use most of it
+TOOL_TIME_FACTOR = 2.5  # only a few tools run, so each may use most of ASK_TIMEOUT
 UNITS = ("corosync", "pacemaker", "pcsd", "corosync-qnetd")
 TOOLS, BOOT_TOOLS = ("units", "jobs", "boot", "crm_mon"), ("jobs", "boot")
 WAIT_SECONDS = 5.0  # short, so that the caller notices a node that lost power
@@ -52,7 +52,7 @@ def ask_until(node: NodeAccess, done: Callable[[NodeFacts], bool], only: Iterabl
 
 
 def membership(node: NodeAccess) -> Membership | None:
-    """What one machine knows about its cluster; cheaper than ask(). None if it does not answer in time."""
+    """Return what one machine knows about its cluster, or None if it does not answer. Cheaper than ask()."""
     return None if (facts := ask(node, only=["crm_mon"])).failure else facts.membership
 
 

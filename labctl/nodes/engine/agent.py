@@ -40,8 +40,9 @@ CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in b
 INPUT_CHUNK_BYTES = 64 * 1024
 CHUNK_SECONDS = 60.0
 SPOOL = "/dev/shm"  # noqa: S108 (in the machine, under a random name)
-# $0: the prefix of the files. Of each stream, a chunk is passed on; one byte more announces a file with the
-# rest. For the null byte, `read` stores nothing and %c prints it. The agent's own umask depends on its unit.
+# $0 is the prefix of the files. The first chunk of each stream is passed on directly; one extra byte
+# announces that a file holds the rest. If that byte is null, `read` stores nothing and %c prints a null byte.
+# The umask is set because the agent's depends on its unit.
 WRAPPER = f"""umask 022
 [ ! -e "$0.in" ] || {{ exec <"$0.in"; rm "$0.in"; }}
 spool() {{
@@ -101,7 +102,7 @@ def _write_file(ask: Ask, path: str, data: bytes) -> None:
 
 
 def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
-    """A stream's beginning, and the rest from its file if the beginning announces one."""
+    """Return a command's complete stream. A beginning longer than a chunk means that `file` has the rest."""
     if len(beginning) <= CHUNK_BYTES:
         return beginning
     chunks: list[bytes] = []

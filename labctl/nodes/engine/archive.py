@@ -13,10 +13,10 @@ from labctl.nodes.engine.base import File
 
 
 def pack(files: Sequence[File]) -> bytes:
-    """A tar archive of the files, parents included, as libpod's archive call takes it.
+    """Return a tar archive of the files, as libpod's archive call expects it.
 
-    It ends with its end mark, two blocks of zeros (tar(5)): podman's reader goes when it has read that,
-    and the padding to a whole record that usually follows would find nobody to take it (EPIPE).
+    The archive stops after its end marker, two blocks of zeros (tar(5)). podman closes its end after reading
+    that, so writing the usual padding to a whole record would fail with EPIPE.
     """
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w", format=tarfile.PAX_FORMAT) as archive:

@@ -1,7 +1,7 @@
-"""The interfaces for creating and powering nodes (Engine), and for acting inside one (Node).
+"""The interfaces for creating and powering nodes (Engine), and for acting inside one (NodeAccess).
 
-Everything above talks to these two protocols; podman and libvirt are modules
-next to this one, held to one contract suite (tests/rig/engine_contract.py).
+Higher layers use only these two protocols. The podman and libvirt implementations are next to this module,
+and both must pass the same contract tests (tests/rig/engine_contract.py).
 """
 
 from __future__ import annotations
@@ -37,10 +37,11 @@ class State(StrEnum):
 
 @dataclass(frozen=True)
 class ObservedMachine:
-    """One node's machine as observed; spec_hash identifies the description that it was created from.
+    """The observed state of a node's container or VM.
 
-    ended: the exit code of a container that is off, 0 for a machine.  From 128 on it was switched off,
-    or rebooted; below, its init gave up.
+    spec_hash: identifies the description that it was created from.
+    ended: the exit code of a container that is off; 0 for a VM. A code of 128 or more means that the
+    container was powered off or rebooted, and a lower one that its init exited.
     """
 
     name: str
@@ -54,7 +55,7 @@ class ObservedMachine:
 
 @dataclass(frozen=True)
 class File:
-    """A file to put into a node: absolute path, content, mode bits, owner and group by name or id."""
+    """A file, symbolic link or directory to put into a node. Its path is absolute."""
 
     path: str
     content: bytes
@@ -66,16 +67,17 @@ class File:
 
 
 def at_boot(unit: str, folder: str = VENDOR_UNITS) -> File:
-    """The link that starts a unit of this folder at boot, as `systemctl enable` makes it."""
+    """Return the link that starts a unit of this directory at boot, as `systemctl enable` creates it."""
     return File(f"{WANTS}/{unit}", b"", link_to=f"{folder}/{unit}")
 
 
 @dataclass(frozen=True)
 class Appliance:
-    """A machine of the lab that is no node: one program on the node image, without systemd.
+    """A machine of the lab that is not a node: it runs one program on the node image.
 
-    network, address, prefix: its only interface.  mounts: (folder on the host, folder inside).
-    The lab's daemon starts it again when its program ends with another exit code than 0.
+    In a container it runs without systemd, and the lab's daemon restarts it after a non-zero exit code.
+    network, address, prefix: its only interface.
+    mounts: pairs of a directory on the host and its path in the machine.
     """
 
     name: str
@@ -100,7 +102,7 @@ class NodeAccess(Protocol):
 
     @property
     def timeout_factor(self) -> float:
-        """That of its engine."""
+        """The timeout factor of the node's engine."""
         ...
 
     def run_directory(self) -> Path | None:
@@ -114,7 +116,7 @@ class NodeAccess(Protocol):
         ...
 
     def put(self, files: Sequence[File]) -> None:
-        """Place files; parents are made. Works on a node that is off, too."""
+        """Write files, creating their parent directories. This also works on a node that is off."""
         ...
 
     def get(self, path: str) -> bytes:
@@ -123,7 +125,7 @@ class NodeAccess(Protocol):
 
 
 def existing_files(node: NodeAccess, paths: Sequence[str]) -> dict[str, bytes]:
-    """The contents of those files that exist. Raises LabError if the node cannot tell."""
+    """Return the contents of the files that exist, by path. Raises LabError if reading fails otherwise."""
     contents = {}
     for path in paths:
         try:
@@ -135,14 +137,14 @@ def existing_files(node: NodeAccess, paths: Sequence[str]) -> dict[str, bytes]:
 
 
 class Engine(Protocol):
-    """Makes, powers and removes the machines of one lab.
+    """Creates, powers and removes the machines of one lab.
 
-    Wherever a method takes a machine's name, that of a node or of an appliance will do.
+    Methods that take a machine's name accept that of a node or of an appliance.
     """
 
     @property
     def timeout_factor(self) -> float:
-        """How many times longer things take inside a machine than they could; 1 or more.
+        """The factor by which timeouts for these machines are multiplied; 1 or more.
 
         Apply it with labctl.base.deadline. NodeAccess.run() and stop() apply it themselves.
         """
@@ -157,15 +159,15 @@ class Engine(Protocol):
         ...
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
-        """Make a node's machine, switched off, with these files in place."""
+        """Create a node's machine with these files in place, and leave it off."""
         ...
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
-        """Make an appliance, switched off, with these files in place."""
+        """Create an appliance with these files in place, and leave it off."""
         ...
 
     def start(self, name: str) -> None:
-        """Switch on. No error when it is on already."""
+        """Start a machine. It is not an error if it is already on."""
         ...
 
     def stop(self, name: str, *, timeout: float) -> None:
@@ -189,7 +191,7 @@ class Engine(Protocol):
         ...
 
     def freeze(self, name: str) -> None:
-        """Stop every process of the node where it stands, as a hung kernel would."""
+        """Suspend every process of the node, as if its kernel hung."""
         ...
 
     def thaw(self, name: str) -> None:
@@ -201,11 +203,15 @@ class Engine(Protocol):
         ...
 
     def port(self, name: str, interface: str, network: str) -> str | None:
-        """The name of the bridge port of a machine's interface. While it is off, None or a missing port."""
+        """Return the bridge port of a machine's interface. If it is off, this is None or does not exist."""
         ...
 
     def create_ports(self, name: str) -> None:
-        """Give a node that is off the ports of its next boot, if it would otherwise send as they appear."""
+        """Create the bridge ports for the next boot of a node that is off.
+
+        Network faults can then be applied before the node sends anything. This does nothing if the ports
+        appear long before the node has a network.
+        """
         ...
 
     def node(self, name: str) -> NodeAccess:
@@ -213,7 +219,7 @@ class Engine(Protocol):
         ...
 
     def writable_layer(self, name: str) -> Path | None:
-        """The host's directory of the files that a container has written (do not modify); else None."""
+        """Return the host directory with the files that a container has written, or None. Read it only."""
         ...
 
     def console(self, name: str) -> str:

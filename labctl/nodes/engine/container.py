@@ -1,4 +1,4 @@
-"""What podman is to create: nodes and appliances as libpod's SpecGenerator, and their networks. Pure."""
+"""Builds podman's descriptions of containers (libpod's SpecGenerator) and of networks, without I/O."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Limits = Mapping[str, tuple[int, int]]
 
 
 def of_node(name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
-    """A node's container. name: the lab's own; limits: see PodmanEngine."""
+    """Describe a node's container. name: the lab's name. limits: see PodmanEngine."""
     nics = {
         network_name(interface.network): {
             "static_ips": [str(interface.address)],
@@ -48,14 +48,14 @@ def of_node(name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits)
         "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
-        # For a systemd container podman mounts a tmpfs here unless something else is: the journal
-        # of a node that was fenced must still be there. Without a name it goes with the container.
+        # In a systemd container podman mounts a tmpfs here unless something else is mounted, but the journal
+        # must survive fencing. An anonymous volume is removed with the container.
         "volumes": [{"Dest": "/var/log/journal"}, *named],
     }
 
 
 def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) -> dict[str, Any]:
-    """An appliance's container. name: the lab's."""
+    """Describe an appliance's container. name: the lab's name."""
     nic = {
         "static_ips": [appliance.address],
         "static_mac": mac(appliance.name, "eth0"),
@@ -109,7 +109,8 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
         "netns": {"nsmode": "bridge"},
         "use_image_hosts": True,
         "shm_size": 256 * 1024 * 1024,
-        # -1, none, is left out: podman's API mostly refuses it (github.com/containers/podman/issues/24886).
+        # Unlimited (-1) is omitted: podman's API mostly refuses it
+        # (github.com/containers/podman/issues/24886).
         "r_limits": [
             {"type": kind, "soft": soft, "hard": hard} for kind, (soft, hard) in limits.items() if hard >= 0
         ],
@@ -143,7 +144,7 @@ def _mounts(volumes: Sequence[Volume]) -> list[dict[str, Any]]:
 
 
 def bridge_name(network: str) -> str:
-    """The bridge of a lab's network, in either mode; an interface's name has 15 characters at most."""
+    """Return the name of a network's bridge, cut to the 15 characters that an interface name may have."""
     return f"br-{network}"[:15]
 
 
@@ -158,5 +159,5 @@ def mac(machine: str, nic: str) -> str:
 
 
 def network_name(name: str) -> str:
-    """podman's name for a lab's network: "default" alone would mean podman's own."""
+    """Return podman's name for a lab's network. Without a prefix, "default" would mean podman's own."""
     return f"lab-{name}"

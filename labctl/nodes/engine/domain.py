@@ -200,8 +200,9 @@ def _add_nic(devices: ET.Element, machine: str, nic: DomainNic) -> None:
 
 
 def relinked(document: str, network: str, state: str) -> list[str]:
-    """The XML of a domain's interfaces in a network with this link state, for those that have another.
+    """Return the XML that sets the link state of a domain's interfaces in a network.
 
+    Interfaces that already have this state are omitted.
     https://libvirt.org/formatdomain.html#modifying-virtual-link-state
     """
     changed = []

@@ -27,7 +27,7 @@ PROGRAM = "qemu-storage-daemon"
 SYSTEM, FILES = "system", "files"
 ANSWER_SECONDS = 60.0
 GONE_SECONDS = 10.0
-LOOK = 0.05  # s
+LOOK = 0.05  # the interval in seconds between checks whether an export is gone
 
 Disks = Mapping[str, Mapping[str, Any]]
 
@@ -70,7 +70,7 @@ def serve(paths: LabPaths, machine: str, *, careful: bool) -> None:
     careful: pass the guest's flushes on to the host's disk.
     """
     folder = paths.vms / machine
-    # Without care, too, a flush writes what the daemon itself holds back; killed, it leaves a sound file.
+    # Even with no-flush, a flush writes the daemon's own cache, so killing it leaves a consistent file.
     cache = {"direct": False, "no-flush": not careful}
     disk = {"driver": "file", "filename": str(folder / "disk.qcow2"), "cache": cache, "discard": "unmap"}
     files = {"driver": "file", "filename": str(folder / "files.tar"), "read-only": True}
@@ -123,7 +123,7 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
 
 
 async def _serve(socket: Path, machine: str, disks: Disks) -> None:
-    """Serve just these disks of a machine; the others' stay."""
+    """Replace the exports of one VM with these disks. The exports of other VMs are not affected."""
     async with _connected(socket) as client:
         await _close(client, [export_name(machine, disk) for disk in (SYSTEM, FILES)])
         for disk, about in disks.items():
@@ -179,5 +179,5 @@ async def _ids(client: QMPClient, query: str, field: str) -> set[str]:
 
 
 def _node(name: str) -> str:
-    """A block node's name has 31 characters at most; a machine's may have more."""
+    """Return an export's block node name. It is a hash, because such names have at most 31 characters."""
     return f"d{hashlib.sha256(name.encode()).hexdigest()[:24]}"

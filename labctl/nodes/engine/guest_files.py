@@ -72,8 +72,8 @@ ExecStartPost=-/usr/lib/labctl/pacemaker-patience $MAINPID {seconds}
 # Agents have Pacemaker's weight, and some wait for udev: dlm_controld exits unless /dev/misc/dlm-control
 # appears within 10 s (find_udev_device() in dlm_controld/action.c).
 UDEV_FIRST = "[Service]\nCPUWeight=4000\n"
-# Machines boot seconds apart, and with dc-deadtime: 1s a quorum would fence the last one. So at boot
-# Pacemaker waits until corosync has all nodes, at most for the 20 s that are dc-deadtime's default.
+# Nodes boot seconds apart, and with dc-deadtime: 1s a quorum would fence the last one. So at boot Pacemaker
+# waits until corosync has all nodes, by default for at most 20 s, the default of dc-deadtime.
 PEERS_UNIT = "labctl-peers.service"
 AWAIT_PEERS = """\
 [Unit]
@@ -174,7 +174,10 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
 
 
 def pcsd_not_at_boot() -> list[File]:
-    """A link to /dev/null masks the dependency (systemd.unit(5)). The units can still be started."""
+    """Return the links that keep pcsd from starting at boot.
+
+    A link to /dev/null masks the dependency (systemd.unit(5)). The units can still be started.
+    """
     units = ("pcsd.service", "pcsd-ruby.service")
     return [File(f"{WANTS}/{unit}", b"", link_to="/dev/null") for unit in units]
 
@@ -188,7 +191,7 @@ def pcs_timeout_files(timeout_factor: float) -> list[File]:
 
 
 def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:
-    """A keyfile (nm-settings-keyfile(5))."""
+    """Return the NetworkManager profile of one interface (nm-settings-keyfile(5))."""
     network, name = lab.network(interface.network), interface.name
     address = f"{interface.address}/{network.subnet.prefixlen}"
     connection = [f"id={name}", f"uuid={uuid.uuid5(uuid.NAMESPACE_DNS, f'{name} {address}')}"]

@@ -50,7 +50,7 @@ class Hypervisor:
         """The URI for libvirt clients."""
         return f"qemu+unix:///system?socket={self.paths.libvirt_socket}"
 
-    # -- before there are machines --------------------------------------------------------
+    # -- before VMs are created ------------------------------------------------------------
 
     def require(self, say: ProgressCallback) -> None:
         """Check that this hypervisor can run the lab's VMs. Raises HostLacks, NotPermitted."""
@@ -99,7 +99,7 @@ class Hypervisor:
         """Remove the host libvirt's logs of deleted VMs."""
 
     def is_lost(self) -> bool:
-        """Whether the machines of a lab that is running have lost their disks."""
+        """Whether the VMs of a running lab have lost access to their disks."""
         return False
 
     # -- machines -------------------------------------------------------------------------

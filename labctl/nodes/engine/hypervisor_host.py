@@ -34,7 +34,7 @@ from labctl.nodes.engine.libvirt_uri import socket_folder
 DESCRIPTION = "domain.xml"
 QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"
 FIRST_SLOT = 0x10  # on the machine's PCI bus, after the slots that libvirt assigns
-LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # two interfaces' names
+LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # the longest socket name: PORT@BRIDGE
 
 
 class HostHypervisor(Hypervisor):
@@ -55,7 +55,7 @@ class HostHypervisor(Hypervisor):
     def address(self) -> str:
         return self.uri
 
-    # -- before there are machines --------------------------------------------------------
+    # -- before VMs are created ------------------------------------------------------------
 
     def require(self, say: ProgressCallback) -> None:  # noqa: ARG002 (it reports no progress)
         self._require_short_path()

@@ -1,7 +1,7 @@
-"""A lab's machines in another host's libvirt, by one ssh connection (docs/adr/0018-another-libvirtd.md).
+"""Runs a lab's VMs in a remote libvirt, over one SSH connection (docs/adr/0018-another-libvirtd.md).
 
-Their disks stay files of this host, and are served to that one (exports.py). All that their QEMU
-opens there is in one directory, whose name nobody can guess.
+Their disks remain files on this host, and are exported to the remote one (exports.py). Every file that QEMU
+opens there is in one directory with a random name.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ from labctl.nodes.engine.libvirt_host import QemuAccount
 from labctl.nodes.engine.libvirt_uri import RUN
 from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
 
-GROUP = "group"  # the file that keeps our account's on the other host
-DISKS = "nbd"  # the socket of the disks, here and there
+GROUP = "group"  # the file that stores the GID of the remote directory
+DISKS = "nbd"  # the name of the NBD socket on both hosts
 BRING_SECONDS = 900.0
 
 
@@ -47,7 +47,7 @@ class RemoteHypervisor(HostHypervisor):
     def address(self) -> str:
         return self.ssh.libvirt_address
 
-    # -- before there are machines --------------------------------------------------------
+    # -- before VMs are created ------------------------------------------------------------
 
     def require(self, say: ProgressCallback) -> None:
         self._require_short_path()
@@ -101,7 +101,7 @@ class RemoteHypervisor(HostHypervisor):
         super().define_all(boots)
 
     def _link(self) -> None:
-        """Connect again if need be. Raises HostLacks."""
+        """Open the SSH connection and forward libvirt's socket, if necessary. Raises HostLacks."""
         if not self.ssh.alive or not self.ssh.libvirt.exists():
             self.ssh.open()
             self.ssh.reach_libvirt()
@@ -119,7 +119,8 @@ class RemoteHypervisor(HostHypervisor):
             self.ssh.close()
             return ran
         except BaseException:
-            # The bubble has ended, so nobody needs it; and who gives the machines up would not find it again.
+            # The bubble has ended, so the connection is no longer needed. If the user now abandons the VMs,
+            # no later command would find and close it.
             with contextlib.suppress(LabError):
                 self.ssh.close()
             raise
@@ -177,7 +178,7 @@ class RemoteHypervisor(HostHypervisor):
             ET.SubElement(source, "host", transport="unix", socket=str(self.folder / DISKS))
             driver.set("type", "raw")
             if driver.get("cache"):
-                driver.set("cache", "writeback")  # who serves the disk decides what a flush is worth
+                driver.set("cache", "writeback")  # the export daemon decides whether to honour flushes
         return document
 
     def _wire(self, machine: str, document: str) -> None:
@@ -187,7 +188,7 @@ class RemoteHypervisor(HostHypervisor):
             self.ssh.reach(self.paths.wires / name, f"{self.folder}/{name}")
 
     def _wires_in(self, document: str) -> list[str]:
-        """The names of the sockets that are network cards of a described machine."""
+        """Return the names of the network card sockets in a VM's domain XML."""
         return sorted(set(re.findall(re.escape(f"{self.folder}/") + r"([\w.-]+@[\w.-]+)", document)))
 
     def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
@@ -203,7 +204,7 @@ class RemoteHypervisor(HostHypervisor):
 
     def remove(self, machine: str) -> None:
         exports.forget(self.paths, machine)
-        with contextlib.suppress(FileNotFoundError):  # it was half made
+        with contextlib.suppress(FileNotFoundError):  # its creation was interrupted
             for name in self._wires_in((self.paths.vms / machine / DESCRIPTION).read_text()):
                 self.ssh.unreach(self.paths.wires / name, f"{self.folder}/{name}")
         self.ssh.shell('rm -f -- "$1"', self._log(machine))

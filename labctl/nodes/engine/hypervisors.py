@@ -22,7 +22,7 @@ def new_hypervisor(paths: LabPaths, uri: str | None) -> Hypervisor:
     """The hypervisor for a new lab; without a URI, the one already recorded. Raises HostLacks."""
     if not uri:
         return hypervisor_of(paths)
-    # Labs of several hosts may be at one libvirtd, under the same directory's name.
+    # Labs of several hosts may share a libvirtd and have the same directory; a token distinguishes them.
     return _other(paths, absolute(uri), *([secrets.token_hex(4)] if is_remote(uri) else []))
 
 

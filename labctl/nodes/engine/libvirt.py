@@ -50,7 +50,7 @@ class LibvirtEngine(LibvirtConnection):
     def __init__(
         self, hypervisor: Hypervisor, hardware: Hardware | None = None, *, timeout_factor: float = 1.0
     ) -> None:
-        """hardware: required to create VMs. timeout_factor: applies if there is no hardware."""
+        """Only an engine with `hardware` can create VMs. Without it, timeout_factor is used."""
         super().__init__(hypervisor)
         self._hardware = hardware
         self.timeout_factor = hardware.pace if hardware else timeout_factor
@@ -205,7 +205,7 @@ class LibvirtEngine(LibvirtConnection):
         return domain.port_name(name, domain.DomainNic(bridge_name(network), interface))
 
     def create_ports(self, name: str) -> None:
-        """QEMU's start creates them, seconds before the guest has a network."""
+        """Do nothing: QEMU creates the ports when it starts, seconds before the guest has a network."""
 
     def keep_memory(self, name: str, file: Path) -> None:
         """Save a paused machine's memory and device state to a file. It stays paused.
@@ -239,7 +239,7 @@ class LibvirtEngine(LibvirtConnection):
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
     ) -> tuple[int, bytes, bytes]:
-        """One command through the agent: exit code, stdout, stderr."""
+        """Run a command through the guest agent, and return its exit code, stdout and stderr."""
         found = self._domain(name)
         send = agent_binding().qemuAgentCommand
         agent_timeout = int(host_seconds(scaled(AGENT_SECONDS, self)))

@@ -44,7 +44,7 @@ class LibvirtConnection:
             return self._connected
 
     def _answers(self) -> bool:
-        """Whether libvirtd is still the one of this connection; isAlive() notices an end only at a call."""
+        """Whether the connection still works. isAlive() detects a closed one only after another call."""
         try:
             return bool(self._connected.isAlive() and self._connected.getLibVersion())
         except binding().libvirtError:
@@ -70,7 +70,7 @@ class LibvirtConnection:
         return found
 
     def _runs(self, name: str) -> bool:
-        """Whether a machine is on. Raises ActionFailed when there is none."""
+        """Whether a VM is on or frozen. Raises ActionFailed if it does not exist."""
         return self._state_of(self._domain(name)) is not State.OFF
 
     def _state_of(self, found: Any) -> State:
@@ -78,7 +78,7 @@ class LibvirtConnection:
         with self._errors(Text("libvirt failed to report the state of a VM.")):
             state, reason = found.state()
         if state == api.VIR_DOMAIN_PAUSED and reason == api.VIR_DOMAIN_PAUSED_STARTING_UP:
-            return State.ON  # nobody has frozen it, and nobody needs to thaw it
+            return State.ON  # libvirt pauses a starting VM, and resumes it by itself
         if state in (api.VIR_DOMAIN_PAUSED, api.VIR_DOMAIN_PMSUSPENDED):
             return State.FROZEN
         off = (api.VIR_DOMAIN_SHUTOFF, api.VIR_DOMAIN_CRASHED, api.VIR_DOMAIN_NOSTATE)

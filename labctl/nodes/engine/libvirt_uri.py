@@ -11,7 +11,7 @@ from labctl.base.errors import HostLacks, UsageError
 from labctl.base.text import Text
 
 RUN = Path("/run/libvirt")
-# The modular daemon's before the monolithic one's, as libvirt looks for them.
+# In libvirt's search order: the modular daemon's socket, then the monolithic one's.
 SOCKETS = ("virtqemud-sock", "libvirt-sock")
 KINDS = ("/system", "/session")
 SCHEME = "qemu+ssh"
@@ -20,7 +20,11 @@ PARAMETERS = frozenset({"socket", "keyfile", "known_hosts"})
 
 @dataclass(frozen=True)
 class RemoteUri:
-    """kind: system or session.  socket, keyfile, known_hosts: as libvirt has them, "" when not given."""
+    """The parts of a qemu+ssh URI.
+
+    kind: "system" or "session".
+    socket, keyfile, known_hosts: libvirt's URI parameters; empty if they are not given.
+    """
 
     host: str
     user: str
@@ -48,12 +52,12 @@ class RemoteUri:
 
 
 def quoted(value: str) -> str:
-    """A value for ssh -o, which splits it at blanks."""
+    """Quote a value for `ssh -o`, which would split it at spaces."""
     return f'"{value}"' if " " in value else value
 
 
 def require_usable(uri: str) -> None:
-    """Raises UsageError unless this is the URI of a QEMU, on this host or by ssh on another."""
+    """Raise UsageError unless the URI names QEMU on this host, or on a remote host over SSH."""
     try:
         parts = urlsplit(uri)
         host = parts.hostname or ""
@@ -91,11 +95,11 @@ def is_remote(uri: str) -> bool:
 
 
 def parse(uri: str) -> RemoteUri:
-    """A URI of another host's QEMU (https://libvirt.org/uri.html#ssh-transport). Raises UsageError."""
+    """Parse the URI of a remote QEMU (https://libvirt.org/uri.html#ssh-transport). Raises UsageError."""
     try:
         parts = urlsplit(uri)
         user, port = parts.username or "", parts.port or 0
-        # As it was typed, which hostname is not: ssh_config(5) tells Big from big.
+        # parts.hostname is lowercased, but host names in ssh_config(5) are case-sensitive.
         host = parts.netloc.rpartition("@")[2].lstrip("[")[: len(parts.hostname or "")]
         asked = parse_qs(parts.query, strict_parsing=bool(parts.query))
     except ValueError:
@@ -137,9 +141,10 @@ def _refused(uri: str, why: str) -> UsageError:
 
 
 def absolute(uri: str) -> str:
-    """The URI as every later call finds it, whatever its environment: a session belongs to a user.
+    """Return a form of the URI that does not depend on the caller's environment.
 
-    That is the one who called sudo(8), else this one.  Raises HostLacks without a session.
+    A local session URI gets the socket of the user who called sudo(8), or else of the current user. Raises
+    HostLacks if that user's session daemon is not running.
     """
     parts = urlsplit(uri)
     if parts.path != "/session" or parts.hostname or _socket(uri):

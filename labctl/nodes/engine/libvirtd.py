@@ -17,7 +17,7 @@ auth_unix_rw = "none"
 log_level = 3
 log_outputs = "3:stderr"
 """
-# The bubble is the machines' confinement: it has no host files but the lab's, and no host devices.
+# The bubble confines the VMs: it has no host files but the lab's, and no host devices.
 QEMU_CONF = """\
 user = "root"
 group = "root"

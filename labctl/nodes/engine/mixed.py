@@ -1,4 +1,4 @@
-"""A lab of containers and virtual machines on the same networks: each name goes to its own engine."""
+"""The engine of a lab that has both containers and virtual machines on the same networks."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class MixedEngine:
     """An Engine that delegates each node to the container engine or the VM engine."""
 
     def __init__(self, containers: Engine, machines: Engine, names: Collection[str]) -> None:
-        """names: of the virtual machines, the target's among them."""
+        """names: the names of the virtual machines, including the iSCSI target."""
         self._containers = containers
         self._machines = machines
         self._names = frozenset(names)

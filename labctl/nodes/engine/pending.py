@@ -1,6 +1,6 @@
 """Files for a virtual machine that is off: numbered archives on a second, read-only disk.
 
-The machine unpacks those that it has not yet at its next boot (images/vm, vm-init).
+At each boot, the VM unpacks the archives that are new to it (images/vm, vm-init).
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from labctl.nodes.engine.archive import pack
 from labctl.nodes.engine.base import File
 
 NAME = "files.tar"
-LINKS = 8  # that are followed one after another
+LINKS = 8  # the longest chain of symbolic links that is followed
 
 
 def add(disk: Path, files: Sequence[File]) -> None:
     """Atomically append an archive to the disk."""
     known = [*_archives(disk), pack(files)]
-    # Another libvirtd's QEMU reads it by an account of its own (labctl.nodes.engine.hypervisor_host).
+    # With --libvirt-uri, QEMU reads the disk under its own account (labctl.nodes.engine.hypervisor_host).
     with replacing(disk, mode=0o600) as new, tarfile.open(fileobj=new, mode="w") as outer:
         for number, content in enumerate(known, 1):
             entry = tarfile.TarInfo(f"{number:04d}.tar")
@@ -32,7 +32,7 @@ def add(disk: Path, files: Sequence[File]) -> None:
 
 
 def find(disk: Path, path: str) -> bytes | None:
-    """The newest content of a file on the disk, links followed; None when it is not there, or no file."""
+    """Return the newest content of a file on the disk, following links; None if there is no such file."""
     archives = list(_archives(disk))
     for _ in range(LINKS):
         entry, content = _newest(archives, path)

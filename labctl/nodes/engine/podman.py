@@ -46,8 +46,8 @@ if TYPE_CHECKING:
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
 MAKING = "_making"  # the suffix of a container's name until it has its files; invalid in a host name
-# Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go).
-# pcs begins its errors alike, but exits with 1; podman's codes are in libpod/define/exec_codes.go.
+# Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go). pcs's
+# errors have the same prefix, but it exits with 1; podman's codes are in libpod/define/exec_codes.go.
 PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
 RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI )")
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
@@ -124,9 +124,10 @@ class PodmanEngine:
     def _create(self, document: Mapping[str, Any], files: Sequence[File]) -> None:
         """Create the container under a temporary name, so that a kill never leaves one without its files.
 
-        One at a time: podman 4.3 replaces its table of layers at its first mount, and concurrent requests
-        keep the old table (store.mount() in containers/storage 1.43). One of them then stores the mount
-        count of a container that put() has already unmounted, and that container cannot start.
+        Containers are created one at a time. podman 4.3 replaces its table of layers at its first mount, and
+        concurrent requests keep the old table (store.mount() in containers/storage 1.43). One of them then
+        stores the mount count of a container that put() has already unmounted, and that container cannot
+        start.
         """
         name = str(document["name"])
         aside = f"{name}{MAKING}"
@@ -203,7 +204,7 @@ class PodmanEngine:
             self._wait_off(name)
 
     def _kill_init(self, name: str) -> None:
-        """SIGKILL to the node's PID 1: the kernel then ends its whole PID namespace, frozen or not."""
+        """Kill the node's PID 1. The kernel then kills its whole PID namespace, even if it is frozen."""
         answer = self._api.call(
             "POST", f"/containers/{name}/kill", params={"signal": "KILL"}, accept=(404, 409, 500)
         )
@@ -235,7 +236,10 @@ class PodmanEngine:
             self.execute(name, ["sh", "-c", RELEASE_PCSD], b"", timeout=10)
 
     def freeze(self, name: str) -> None:
-        """The host's kernel would go on answering ARP, ICMP and TCP, which a hung server does not."""
+        """Pause the container and block its traffic.
+
+        The host's kernel would otherwise keep answering ARP, ICMP and TCP, which a hung server does not.
+        """
         self._api.call("POST", f"/containers/{name}/pause")
         if running := self.running_container(name):
             running.set_silent(silent=True)
@@ -290,7 +294,7 @@ class PodmanEngine:
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
     ) -> tuple[int, bytes, bytes]:
-        """One exec: exit code, stdout, stderr."""
+        """Run a command in a container, and return its exit code, stdout and stderr."""
         try:
             code, out, err = self._execute(name, argv, stdin, timeout)
         except ActionFailed as error:
@@ -353,7 +357,7 @@ class PodmanEngine:
         return int(state["ExitCode"]), out, err
 
     def writable_layer(self, name: str) -> Path | None:
-        """GraphDriver of podman-container-inspect(1); only the overlay driver has an UpperDir."""
+        """Return the UpperDir of podman-container-inspect(1), which only the overlay driver has."""
         driver = self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]
         upper = (driver["Data"] or {}).get("UpperDir")
         return Path(upper) if upper else None

@@ -1,8 +1,7 @@
-"""The wire to a bubble's podman: libpod's HTTP calls over podman-py's APIClient.
+"""The client of a bubble's podman service: libpod's HTTP API, through podman-py's APIClient.
 
-podman-py's own container model cannot name interfaces or set a read timeout per
-call, so requests go with libpod's own documents
-(https://docs.podman.io/en/latest/_static/api.html).
+podman-py's container model cannot name interfaces or set a read timeout per call, so requests use libpod's
+JSON documents directly (https://docs.podman.io/en/latest/_static/api.html).
 """
 
 from __future__ import annotations
@@ -56,7 +55,11 @@ class Api:
         accept: Sequence[int] = (),
         what: Sequence[str] = (),
     ) -> Any:
-        """One call. accept: error codes that are answers. Raises TimedOut, ActionFailed."""
+        """Send a request and return the response. Raises TimedOut, ActionFailed.
+
+        accept: the HTTP error statuses that are returned instead of raised.
+        what: the command that the request runs in a node, if any.
+        """
         import requests
 
         timeout = scaled(timeout, self._timeout_factor)
@@ -94,7 +97,7 @@ class Api:
         return internal_failures.noted(error)
 
     def close(self) -> None:
-        """Give back this thread's connection."""
+        """Close this thread's connection."""
         client = getattr(self._local, "client", None)
         if client is not None:
             client.close()
@@ -116,13 +119,16 @@ def timed_out(method: str, path: str, seconds: float, what: Sequence[str]) -> Ti
 
 
 def _causes(error: BaseException) -> list[BaseException]:
-    """podman-py wraps every OSError in APIError, and requests a timeout in the body in ConnectionError."""
+    """Return the error and the chain of its causes.
+
+    podman-py wraps every OSError in APIError, and requests wraps a timeout in the body in ConnectionError.
+    """
     cause = error.__cause__ or error.__context__
     return [error, *(_causes(cause) if cause else ())]
 
 
 def reason_of(answer: Any) -> str:
-    """Podman's own words for a refusal."""
+    """Return podman's error message from a response."""
     try:
         return str(answer.json().get("message") or answer.json().get("cause"))
     except ValueError:

@@ -1,4 +1,4 @@
-"""Commands in a container that are attached through the API's socket: with input, or long-running.
+"""Runs interactive commands, and commands with input, in a container through the API's socket.
 
 A `podman exec` client for each would take about 30 MiB, and an extra hop for every key. The connection is
 hijacked as the libpod API describes under "Start an exec instance".
@@ -25,7 +25,10 @@ CHUNK_BYTES = 256 * 1024
 
 
 class ContainerExec:
-    """size: the columns and rows of its terminal; without one, output is framed (see `Frames`)."""
+    """A running command in a container, whose input and output are attached to a socket.
+
+    size: the columns and rows of its terminal. Without a terminal, the output is framed (see `Frames`).
+    """
 
     def __init__(
         self,
@@ -105,7 +108,7 @@ def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: floa
 
 
 def draining_input(argv: Sequence[str]) -> list[str]:
-    """The command, followed by one that reads the rest of its input, which must be finite.
+    """Wrap a command so that its unread input is discarded afterwards. The input must be finite.
 
     podman abandons the output of a command that exits with unread input (attachExecHTTP in libpod).
     """
@@ -121,9 +124,9 @@ def not_started(container: str, error: OSError) -> ActionFailed:
 
 
 def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> bytes:
-    """Send the input and its end while receiving, until podman closes the connection. Raises TimeoutError.
+    """Send the input, and return all output until podman closes the connection. Raises TimeoutError.
 
-    Both at once, because a command whose output is not read stops reading its input.
+    Sending and receiving are interleaved, because a command whose output is not read stops reading its input.
     """
     deadline, unsent, received = Deadline.fixed(timeout), memoryview(stdin), []
     with selectors.DefaultSelector() as selector:

@@ -41,7 +41,7 @@ WITH_PCSD = f"[Service]\nExecStartPost=-/usr/bin/systemctl start --no-block {SER
 
 
 def is_needed(hardware: Hardware) -> bool:
-    """Whether the machines are emulated. With slowed clocks, the tests use them as a stand-in for KVM."""
+    """Whether the VMs are emulated. VMs with slowed clocks do not count: tests use them in place of KVM."""
     return hardware.kind != "kvm" and clock_slowdown() == 1
 
 

@@ -29,7 +29,8 @@ PORT_LISTENING, PORT_FORWARDING = 1, 3
 class RunningContainer:
     """One boot of a container.
 
-    pid: of its init, in the bubble.  netns: the name of its network namespace, as in ip-netns(8).
+    pid: the process id of its init, in the bubble's PID namespace.
+    netns: the name of its network namespace, as in ip-netns(8).
     root: the bubble's root directory, as this process sees it.
     """
 
@@ -40,7 +41,7 @@ class RunningContainer:
 
     @classmethod
     def of(cls, inspected: Mapping[str, Any], root: Path) -> Self:
-        """inspected: the document of podman-container-inspect(1)."""
+        """Create it from the output of podman-container-inspect(1)."""
         netns = Path(inspected["NetworkSettings"]["SandboxKey"]).name
         return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root)
 
@@ -82,16 +83,16 @@ class RunningContainer:
         return next((port for port, link in self._ports().items() if link["master"] == bridge), None)
 
     def set_carrier(self, bridge: str, *, present: bool) -> None:
-        """A veth interface has a carrier while its peer is up (veth(4))."""
+        """Set the container's port on a bridge up or down, which sets its peer's carrier (veth(4))."""
         for port, link in self._ports().items():
             if link["master"] == bridge and ("UP" in link["flags"]) != present:
                 self._ip("link", "set", port, "up" if present else "down")
 
     def set_silent(self, *, silent: bool) -> None:
-        """Let no frame pass the ports, which keep their carrier. The next boot has new ports."""
+        """Block or unblock all frames on the ports, which keep their carrier. The next boot has new ports."""
         state = PORT_LISTENING if silent else PORT_FORWARDING
         for port, link in self._ports().items():
-            if "LOWER_UP" in link["flags"]:  # the kernel disables the others, and enables them with the link
+            if "LOWER_UP" in link["flags"]:  # the kernel itself sets the state of ports without a carrier
                 self._ip("link", "set", port, "type", "bridge_slave", "state", str(state))
 
     def _ports(self) -> dict[str, dict[str, Any]]:

@@ -1,8 +1,8 @@
-"""Another host's libvirtd, by ssh(1): one connection carries all that a lab and its machines there exchange.
+"""The ssh(1) connection to a remote libvirt host, which carries all traffic between a lab and its VMs.
 
-A control master (ssh_config(5), ControlMaster) holds it. libvirtd's socket, the machines' network cards and
-their disks are unix sockets that it forwards: nothing listens on a network of either host, and nothing is in
-the clear. It needs an account there that may use that libvirtd, and a shell.
+A control master holds the connection (ssh_config(5), ControlMaster). It forwards libvirtd's socket, the VMs'
+network cards and their disks as Unix sockets, so neither host listens on a network, and all traffic is
+encrypted. The remote account needs a shell and access to libvirtd.
 """
 
 from __future__ import annotations
@@ -24,21 +24,22 @@ from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
 
 CONNECT_SECONDS = 20
 SHELL_SECONDS = 30.0
-# A connection that has died takes the machines' disks along: better a late end than a false one.
+# The VMs lose their disks with the connection, so it is declared dead only after a long silence.
 KEEPALIVE = ("ServerAliveInterval=15", "ServerAliveCountMax=8")
-# What the user's configuration may have for that host, and a lab must not open by itself.
+# Disable the forwardings and commands that the user's ssh_config may have for that host.
 NOTHING_MORE = (
     "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no", "PermitLocalCommand=no",
     "RemoteCommand=none",
 )  # fmt: skip
 IN_SESSION = 'cd "${XDG_RUNTIME_DIR:-/run/user/$(id -u)}" && set -- "$PWD/$1" "$PWD/$2" || exit 1; '
-BEGIN = "labctl-begins"  # above it stands what that account's own start-up files print
-NO_TURN = "session request failed"  # sshd_config(5), MaxSessions: ten at a time, or fewer
+BEGIN = "labctl-begins"  # separates the output of the account's startup files from that of the script
+NO_TURN = "session request failed"  # MaxSessions is reached, 10 by default (sshd_config(5))
 FOLDER = PurePosixPath("/var/tmp")  # noqa: S108 (there, with a name that nobody can guess)
 
 FIND_SOCKET = 'for one; do [ ! -S "$one" ] || { printf %s "$one"; exit; }; done; exit 1'
-# The account's own directory; QEMU, which runs with this account's group, makes sockets in it. Root's QEMU
-# keeps its own group ($2). A group that others are in would let them to the disks.
+# The directory belongs to the SSH account. QEMU runs with that account's group, and creates sockets in it. If
+# the account is root, QEMU's group ($2) is used instead. A group that is shared with other users would give
+# them access to the disks, so the script then exits with SHARED.
 SHARED = 3
 MAKE_FOLDER = (
     'mkdir -m 700 "$1" 2>/dev/null || { [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]; } || exit 1; '
@@ -72,8 +73,9 @@ class SshConnection:
 
     @property
     def _words(self) -> list[str]:
-        # Without a master that answers these would connect again, and forward nothing. The user's
-        # configuration is for the master: here it would add forwardings of its own.
+        # ProxyCommand=false makes ssh fail if the master does not answer; it would otherwise open a new
+        # connection without the forwardings. The user's configuration is skipped, because it could add
+        # forwardings.
         return ["-F", "none", "-o", f"ControlPath={self._control_path}", "-o", "ProxyCommand=false"]
 
     @property
@@ -143,7 +145,7 @@ class SshConnection:
         return " ".join([*words, shlex.quote(self.at.destination)])
 
     def close(self) -> None:
-        """End the connection, with all that it forwards, and remove this end's directory."""
+        """Close the connection and its forwardings, and remove the local socket directory."""
         if (self.folder / "ssh").exists():
             self._control("exit", check=False)
         if self._child is not None:
@@ -209,7 +211,7 @@ class SshConnection:
     def offer(self, far: str, near: Path) -> None:
         """Forward a remote socket, open to the account's group, to a local one. Raises CommandFailed."""
         way = ("-R", f"{_escaped(far)}:{_escaped(str(near))}")
-        self._control("cancel", *way, check=False)  # one that is there already would not be made again
+        self._control("cancel", *way, check=False)  # ssh would not recreate an existing forwarding
         self.shell('rm -f "$1"', far)
         self._control("forward", *way)
         self.shell('chmod 660 "$1"', far)
@@ -294,13 +296,13 @@ class SshConnection:
         return ""
 
     def resources(self) -> tuple[str, int]:
-        """That host's /proc/meminfo, and how many processors it has. Raises CommandFailed, TimedOut."""
+        """Return the remote host's /proc/meminfo and number of CPUs. Raises CommandFailed, TimedOut."""
         output = self.shell("nproc && cat /proc/meminfo").stdout
         processors, _, meminfo = output.partition("\n")
         return meminfo, int(processors)
 
     def append(self, file: str, text: str) -> None:
-        """Add a text to a file there. Raises CommandFailed, TimedOut."""
+        """Append text to a remote file. Raises CommandFailed, TimedOut."""
         self.shell('printf %s "$1" >>"$2"', text, file)
 
     def _control(self, command: str, *words: str, check: bool = True) -> RunResult:
@@ -323,5 +325,5 @@ def temporary_connection(uri: str) -> Iterator[SshConnection]:
 
 
 def _escaped(path: str) -> str:
-    """A path in a forwarding, whose parts colons separate."""
+    """Escape a path for ssh's -L and -R options, in which colons are separators."""
     return path.replace("\\", "\\\\").replace(":", "\\:")

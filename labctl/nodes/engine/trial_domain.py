@@ -38,7 +38,7 @@ from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
 BRING_SECONDS = 600.0
 SERIAL_BYTES = 65536
-# Files that a killed labctl has left on a remote host.
+# Removes the files that a killed labctl has left on a remote host.
 SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60 -exec rm -rf {} +'
 
 
@@ -103,7 +103,7 @@ def cache_file(uri: str) -> Path:
 class LibvirtRunner:
     """A labctl.host.acceleration.TrialVmRunner that starts the test VM through libvirt."""
 
-    unusable = ""  # only the test VM can show this
+    unusable = ""  # only the test VM can show whether KVM is unusable
 
     def __init__(self, connection: Any, account: QemuAccount, prepare_guest: PrepareGuest) -> None:
         self._name = f"labctl-trial-{secrets.token_hex(4)}"

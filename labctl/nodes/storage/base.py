@@ -12,14 +12,14 @@ DISKS_INSIDE = "/var/lib/iscsi_disks"
 CONFIG_INSIDE = "/etc/target"
 CONFIG_NAME = "saveconfig.json"
 CONFIG = f"{CONFIG_INSIDE}/{CONFIG_NAME}"
-PROGRAM = "/usr/local/sbin/labctl-target"  # what the target's machine runs
+PROGRAM = "/usr/local/sbin/labctl-target"  # the program that the target's machine runs
 LIO, USERSPACE, NONE = "lio", "userspace", "none"
 ASKED_FOR = Text("explicitly requested by an option or the lab file")
 
 
 @dataclass(frozen=True)
 class DriverChoice:
-    """The driver's name and why it is that one."""
+    """The name of a storage driver, and the reason why it was chosen."""
 
     driver: str
     reason: str
@@ -27,9 +27,10 @@ class DriverChoice:
 
 @dataclass(frozen=True)
 class NodeDisks:
-    """A node's state regarding the shared disks.
+    """A node's access to the shared disks.
 
-    configured: it is set up to log in.  disks: names of those that it has (sdb, …).
+    configured: whether it is set up to log in.
+    disks: the names of the disks that it has (sdb, …).
     """
 
     configured: bool = False

@@ -14,10 +14,11 @@ from labctl.nodes.storage.lio_host import Lack
 
 
 def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
-    """The driver to take. Pure.
+    """Choose the storage driver of a lab of containers, without I/O.
 
-    wanted: auto, lio, userspace or none.  lio, userspace: why that driver cannot run, "" when it can.
-    Raises HostLacks for a driver that was asked for by name and cannot run.
+    wanted: auto, lio, userspace or none.
+    lio, userspace: why that driver cannot run; empty if it can.
+    Raises HostLacks if a driver was requested by name and cannot run.
     """
     lacks = {LIO: lio, USERSPACE: userspace}
     if wanted == NONE:
@@ -51,10 +52,10 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
 
 
 def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
-    """The driver of a lab of virtual machines.
+    """Choose the storage driver of a lab that has virtual machines.
 
-    containers_lack: why the containers among the nodes, if there are any, cannot reach disks.
-    Raises UsageError for one that machines do not need, HostLacks for one that the containers cannot have.
+    containers_lack: why the lab's container nodes, if it has any, cannot access shared disks.
+    Raises UsageError if userspace is requested, and HostLacks if lio is but containers_lack is set.
     """
     if wanted == NONE:
         return DriverChoice(NONE, ASKED_FOR)
@@ -90,9 +91,9 @@ def _other_driver(wanted: str, other: str) -> str:
 
 
 def finding(lacks: Sequence[Lack]) -> RequirementFinding:
-    """What `labctl doctor` says about the kernel's own iSCSI: only a note, since the lab works without it.
+    """Return the finding of `labctl doctor` about the lio driver. It is optional: labs work without it.
 
-    lacks: of lio_host.lacks().
+    lacks: the result of lio_host.lacks().
     """
     if not lacks:
         return RequirementFinding(

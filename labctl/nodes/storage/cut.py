@@ -24,10 +24,10 @@ CUT_SECONDS = 15.0  # s; labctl-target itself gives up after 3 for each address
 
 
 def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
-    """Wait until no iSCSI target of the lab has a connection from these addresses; close what is left.
+    """Close all connections from these addresses to the lab's iSCSI targets, and wait until they are gone.
 
-    Every tgtd of the lab is queried, in its own namespaces: the lab's own target and those that
-    learners run on nodes.  Raises ActionFailed when a target does not confirm it.
+    Every tgtd of the lab is queried in its own namespaces: the lab's target, and those that learners run on
+    nodes. Raises ActionFailed if a target does not confirm the disconnection.
     """
     servers = targets(proc)
     if not servers or not addresses:
@@ -60,12 +60,15 @@ def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
 
 
 def targets(proc: Path = Path("/proc")) -> list[int]:
-    """Process ids of the lab's tgtd's, in this PID namespace; one each, without their helpers."""
+    """Return the process id of each tgtd in this PID namespace, without helpers and frozen processes."""
     return sorted(int(process.name) for process in processes.named("tgtd", proc) if not _frozen(process))
 
 
 def _frozen(process: Path) -> bool:
-    """A target on a frozen node cannot answer, and cannot write either; its node is fenced separately."""
+    """Whether the process is in a frozen cgroup, or has exited.
+
+    A target on a frozen node can neither answer nor write, and its node is fenced separately.
+    """
     try:
         group = (process / "cgroup").read_text().rpartition("::")[2].strip().lstrip("/")
         folder = Path("/sys/fs/cgroup", group)
@@ -74,7 +77,7 @@ def _frozen(process: Path) -> bool:
             for above in (folder, *folder.parents)
             if (above / "cgroup.events").exists()
         )
-    except OSError:  # it has ended meanwhile, and has no access to give
+    except OSError:  # it has exited meanwhile, so it cannot write
         return True
 
 
@@ -86,6 +89,6 @@ def _ask(pid: int, addresses: Sequence[str]) -> str:
     except LabError as error:
         return error.message
     if done.ok or not Path(f"/proc/{pid}").exists():
-        return ""  # a target that ended has no access to give
+        return ""  # a target that has exited has no connections
     log.info("cut of %s at %d: %s", ", ".join(addresses), pid, done.describe())
     return (done.stderr or done.stdout).strip() or f"exit code {done.rc}"

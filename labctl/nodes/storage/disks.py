@@ -21,9 +21,10 @@ if TYPE_CHECKING:
 
 
 def current(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> bool:
-    """Whether the configuration is what the model says. Raises ActionFailed for a damaged disk.
+    """Whether the target's stored configuration matches the lab. Raises ActionFailed for a damaged disk.
 
-    on_host: the disks are files in the lab's directory (Driver.disks_on_host), here and below.
+    on_host, in all functions of this module: the disks are files in the lab's directory
+    (Driver.disks_on_host), and not in the target's VM.
     """
     known = files.read_object(paths.target / CONFIG_NAME)
     _check(lab, paths, known, on_host=on_host)
@@ -31,10 +32,10 @@ def current(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> bool:
 
 
 def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
-    """Make the sparse files that are missing and write the configuration.
+    """Create the sparse files of new disks, and write the target's configuration.
 
-    A file that was there before and is gone, or shorter, is not made again: its data would be
-    lost silently.  Raises ActionFailed for such a one, HostLacks when the disk is full.
+    The file of an existing disk is not recreated if it is missing or truncated, because that would hide the
+    loss of its data. Raises ActionFailed in that case, and HostLacks if the host's disk is full.
     """
     images = _images(saveconfig.document(lab), paths) if on_host else {}
     _check(lab, paths, files.read_object(paths.target / CONFIG_NAME), on_host=on_host)
@@ -58,10 +59,10 @@ def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
 
 @contextlib.contextmanager
 def changing(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
-    """prepare(); the caller then brings the running target to it.
+    """Call prepare() before a block that applies the new configuration to the running target.
 
-    If that fails, the configuration is the former one again: what the target has not taken must not
-    count as current, or the next `up` would leave it at that.
+    If the block fails, the previous configuration file is restored. The next `up` would otherwise assume that
+    the target is up to date.
     """
     path = paths.target / CONFIG_NAME
     before = path.read_text(errors="replace") if path.exists() else ""
@@ -97,7 +98,7 @@ def _credentials(configuration: dict[str, Any]) -> set[tuple[str, str]]:
 
 
 def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
-    """Host path of every disk's file → its size in bytes."""
+    """Return the size in bytes of each disk's backing file, by its path on the host."""
     return {
         paths.disks / Path(entry["dev"]).name: int(entry["size"])
         for entry in configuration.get("storage_objects", ())
@@ -107,7 +108,7 @@ def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
 def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any], *, on_host: bool) -> None:
     """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
-    Of disks in the target's own machine only the size can be checked from here.
+    known: the stored configuration. For disks inside the target's VM, only the configured size is checked.
     """
     before = _images(known, paths)
     problems = []

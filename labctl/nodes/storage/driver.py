@@ -32,18 +32,18 @@ SESSION_EXISTS, NO_OBJECTS = 15, 21  # iscsiadm(8)
 class Driver(ABC):
     """Serves the disks from the target's machine, and logs the nodes in.
 
-    What is here fits drivers whose nodes log in by themselves, with programs that are called iscsiadm.
-    disks_on_host: the disks are files in the lab's directory; else the target's machine makes its own.
+    The default methods suit drivers whose nodes log in by themselves with an iscsiadm command.
+    disks_on_host: the disks are files in the lab's directory. Otherwise the target's machine creates them.
     """
 
     name: str
     disks_on_host = True
 
     def prepare(self, lab: LabSpec, paths: LabPaths) -> None:  # noqa: B027 (often nothing)
-        """Make the host ready for the target. Can be repeated. Raises HostLacks, ActionFailed."""
+        """Prepare the host for the target. Idempotent. Raises HostLacks, ActionFailed."""
 
     def appliance(self, lab: LabSpec, paths: LabPaths) -> Appliance:
-        """The target's machine: PROGRAM serves what CONFIG says, from the files of paths.disks."""
+        """Describe the target's machine. It runs PROGRAM, which exports the files in paths.disks."""
         domain = lab.nodes[0].hostname.partition(".")[2]
         return Appliance(
             name=TARGET,
@@ -57,25 +57,25 @@ class Driver(ABC):
 
     @abstractmethod
     def appliance_files(self, paths: LabPaths) -> list[File]:
-        """What the target's machine needs beyond the node image and its mounted directories."""
+        """Return the files that the target's machine needs besides the node image and its mounts."""
 
     @abstractmethod
     def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
-        """What a node needs before its first boot; login: it is to log in by itself then."""
+        """Return the files that a node needs before its first boot. login: it must log in at boot."""
 
     @abstractmethod
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:
         """Apply the configuration file to the running target. Raises ActionFailed."""
 
     def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:  # noqa: B027 (often nothing)
-        """What a node that has just been switched on needs from outside. Raises ActionFailed."""
+        """Do the host's part of attaching the disks to a node that has just started. Raises ActionFailed."""
 
     @abstractmethod
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """Log a running node in to the lab's target, now and at every boot. Raises ActionFailed."""
 
     def in_use(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> list[str]:
-        """Which of the lab's disks a running node has mounted or otherwise holds, a phrase each."""
+        """Describe each use of the lab's disks on a running node, such as a mount."""
         argv = ["python3", "-IS", "-c", scripts.source("disks_in_use.py"), lab.storage.target]
         return engine.node(node.name).run(argv, timeout=30).stdout.splitlines()
 
@@ -117,7 +117,7 @@ class Driver(ABC):
         """A shell fragment that prints a node's storage state, which answered() parses."""
 
     def answered(self, lines: Sequence[str]) -> NodeDisks:
-        """From the lines "storage configured" and "storage disk NAME" that the question printed."""
+        """Parse the output of question(): the lines "storage configured" and "storage disk NAME"."""
         words = [line.split() for line in lines if line.startswith("storage ")]
         return NodeDisks(
             configured=["storage", "configured"] in words,
@@ -131,7 +131,7 @@ def login_unit(lab: LabSpec) -> str:
 
 
 def record_file(lab: LabSpec) -> str:
-    """Where a node keeps the record of the lab's target."""
+    """Return the path of the iSCSI node record for the lab's target in a node."""
     return record_path(lab.storage.target, _portal(lab), root=load_family(lab.family).paths["iscsi_records"])
 
 
@@ -147,11 +147,11 @@ def login_record(lab: LabSpec) -> str:
 
 
 def log_in(node: NodeAccess, lab: LabSpec, files: Sequence[File]) -> None:
-    """Put the files of a login into a running node and log in, now. Raises ActionFailed."""
+    """Write these files into a running node, log it in, and rescan its disks. Raises ActionFailed."""
     node.put(files)
     node.run(["systemctl", "daemon-reload"], timeout=30)
     done = node.run(["iscsiadm", *_record(lab), "--login"], timeout=LOGIN_SECONDS, check=False)
-    if done.rc in (0, SESSION_EXISTS):  # for one that was there, to see new disks
+    if done.rc in (0, SESSION_EXISTS):  # an existing session needs a rescan to see new disks
         done = node.run(["iscsiadm", *_record(lab), "--rescan"], timeout=LOGIN_SECONDS, check=False)
     if not done.ok:
         what = Text(
@@ -172,7 +172,7 @@ def _failed(what: Text, node: str, lab: LabSpec, done: RunResult) -> ActionFaile
 
 
 def journal(node: NodeAccess, *units: str) -> str:
-    """The last lines of these units; a node that does not answer gives its reason."""
+    """Return the last journal lines of these units, or the error message if the node does not answer."""
     which = [word for unit in units for word in ("-u", unit)]
     argv = ["journalctl", "--no-pager", "-n", "8", "-o", "cat", *which]
     try:

@@ -33,9 +33,9 @@ class Lio(Driver):
     name = LIO
 
     def prepare(self, lab: LabSpec, paths: LabPaths) -> None:
-        """Claim the kernel's one target of this name, load the modules, have iscsid run. Can be repeated.
+        """Reserve the target's name in the kernel, load the modules, and start iscsid. Idempotent.
 
-        Before the target's machine starts.  Raises HostLacks, CommandFailed.
+        Call it before the target's machine starts. Raises HostLacks, CommandFailed.
         """
         found = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
         if found:
@@ -69,14 +69,15 @@ class Lio(Driver):
         return [File(PROGRAM, program.encode(), mode=0o755)]
 
     def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
-        """The user-space front ends, for what learners build: a node cannot reach the kernel's initiator.
+        """Return the user-space iSCSI tools, and the unit that waits for the lab's disks at boot.
 
-        The lab's own disks come from outside; the node only waits for them.
+        The tools are for the targets that learners set up, because a node cannot reach the kernel's
+        initiator. The host attaches the lab's own disks.
         """
         return [*Userspace().node_files(lab, node, login=False), *(lio_node.boot_files() if login else ())]
 
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:
-        """Bring the running target to its configuration; nodes that are logged in see new disks."""
+        """Apply the configuration to the running target, and rescan the disks of the running nodes."""
         self.prepare(lab, paths)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
         link = _link(lab)
@@ -85,7 +86,7 @@ class Lio(Driver):
                 link.rescan(engine, node.name)
 
     def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
-        """Hand the node its devices: /dev is empty after each start."""
+        """Create the node's disk devices, which are missing from its /dev after each start."""
         paths = lab_paths(lab.name)
         # prepare() runs in parallel with the nodes' start.
         wait_until(
@@ -142,7 +143,7 @@ def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
 
 
 def cut_all(lab: str, paths: LabPaths) -> None:
-    """Cut off all nodes of a lab, before its processes are ended. Raises ActionFailed if that fails."""
+    """Disconnect all nodes from the disks, before the lab's processes are killed. Raises ActionFailed."""
     found = _plan(paths)
     if found is None or _claim(lab, paths) is None:
         return
@@ -152,14 +153,14 @@ def cut_all(lab: str, paths: LabPaths) -> None:
 
 
 def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
-    """Leave nothing of a lab in the kernel and in the host's records. After its processes have ended.
+    """Remove a lab's iSCSI objects from the kernel and from the host's records, after the lab has stopped.
 
-    Needs nothing of the lab to be whole; does nothing, quickly, for a lab with another driver.
-    Raises ActionFailed with what could not be removed.
+    This also works for a damaged lab, and returns quickly for a lab with another driver. Raises ActionFailed
+    with a list of the objects that could not be removed.
     """
     claim = _claim(lab, paths)
     if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
-        return  # what is there belongs to a lab of the same name below another directory
+        return  # the objects belong to a lab of the same name in another state directory
     host = Initiator(sys=sys)
     problems: list[str] = []
     for iface in host.ifaces(lab):
@@ -217,7 +218,10 @@ def _link(lab: LabSpec) -> DiskAccess:
 
 
 def _also(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ...]:
-    """Serials known before, and those of the document: one that goes is removed at the end, too."""
+    """Return the known serial numbers plus those in the configuration.
+
+    The serial number of a removed disk is kept, so that cleanup() removes its storage object, too.
+    """
     stores = document["storage_objects"]
     assert isinstance(stores, list)  # noqa: S101 (saveconfig.document's own form)
     return tuple(dict.fromkeys((*known, *(str(store["wwn"]) for store in stores))))

@@ -40,14 +40,17 @@ SERVING_SECONDS = 60.0
 PROBED_SECONDS = 30.0
 RECONNECT_SECONDS = 30.0
 OUTAGE_SECONDS = 24 * 3600  # I/O waits this long during the fault target-gone
-HELD_SECONDS = 180.0  # a login and a cut of the other one, each in its longest time
+HELD_SECONDS = 180.0  # the other holder of the lock may need both a slow login and a slow disconnection
 
 
 class AccessPlan(Frozen):
     """The settings for attaching a lab's nodes to its disks.
 
-    conf: the lab's directory for such files.  port: of the portal on 127.0.0.1.  names: of LUN 1, LUN 2, …
-    initiators: node → name.  portal: what the nodes take for the target's address.
+    conf: the lab's directory for this plan and its lock files.
+    portal: the target's address as it is shown in the nodes.
+    port: the port of the real portal on 127.0.0.1.
+    names: the disk names of LUN 1, LUN 2, …
+    initiators: the initiator name of each node.
     """
 
     lab: str
@@ -64,7 +67,7 @@ class AccessPlan(Frozen):
 
     @classmethod
     def load(cls, conf: Path) -> AccessPlan | None:
-        """The plan of a lab with this driver; None where there is none."""
+        """Load the plan from this directory. Returns None if the lab has none."""
         file = conf / FILE
         return cls.model_validate_json(file.read_text()) if file.exists() else None
 
@@ -78,10 +81,10 @@ class DiskAccess:
     cut_timeout: float = 10.0
 
     def attach(self, engine: Engine, node: str) -> None:
-        """Give a running node its disks; does nothing when it has them. After every start of the node.
+        """Attach a running node to its disks, unless it has them. Call it after every start of the node.
 
-        A session from before the node's boot is cut first: what was written there and not synced is as
-        lost as in a machine without power.  Raises ActionFailed, TimedOut.
+        A session from the node's previous boot is cut first, so its unsynced writes are lost, as they would
+        be in a power failure. Raises ActionFailed, TimedOut.
         """
         iface, initiator = iface_name(self.plan.lab, node), self.plan.initiators[node]
         self._await_target(engine)
@@ -90,12 +93,12 @@ class DiskAccess:
         if known:
             self._open_portal()
             self._await_reconnection(iface)
-        # A cut must never wait for what a node or the target takes its time for: only this is one step.
+        # cut() needs this lock, so the slow waits for the node and the target stay outside of it.
         with self._held(node, "session"):
             self._open_portal()
             if not lio_kernel.has_acl(
                 self.plan.target, initiator, self.host.sys
-            ):  # a cut by force took it away
+            ):  # a forced cut has removed the ACL
                 engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
             session = self.host.session(iface)
             if session is not None and not (known and session.state == "LOGGED_IN"):
@@ -106,7 +109,7 @@ class DiskAccess:
         self._place(engine, node, self._probed(session))
 
     def refresh(self, engine: Engine, node: str) -> None:
-        """Bring the node's devices to what its session shows: partitions come and go. Raises ActionFailed."""
+        """Update the node's devices from its session, e.g. for new partitions. Raises ActionFailed."""
         session = self.host.session(iface_name(self.plan.lab, node))
         if session is not None and self._known(engine, node, session):
             self._place(engine, node, session)
@@ -119,7 +122,7 @@ class DiskAccess:
             self.refresh(engine, node)
 
     def detach(self, engine: Engine, node: str) -> None:
-        """Log a node out in order; the caller has made sure that it uses no disk. Raises ActionFailed."""
+        """Log a node out cleanly. The caller must ensure that it uses no disk. Raises ActionFailed."""
         iface = iface_name(self.plan.lab, node)
         session = self.host.session(iface)
         if session is not None and engine.is_on(node):
@@ -154,11 +157,11 @@ class DiskAccess:
                 lio_kernel.set_recovery_timeout(session, seconds, self.host.sys)
 
     def cut(self, node: str) -> None:
-        """End a node's access to the disks permanently, whatever state it is in. Before its power goes off.
+        """End a node's access to the disks, whatever state it is in. Call it before powering the node off.
 
-        First the kernel refuses all that the node, or memory that it left dirty, would still write; so
-        nothing is flushed when its mounts go.  Then its session ends, and the target confirms that no
-        command of it is left.  Raises ActionFailed, TimedOut when that is not certain.
+        First the disks are set offline, so that no dirty pages are flushed when the node's mounts disappear.
+        Then its session is ended, and the target confirms that none of its commands is pending. Raises
+        ActionFailed or TimedOut if that cannot be confirmed.
         """
         with self._held(node, "session"):
             self._cut(node)
@@ -191,7 +194,7 @@ class DiskAccess:
         return not lio_kernel.acl_in_use(self.plan.target, initiator, self.host.sys)
 
     def _known(self, engine: Engine, node: str, session: IscsiSession) -> bool:
-        """Whether the session belongs to the node's present boot: it says so in the node's /run."""
+        """Whether the session belongs to the node's current boot, according to the state file in its /run."""
         found = engine.node(node).run(["cat", lio_node.STATE_FILE], timeout=lio_node.SECONDS, check=False)
         with contextlib.suppress(ValueError, TypeError, KeyError):
             return found.ok and int(json.loads(found.stdout)["sid"]) == session.sid
@@ -216,11 +219,12 @@ class DiskAccess:
             )
 
     def _open_portal(self) -> None:
-        """The portal on the host's loopback."""
+        """Make the target listen on the host's loopback address, unless it already does."""
         plan, sys = self.plan, self.host.sys
         portal = lio_kernel.portal_folder(plan.target, LOOPBACK, plan.port, sys)
         if not portal.is_dir():
-            # By a program, so that the socket is the host's: it is bound where its maker is.
+            # The socket is bound in the network namespace of the process that creates the directory, so a
+            # child process does that in the host's.
             made = run([*self.host.enter, "mkdir", portal], timeout=15, check=False, pass_fds=self.host.fds)
             if not made.ok and not portal.is_dir():
                 raise ActionFailed(
@@ -238,7 +242,7 @@ class DiskAccess:
                 )
 
     def _probed(self, session: IscsiSession) -> IscsiSession:
-        """The session once its disks are all there."""
+        """Wait until the kernel has found all disks of the session, and return the updated session."""
         wanted = len(self.plan.names)
         seen = session
 

@@ -1,6 +1,6 @@
-"""The lio driver in the lab's daemon: nodes lose their disks before their power, and get them after a start.
+"""The daemon's part of the lio driver: it detaches disks before a power-off, and attaches them after a start.
 
-Does nothing in a lab with another driver, and nothing before `up` has made the plan.
+It does nothing in a lab with another driver, or before `up` has written the AccessPlan.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from labctl.nodes.storage.lio_session import iface_name
 log = logging.getLogger(__name__)
 
 NETLINK_KOBJECT_UEVENT = 15  # linux/netlink.h
-KERNEL_GROUP = 1  # what the kernel itself sends; udev's own messages have group 2
+KERNEL_GROUP = 1  # the kernel's own messages; those of udev have group 2
 ATTACH_SECONDS = 120.0  # a host that starts many nodes answers late
-SETTLE_SECONDS = 0.3  # partitions come one message each
+SETTLE_SECONDS = 0.3  # each partition has its own message, so wait for further ones
 
 
 class LioKeeper:
@@ -78,13 +78,13 @@ class LioKeeper:
             log.warning("%s has no disks: %s", node, error)
 
     def take_away(self) -> None:
-        """Make the target unreachable, and let no session begin. Raises OSError."""
+        """Make the target unreachable, and prevent new sessions. Raises OSError."""
         self._taken_away = True
         if link := self._link():
             link.suspend()
 
     def give_back(self) -> None:
-        """Let the nodes that are on have their disks again."""
+        """Undo take_away(), and attach the disks of the running nodes again."""
         self._taken_away = False
         if link := self._link():
             link.resume(self._engine)
@@ -92,7 +92,7 @@ class LioKeeper:
                 self.attach(node)
 
     def watch(self, stop: threading.Event) -> None:
-        """Follow the kernel's events of partitions until stop is set; in a thread of its own."""
+        """Update the nodes' devices after block device events, until stop is set. Run it in a thread."""
         with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_KOBJECT_UEVENT) as uevents:
             uevents.bind((0, KERNEL_GROUP))
             while not stop.is_set():

@@ -1,7 +1,7 @@
 """The host requirements of the lio driver, and a lab's reservation of host-wide iSCSI resources.
 
-The target's configfs, the initiator's records and its daemon are one per kernel.  Whoever serves a target
-has a claim in /run, from before the first object is made until the last is gone.
+The target's configfs, the initiator's records and iscsid exist once per kernel. A lab that serves a target
+keeps a Claim in /run, from before it creates its first object until it has removed the last.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ from labctl.nodes.storage import lio_kernel
 from labctl.nodes.storage.lio_session import LOOPBACK
 
 CLAIMS = Path("/run/labctl-lio")
-# iSCSI's and iSNS's. SELinux lets iscsid connect to these, but not to an ephemeral port
+# The ports of iSCSI and iSNS. SELinux lets iscsid connect to these, but not to an ephemeral port
 # (policy/modules/contrib/iscsi.te of Fedora's selinux-policy).
 PORTS = (3260, 3205)
-# After 60-persistent-storage.rules has looked at a disk, before LVM (69) and systemd (99) act on what it saw.
-# multipathd(8) would make one device of all nodes' paths to a LUN. It leaves disks alone that have ID_SERIAL
-# but neither ID_WWN nor SCSI_IDENT_… (multipath.conf(5), property). udisks(8) would offer to mount them.
-# nowatch: udev is not to look at a disk each time that a node has closed it.
+# The rule runs after 60-persistent-storage.rules has probed a disk, and before LVM (69) and systemd (99) act
+# on the result. multipathd(8) would combine all nodes' paths to a LUN into one device, but it ignores disks
+# that have ID_SERIAL and neither ID_WWN nor SCSI_IDENT_… (multipath.conf(5), property). udisks(8) would offer
+# to mount the disks. nowatch keeps udev from probing a disk again whenever a node closes it.
 RULE = """\
 # labctl: these disks are for the nodes of lab {lab}; this host leaves them alone.
 SUBSYSTEM!="block", GOTO="labctl_end"
@@ -38,7 +38,8 @@ ENV{{ID_FS_TYPE}}="", ENV{{ID_FS_USAGE}}=""
 ENV{{DM_MULTIPATH_DEVICE_PATH}}="0", ENV{{UDISKS_IGNORE}}="1", ENV{{SYSTEMD_READY}}="0", OPTIONS+="nowatch"
 LABEL="labctl_end"
 """
-# What `sg_inq --export` (sg3_utils) and scsi_id(8) make of LIO's VPD pages; udev has no pattern for clearing.
+# The properties that `sg_inq --export` (sg3_utils) and scsi_id(8) derive from LIO's VPD pages. They are
+# listed because udev cannot clear properties by a pattern.
 _IDENTITIES = (
     "ID_WWN", "ID_WWN_WITH_EXTENSION", "ID_WWN_VENDOR_EXTENSION", "SCSI_IDENT_SERIAL",
     "SCSI_IDENT_LUN_VENDOR", "SCSI_IDENT_LUN_T10", "SCSI_IDENT_LUN_EUI64", "SCSI_IDENT_LUN_NAA_EXT",
@@ -63,10 +64,12 @@ class Lack:
 
 @dataclass(frozen=True)
 class HostFacts:
-    """What was seen of a host; lacks() judges it.
+    """The properties of a host from which lacks() decides whether the driver can run.
 
-    modules: name → loaded, or there to be loaded.  busy: who serves the lab's target already, "".
-    install: the command that installs iscsiadm and iscsid here.
+    first_network: labctl runs in the network namespace of PID 1.
+    modules: whether each kernel module is loaded or can be loaded.
+    busy: describes who else already serves the lab's target; empty if nobody does.
+    install: the command that installs iscsiadm and iscsid on this host.
     """
 
     root: bool
@@ -121,7 +124,7 @@ def lacks(host: HostFacts) -> list[Lack]:
 def inspect(
     lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claims: Path = CLAIMS
 ) -> HostFacts:
-    """Look at this host, without changing it."""
+    """Collect the facts for lacks(), without changing the host."""
     return HostFacts(
         root=os.geteuid() == 0,
         first_network=_same("/proc/self/ns/net", "/proc/1/ns/net"),
@@ -134,7 +137,7 @@ def inspect(
 
 
 def install_command() -> str:
-    """What installs the initiator's programs on this host."""
+    """Return the command that installs iscsiadm and iscsid on this host."""
     return packages.install_hint(
         [need for need in packages.table() if need.group == "iscsi"], packages.manager()
     )
@@ -170,7 +173,7 @@ def _module(name: str, sys: Path) -> bool:
 
 
 def load_modules(*, sys: Path = lio_kernel.SYS) -> None:
-    """Load what the driver needs and mount configfs; both stay, as with any program that needs them.
+    """Load the driver's kernel modules and mount configfs. Neither is undone when the lab is removed.
 
     Raises CommandFailed.
     """
@@ -213,7 +216,7 @@ def free_port(preferred: Sequence[int] = PORTS) -> int:
 
 
 def start_iscsid() -> None:
-    """Have the host's iscsid run. Raises CommandFailed, HostLacks."""
+    """Start the host's iscsid unless it is running. Raises CommandFailed, HostLacks."""
     if iscsid_runs():
         return
     if SYSTEMD.is_dir():
@@ -223,7 +226,7 @@ def start_iscsid() -> None:
 
 
 def stop_iscsid() -> None:
-    """Stop the iscsid that was started for a lab, unless somebody has a session by now."""
+    """Stop the iscsid that was started for a lab, unless the host still has an iSCSI session."""
     if lio_kernel.sessions():
         return
     if SYSTEMD.is_dir():
@@ -237,7 +240,7 @@ def iscsid_runs() -> bool:
     return any(processes.named("iscsid"))
 
 
-# -- the host's own interest in disks -------------------------------------------------------
+# -- hiding the disks from the host ---------------------------------------------------------
 
 
 def add_udev_rule(lab: str, target: str, port: int, rules: Path = udev.RULES) -> None:
@@ -257,11 +260,14 @@ def _rules_name(lab: str) -> str:
 
 
 class Claim(Frozen):
-    """What a lab has, or may have, in the kernel.
+    """The record of the kernel objects that a lab has created, or may create.
 
-    root: the lab's directory.  serials: unit serial numbers of its storage objects.  port: of its portal on
-    127.0.0.1.  started_iscsid, made_fabric: the daemon, the iscsi directory in configfs were not there
-    before. made_folders: nor were these directories of open-iscsi's records.
+    root: the lab's directory.
+    serials: the unit serial numbers of its storage objects.
+    port: the port of its portal on 127.0.0.1.
+    started_iscsid: iscsid was not running before.
+    made_fabric: the iscsi directory in configfs did not exist before.
+    made_folders: the directories for open-iscsi's records that did not exist before.
     """
 
     lab: str

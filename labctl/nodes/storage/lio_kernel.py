@@ -1,7 +1,7 @@
-"""What the kernel shows of iSCSI sessions (sysfs) and targets (configfs), and the few things written there.
+"""Reads and changes the kernel's iSCSI sessions (sysfs) and targets (configfs).
 
-Paths can be given, so that tests look at a directory instead.  Attributes:
-drivers/scsi/scsi_transport_iscsi.c and drivers/target/iscsi/iscsi_target_configfs.c of Linux.
+Tests pass an ordinary directory as `sys`. The attributes are defined in Linux's
+drivers/scsi/scsi_transport_iscsi.c and drivers/target/iscsi/iscsi_target_configfs.c.
 """
 
 from __future__ import annotations
@@ -122,10 +122,10 @@ def _serial(page: Path) -> str:
 
 
 def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
-    """Have the kernel refuse all further input and output of the session's disks, from this moment on.
+    """Make the kernel refuse all further I/O on the session's disks.
 
-    Requests that wait in its queues fail; pages that are dirty in memory can not be written any more.
-    Raises ActionFailed when a disk is not offline afterwards.
+    Queued requests fail, and dirty pages can no longer be written. Raises ActionFailed if a disk is not
+    offline afterwards.
     """
     for lun in session.luns:
         state = sys / "class/block" / lun.disk.kernel_name / "device/state"
@@ -150,7 +150,7 @@ def set_offline(session: IscsiSession, sys: Path = SYS) -> None:
 
 
 def set_recovery_timeout(session: IscsiSession, seconds: int, sys: Path = SYS) -> None:
-    """How long the session's I/O waits when it next loses its connection. Raises OSError.
+    """Set how long the session's I/O waits when it next loses its connection. Raises OSError.
 
     A session that has already lost it keeps its value, because the kernel answers EBUSY.
     """
@@ -169,7 +169,7 @@ def target_folder(target: str, sys: Path = SYS) -> Path:
 
 
 def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
-    """Whether the target has a session of this initiator; its commands are over when it has none."""
+    """Whether the target has a session of this initiator. Without one, none of its commands is pending."""
     for group in _groups(target, sys):
         info = files.read(group / "acls" / initiator / "info")
         if info and not info.startswith("No active iSCSI Session"):
@@ -178,7 +178,7 @@ def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
 
 
 def is_serving(target: str, sys: Path = SYS) -> bool:
-    """Whether the target is there and lets initiators in."""
+    """Whether the target exists and is enabled."""
     groups = _groups(target, sys)
     return bool(groups) and all(files.read(group / "enable") == "1" for group in groups)
 
@@ -191,7 +191,7 @@ def set_serving(target: str, sys: Path = SYS, *, enabled: bool) -> None:
 
 
 def portal_folder(target: str, address: str, port: int, sys: Path = SYS) -> Path:
-    """The portal's object; making it opens the socket in the network namespace of who makes it."""
+    """Return the portal's directory. Creating it opens a socket in the creator's network namespace."""
     return target_folder(target, sys) / "tpgt_1/np" / f"{address}:{port}"
 
 
@@ -216,14 +216,14 @@ def has_acl(target: str, initiator: str, sys: Path = SYS) -> bool:
 
 
 def unit_serial(store: Path) -> str:
-    """From "T10 VPD Unit Serial Number: …"."""
+    """Return a storage object's serial number, from its line "T10 VPD Unit Serial Number: …"."""
     return files.read(store / "wwn/vpd_unit_serial").partition(": ")[2].strip()
 
 
 def remove_target(target: str, sys: Path = SYS) -> list[str]:
-    """Remove a target, which ends its sessions; what could not be removed, as sentences.
+    """Remove a target, which ends its sessions. Returns an error message for each object that remains.
 
-    In the kernel's own order: from what refers to what is referred to.
+    The kernel requires that each object is removed before those that it refers to.
     """
     folder = target_folder(target, sys)
     steps: list[Path] = []
@@ -271,7 +271,7 @@ def remove_fabric(sys: Path = SYS) -> list[str]:
 
 
 def _removed(steps: Iterable[Path]) -> list[str]:
-    """Take these away in this order; what could not be, as sentences."""
+    """Remove these links and directories in order. Returns an error message for each failure."""
     problems = []
     for path in steps:
         try:

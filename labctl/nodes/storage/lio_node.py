@@ -1,7 +1,7 @@
-"""A node's own disks in its own /dev: device nodes and links like udev's, which does not run in nodes.
+"""Creates the device nodes and links of a node's disks in its /dev, because udev does not run in containers.
 
-One command in the node does all of it, and can be run again at any time.  What it leaves in
-/run/labctl-iscsi shows, after a restart of the node, that its session belongs to the boot before.
+One idempotent command in the node does all of it. It records the session in /run/labctl-iscsi. That record is
+gone after a restart of the node, which shows that the session belongs to the previous boot.
 """
 
 from __future__ import annotations
@@ -47,9 +47,10 @@ def nothing() -> str:
 
 
 def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
-    """The lines for a session's disks. names: of LUN 1, LUN 2, …; portal: ADDRESS:PORT for by-path.
+    """Return the input for argv() that creates the devices of a session's disks.
 
-    A LUN beyond the names takes the next free letter.
+    names: the disk names of LUN 1, LUN 2, … Any other LUN gets the next free name.
+    portal: the ADDRESS:PORT for the links in /dev/disk/by-path.
     """
     lines: list[str] = []
     disks: list[dict[str, object]] = []

@@ -1,8 +1,8 @@
-"""Sessions of the kernel's initiator, one per node under its own name, made by the host's iscsid.
+"""Manages the kernel initiator's sessions through the host's iscsid: one for each node's initiator name.
 
-The initiator's netlink socket exists in the first network namespace only, so iscsiadm runs there.
-iscsiadm(8) knows a session by its interface record ("iface"): ours are called labctl.LAB.NODE.
-Records are where the distribution has them, so the host's own iscsiadm shows them, too.
+The initiator's netlink socket exists only in the initial network namespace, so iscsiadm runs there.
+iscsiadm(8) identifies a session by its interface record ("iface"); labctl names these labctl.LAB.NODE. The
+records are in the distribution's usual directory, so the host's own iscsiadm shows them, too.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ ALREADY = 15  # ISCSI_ERR_SESS_EXISTS
 
 @dataclass(frozen=True)
 class ChapCredentials:
-    """CHAP: user and password; mutual: what the target answers with."""
+    """The initiator's CHAP credentials, and for mutual CHAP those with which the target answers."""
 
     user: str
     password: str = field(repr=False)
@@ -49,8 +49,8 @@ class ChapCredentials:
 class Initiator:
     """Runs iscsiadm in the host's network namespace.
 
-    enter: words before each command, and the file descriptors that they name, where the caller is not
-    in that namespace (labd's nsenter).
+    enter: the command prefix that enters that namespace, if the caller is outside it (labd uses nsenter).
+    fds: the file descriptors that the prefix refers to.
     """
 
     enter: tuple[str, ...] = ()
@@ -59,7 +59,7 @@ class Initiator:
     roots: tuple[Path, ...] = RECORD_ROOTS
 
     def iscsiadm(self, *words: str, timeout: float = 15.0, accept: Sequence[int] = ()) -> RunResult:
-        """Raises CommandFailed for an exit code that is neither 0 nor accepted, HostLacks, TimedOut."""
+        """Run iscsiadm. Raises ActionFailed unless the exit code is 0 or in `accept`; HostLacks, TimedOut."""
         result = run([*self.enter, "iscsiadm", *words], timeout=timeout, check=False, pass_fds=self.fds)
         if not result.ok and result.rc not in accept:
             raise ActionFailed(
@@ -77,11 +77,11 @@ class Initiator:
     def log_in(
         self, iface: str, initiator: str, target: str, port: int, chap: ChapCredentials | None
     ) -> IscsiSession:
-        """Make the record and log in. The host never logs in by itself: node.startup is manual.
+        """Create the records and log in. node.startup is manual, so the host never logs in by itself.
 
-        Raises ActionFailed when the target refuses or nothing answers in time.
+        Raises ActionFailed if the target refuses the login or does not answer in time.
         """
-        # With the portal group's tag, or the record is one file for all ifaces.
+        # Without the portal group's tag, all ifaces would share one record file.
         portal = f"{LOOPBACK}:{port},1"
         self.forget(iface)
         record = ("-m", "iface", "-I", iface)
@@ -111,12 +111,12 @@ class Initiator:
         return found
 
     def end(self, session: IscsiSession) -> None:
-        """Cut a session: what waits or is dirty in memory is not written any more. Raises ActionFailed."""
+        """Cut a session, discarding its queued writes and dirty pages. Raises ActionFailed."""
         try:
             lio_kernel.set_offline(session, self.sys)
         except ActionFailed as error:
-            # The kernel refuses it for a disk that is blocked, since its connection is down: nothing gets
-            # through now, and what gets through before the session has ended was before this cut.
+            # The kernel refuses this for a disk that is blocked because its connection is down. No I/O passes
+            # in that state, and any that passes before the logout precedes the end of this cut.
             log.info("%s", error)
         self.log_out(session)
 
@@ -181,7 +181,7 @@ class Initiator:
         return [path for root in self.roots for path in root.glob(f"nodes/*/*/{iface}")]
 
     def _write(self, iface: str, settings: dict[str, str]) -> None:
-        """Change the node record in its file: passwords do not belong in a command line."""
+        """Change the node record by editing its file, which keeps passwords off the command line."""
         records = self._records(iface)
         if not records:
             raise ActionFailed(
@@ -219,7 +219,7 @@ def _settings(chap: ChapCredentials | None) -> dict[str, str]:
 
 
 def changed(record: str, settings: dict[str, str]) -> str:
-    """A record (lines "name = value" between "# BEGIN RECORD" and "# END RECORD") with these settings."""
+    """Return a record with these settings. Its lines are "name = value", and precede "# END RECORD"."""
     names = "|".join(re.escape(name) for name in settings)
     kept = [line for line in record.splitlines() if not re.match(rf"(?:{names}) *=", line)]
     end = next((at for at, line in enumerate(kept) if line.startswith("# END RECORD")), len(kept))

@@ -1,7 +1,7 @@
-"""The lio driver of a lab of virtual machines: the kernel's own at both ends.
+"""The lio driver for virtual machines, which use their own kernels as iSCSI target and initiators.
 
-The target is a machine of the lab with LIO, configured by rtslib and saveconfig.json; the disks are
-files in it, as in the course.  The nodes log in with open-iscsi.  The host needs nothing for it.
+The target is a VM of the lab with LIO, configured by rtslib and saveconfig.json. The disks are files in that
+VM, as in the course. The nodes log in with open-iscsi. The host needs no iSCSI support.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class VmLio(Driver):
     disks_on_host = False
 
     def appliance(self, lab: LabSpec, paths: LabPaths) -> Appliance:
-        # Without the host's folders: its disks and its configuration are in the machine.
+        # No host directories are mounted: the disks and the configuration are inside the VM.
         argv = (PROGRAM, "serve", OWN_DISKS, "--config", CONFIG)
         return replace(super().appliance(lab, paths), argv=argv, mounts=())
 
@@ -70,7 +70,7 @@ class VmLio(Driver):
         return "\n".join(lines) + "\n"
 
     def login_units(self, lab: LabSpec) -> str:
-        """What logs in at boot: systemd's units, for a shell."""
+        """Return the systemd units that log in at boot, as shell words."""
         return driver.login_unit(lab)
 
 

@@ -1,7 +1,7 @@
-"""Shared disks where some nodes are virtual machines and some are containers.
+"""Shared disks for a lab in which some nodes are virtual machines and some are containers.
 
-The target is a machine with LIO.  The machines log in with their own kernels, the containers as ever with
-programs of their own: on the wire both are initiators (RFC 7143).
+The target is a VM with LIO. VMs log in with their kernel's initiator, and containers with the user-space one.
+Both speak the same protocol (RFC 7143).
 """
 
 from __future__ import annotations

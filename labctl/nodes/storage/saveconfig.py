@@ -1,6 +1,7 @@
-"""The lab's target as LIO's saveconfig.json, for either driver: pure, from the lab's description.
+"""Builds the configuration of the lab's target as LIO's saveconfig.json, for every driver, without I/O.
 
-The form is rtslib-fb's (RTSRoot.dump): storage objects, then targets with portal group, LUNs, ACLs.
+The format is that of rtslib-fb (RTSRoot.dump): storage objects, then targets with portal group, LUNs and
+ACLs.
 """
 
 from __future__ import annotations
@@ -15,14 +16,14 @@ from labctl.nodes.storage.base import DISKS_INSIDE, PORT
 FIRST_LUN = 1  # tgtd's LUN 0 is its controller
 CHECK = "check"
 CHECK_SIZE = 1024 * 1024  # bytes
-ORGANISATION = "6001405"  # LIO's, in a disk's NAA name
+ORGANISATION = "6001405"  # LIO's prefix of a disk's NAA name
 _NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "labctl.storage")
 
 
 def document(lab: LabSpec) -> dict[str, Any]:
-    """The whole configuration: the lab's target, and a second one where `validate` may write.
+    """Return the whole configuration: the lab's target, and a hidden one to which `validate` may write.
 
-    Passwords are in it.  Sizes are bytes.
+    It contains the CHAP passwords. Sizes are in bytes.
     """
     storage = lab.storage
     disks = [(disk.name, disk.size * 1024 * 1024) for disk in storage.disks]
@@ -46,7 +47,7 @@ def wwn(lab: LabSpec, disk: str) -> str:
 
 
 def stable_path(lab: LabSpec, disk: str) -> str:
-    """Where every node has a disk, under a name that no boot changes; the same with every driver.
+    """Return a disk's path in /dev/disk/by-id, which is the same on every node, boot and driver.
 
     The NAA name is the one that LIO makes from a unit serial (spc_parse_naa_6h_vendor_specific()).
     """
@@ -55,7 +56,7 @@ def stable_path(lab: LabSpec, disk: str) -> str:
 
 
 def check_target(lab: LabSpec) -> str:
-    """The hidden target's name: the lab's, with `check` behind its colon."""
+    """Return the hidden target's IQN: that of the lab's target, with `check` after the colon."""
     return f"{lab.storage.target.partition(':')[0]}:{CHECK}"
 
 
@@ -131,5 +132,5 @@ def _acl(iqn: str, initiator: str, luns: list[int], chap: ChapSpec | None) -> di
 
 
 def _alias(*words: str) -> str:
-    """configfs's name of a link: ten hex digits that need only be unique (rtslib makes random ones)."""
+    """Return the name of a link in configfs: any ten unique hex digits (rtslib uses random ones)."""
     return uuid.uuid5(_NAMESPACE, " ".join(words)).hex[:10]

@@ -1,7 +1,7 @@
 """Tests the shared disks: one node writes, another reads, and an unauthorised initiator is rejected.
 
-On a target of the lab's own (saveconfig.CHECK), never on a disk that somebody may use.  Each step logs
-in from a node, over its own interface in the storage network, with qemu-io(1).
+The test writes only to a hidden target (saveconfig.CHECK), never to a disk that may be in use. Each step logs
+in with qemu-io(1) from a node, over that node's interface in the storage network.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
 
 
 def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
-    """An older image has no bundle, and its own QEMU may lack the iSCSI driver."""
+    """Whether the node's qemu-io supports iSCSI. An older image has no BUNDLE, and may lack QEMU's driver."""
     try:
         question = ["sh", "-c", f"test -d {BUNDLE} || ls /usr/lib/*/qemu/block-iscsi.so"]
         return engine.node(node.name).run(question, timeout=STEP_SECONDS, check=False).ok
@@ -95,7 +95,7 @@ def _io(node: NodeAccess, image: Sequence[str], commands: Sequence[str], passwor
     except LabError as error:
         return error.message
     output = (done.stdout + done.stderr).strip()
-    # qemu-io also ends with 0 when the pattern differs.
+    # qemu-io also exits with 0 if the pattern differs.
     if done.ok and "failed" not in output:
         return ""
     return output.splitlines()[-1] if output else f"exit code {done.rc}"

@@ -1,6 +1,6 @@
-"""The userspace driver: tgtd as target, qemu-storage-daemon and a loop device in each node as initiator.
+"""The userspace driver: tgtd is the target, and each node logs in with qemu-storage-daemon and a loop device.
 
-The programs are labctl.guest's: they are put into nodes and the target's machine as they are.
+The programs come from labctl.guest, and are copied unchanged into the nodes and the target's machine.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 GUEST = Path(guest.__file__).parent
 LIBRARY = "/usr/local/lib"
-PROGRAMS = {  # and the package whose main() each is
+PROGRAMS = {  # each program's name, and the package in labctl.guest with its main()
     "labctl-target": "target",
     "labctl-iscsi": "initiator",
     "iscsiadm": "iscsiadm",
@@ -94,13 +94,13 @@ def _program(name: str) -> File:
 
 
 def _units(lab: LabSpec) -> list[File]:
-    """The units in place of the distribution's own, and their aliases."""
+    """Return labctl's replacements for the distribution's iSCSI units, and their aliases."""
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
         key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
         unit = load_family(lab.family).units[key] if key else path.name
         files.append(File(f"{UNITS}/{unit}", path.read_bytes()))
-        # Where `systemctl disable` does not remove it.
+        # The aliases are in the vendor directory, from which `systemctl disable` does not remove them.
         files += [
             File(f"{VENDOR_UNITS}/{name}", b"", link_to=f"{UNITS}/{unit}")
             for name in UNIT_NAMES.get(key, ())
@@ -110,7 +110,7 @@ def _units(lab: LabSpec) -> list[File]:
 
 
 def _login_at_boot(lab: LabSpec) -> File:
-    """As the packages have it: what has a record with node.startup = automatic is logged in to at boot."""
+    """Enable the unit that logs in to all targets with node.startup = automatic, as the packages do."""
     return at_boot(driver.login_unit(lab), UNITS)
 
 

@@ -42,7 +42,7 @@ T = TypeVar("T")
 
 
 def create_namespace(paths: LabPaths) -> str:
-    """The name of a new, empty policy namespace; "" if none is needed or possible."""
+    """Create an empty policy namespace and return its name; "" if none is needed, or if that fails."""
     if not _has_harmful_profiles():
         return ""
     namespace = _namespace(paths)

@@ -22,7 +22,7 @@ PYTHON = DIRECTORY / "venv/bin/python"
 PACKAGE = Path(labctl.__file__).resolve().parent
 # The package `bubble` and the rows below it (docs/architecture.md).
 PARTS = ("__init__.py", "base", "bubble", "guest", "host", "image", "labfile", "nodes", "pacemaker")
-# TOP DATA PATTERNS PART…  The patterns select files below DATA, which a wheel has in labctl/data.
+# Arguments: TOP DATA PATTERNS PART…  The patterns select files below DATA, which a wheel has in labctl/data.
 _COPY = """
 set -e
 top=$1 data=$2 patterns=$3; shift 3
@@ -31,7 +31,7 @@ mkdir -p "$top/labctl/data"
 cp -RL --preserve=mode,timestamps "$@" "$top/labctl/"
 (cd "$data" && cp -RL --preserve=mode --parents $patterns "$top/labctl/data/")
 """
-# VENV PYTHON, and the arguments of _COPY.  Without a virtual environment, VENV is empty.
+# Arguments: VENV PYTHON, then those of _COPY. Without a virtual environment, VENV is empty.
 _INSTALL = f"""
 venv=$1 python=$2; shift 2
 {_COPY}
@@ -47,8 +47,9 @@ COPY_SECONDS = 60
 
 
 def install(enter: Sequence[str] = ()) -> None:
-    """Make this process's labctl the lab's. enter: the prefix that enters the bubble."""
-    # Only the services import most of it. Compiled in the copy, it would be compiled at every start.
+    """Copy the running labctl into the bubble. enter: the command prefix that enters the bubble."""
+    # Only the services import most of this package. Without bytecode in the original, each new copy would
+    # compile it again.
     compileall.compile_dir(PACKAGE / "bubble", quiet=2)
     venv = sys.prefix if sys.prefix != sys.base_prefix else ""
     arguments = _copy_arguments(DIRECTORY, ["Containerfile.node", "images/*/*.yaml"], PARTS)
@@ -74,10 +75,16 @@ def command(module: str, *arguments: str) -> list[str]:
 
 
 def is_installed(root: Path) -> bool:
-    """False for a lab that an older labctl has started. root: the bubble's, as this process sees it."""
+    """Whether the bubble has a copy of labctl. A lab that an older labctl has started has none.
+
+    root: the bubble's root directory, as this process sees it.
+    """
     return (root / DIRECTORY.relative_to("/")).is_dir()
 
 
 def has_python(root: Path) -> bool:
-    """False if the virtual environment was deleted, or moved to another file system."""
+    """Whether the bubble's Python still exists.
+
+    It does not if the virtual environment was deleted, or moved to another file system.
+    """
     return os.path.lexists(root / PYTHON.relative_to("/"))

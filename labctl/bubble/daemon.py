@@ -17,7 +17,7 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes
 
 MODULE = "labctl.bubble.labd"
-SECONDS = 30.0  # it imports for a second or more, on a busy host for longer
+SECONDS = 30.0  # the daemon's imports take a second or more, and longer on a busy host
 
 
 def renew(paths: LabPaths, settings: BubbleSettings) -> None:
@@ -37,7 +37,7 @@ def has_lost_python(bubble: start.Bubble) -> bool:
 
 
 def can_restart(paths: LabPaths, bubble: start.Bubble) -> bool:
-    """The daemon of an older labctl runs from the clone, and cannot start again once that has moved."""
+    """Whether the daemon can restart. That of an older labctl runs from the clone, which may have moved."""
     if code.is_installed(bubble.root):
         return True
     settings = BubbleSettings.load(paths.conf / "bubble.json")

@@ -23,10 +23,10 @@ POLL_SECONDS = 0.2
 def exits(
     engine: Engine, stop: threading.Event, on_start: Callable[[str], None], log: Path = EVENT_LOG
 ) -> Iterator[tuple[str, int]]:
-    """The name and exit code of each container that is off, then of each one that exits.
+    """Yield the name and exit code of each container that is off, and then of each one that exits.
 
-    on_start: gets the name of each container that is on, then of each one that starts.
-    Ends when podman rotates the log; call it again. Raises LabError, OSError.
+    The iteration ends when podman rotates the log; call this again then. Raises LabError, OSError.
+    on_start: receives the name of each container that is on, and then of each one that starts.
     """
     with log.open("rb") as file:
         file.seek(0, os.SEEK_END)  # before the listing, so that no exit falls between the two
@@ -49,7 +49,7 @@ def exits(
 
 
 def _event_in(line: bytes) -> dict[str, Any]:
-    """The keys are those of Event in libpod/events/config.go."""
+    """Parse a line of the event log. The keys are those of Event in libpod/events/config.go."""
     try:
         event = json.loads(line)
     except ValueError:  # the rest of a line that was being written when the log was opened

@@ -1,7 +1,7 @@
-"""Forward TCP from the host's 127.0.0.1 into a lab's network namespace.
+"""Forwards TCP connections from the host's 127.0.0.1 into a lab's network namespace.
 
-A socket belongs to the namespace that it was made in: the listener is made on the
-host, then the thread enters the lab's network, where it makes the connections.
+A socket belongs to the namespace in which it was created. The listener is created on the host. The thread
+then enters the lab's namespace, and opens the outgoing connections there.
 """
 
 from __future__ import annotations
@@ -115,7 +115,7 @@ def _not_running(bubble: Bubble) -> ActionFailed:
 
 
 async def pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """One direction of a connection, until it ends; the answer may still come the other way (shutdown(2))."""
+    """Copy one direction of a connection until it ends. The other direction stays open (shutdown(2))."""
     try:
         while data := await reader.read(65536):
             writer.write(data)

@@ -28,8 +28,8 @@ GUARD = "labctl.bubble.guard"
 LONGEST = 10.0
 START_SECONDS = 20.0
 STOP_SECONDS = 5.0
-# A process in the middle of a system call stops at its end; one that waits for a frozen server
-# (a shared disk's) stays there, which is as good.
+# A process in a system call freezes only when the call returns. One that waits for a frozen server, such as
+# that of a shared disk, never returns from it. After this time, such a process counts as stopped.
 GRACE_SECONDS = 0.2
 STILL = frozenset("DTtZX")  # states of proc_pid_stat(5) in which a thread runs no code of its own
 TRAPPED = frozenset({"do_freezer_trap", "get_signal"})  # the former is mostly inlined in the latter
@@ -105,7 +105,7 @@ class Freezer:
             raise
 
     def thaw(self) -> bool:
-        """Thaw the lab. False if it was not frozen any more: the guard had thawed it."""
+        """Thaw the lab. Returns False if the guard has already thawed it."""
         throughout = _frozen(self._cgroup)
         _write(self._cgroup, "0")
         return throughout
@@ -117,7 +117,7 @@ class Freezer:
             self.thaw()
         os.close(self._commands)
         os.close(self._answers)
-        # It thaws once more on its way out; that must not hit whoever freezes this lab next.
+        # The guard thaws the lab once more when it exits. Wait for that, or it could undo a later freeze.
         try:
             self._guard.wait(timeout=START_SECONDS)
         except Exception:
@@ -141,9 +141,9 @@ class Freezer:
 
 
 def thaw_if_left(paths: LabPaths) -> bool:
-    """Thaw a lab that a killed labctl left frozen. True if it was.
+    """Thaw a lab that a killed labctl has left frozen. Returns whether it was frozen.
 
-    The caller must hold the lab's lock: else the lab may be frozen for a good reason.
+    The caller must hold the lab's lock, because another command may otherwise have frozen it on purpose.
     """
     found = cgroup(paths)
     if found is None or not _frozen(found):
@@ -160,7 +160,7 @@ def is_still(top: Path, *, patient: bool = False) -> bool:
 
 
 def moving(top: Path) -> list[str]:
-    """The threads below this cgroup that are neither frozen nor stuck in the kernel: "name (id)"."""
+    """List the cgroup's threads that are neither frozen nor blocked in the kernel, as "name (id)"."""
     found = []
     for folder, _, names in os.walk(top):
         if "cgroup.events" not in names:

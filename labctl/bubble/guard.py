@@ -1,7 +1,7 @@
-"""Thaws a frozen lab when the process that froze it has died or takes too long.
+"""Thaws a frozen lab if the process that froze it has died or takes too long.
 
-Started before the lab is frozen, outside of it (labctl.bubble.freeze).  Imports next to nothing, to
-start immediately.
+labctl.bubble.freeze starts it outside the lab, before freezing that. It has few imports, so that it starts
+quickly.
 
 Run as: python -m labctl.bubble.guard CGROUP SECONDS COMMANDS_FD ANSWERS_FD
 """
@@ -16,9 +16,9 @@ import time
 
 
 def guard(cgroup: str, longest: float, commands: int, answers: int) -> None:
-    """Thaw when the other end of commands is closed, or `longest` seconds after it announced a freeze.
+    """Thaw the cgroup when the pipe `commands` is closed, or `longest` seconds after the last freeze.
 
-    Every byte of commands announces one, and is answered: from then on the time runs.
+    Each byte from `commands` announces a freeze. It restarts the timer, and is echoed to `answers`.
     """
     deadline: float | None = None
     while True:

@@ -1,9 +1,8 @@
 """PID 1 of a lab's bubble.
 
-unshare(1) starts it in a mount and a PID namespace of its own.  It makes the rest
-of the bubble (cgroup and network namespace, private /run), starts the lab's
-services, and reaps orphans.  When it ends, however it ends, the kernel ends every
-process of the lab and drops every mount, link and rule with the namespaces.
+unshare(1) starts it in new mount and PID namespaces. It creates the rest of the bubble (cgroup and network
+namespaces, a private /run), starts the lab's services, and reaps orphans. When it exits for any reason, the
+kernel kills every process of the lab, and removes every mount, link and rule with the namespaces.
 
 Run as: python -m labctl.bubble.init SETTINGS.json
 """
@@ -74,8 +73,8 @@ def main() -> int:
                 make_bridge(bridge)
             enable_nat(settings.bridges)
             installation.result()
-        # Nodes are root on machines of their own, but the clock, the modules, the log and the
-        # raw memory are the host's.
+        # The nodes run as root, but share the clock, the kernel modules, the kernel log and raw memory with
+        # the host.
         kernel.drop_capabilities()
     except Exception as error:  # noqa: BLE001 (PID 1 has nobody above it; the host side shows this)
         log.error("bubble: %s", error)
@@ -104,10 +103,10 @@ def own_mounts() -> int:
 
 
 def enter_cgroup(name: Path) -> None:
-    """Mount a cgroup v2 tree of our own and make this group its root.
+    """Move into the cgroup with this name, and mount a cgroup v2 tree that has it as its root.
 
-    A fresh mount is what makes hosts with hybrid cgroups work: they have v2, only
-    not at /sys/fs/cgroup.  Nodes then live below our root and go with it.
+    The new mount also works on hosts with hybrid cgroups, which have v2, but not at /sys/fs/cgroup. The
+    nodes' cgroups are created below this root, and are removed with it.
     """
     run([*REMOUNTED, "true"], timeout=20)
     ours = CGROUP / name
@@ -117,7 +116,7 @@ def enter_cgroup(name: Path) -> None:
     # Inside a cgroup namespace, a mount leaves the options of the hierarchy alone.
     run(["umount", str(CGROUP)], timeout=10)
     run(["mount", "-t", "cgroup2", "cgroup2", str(CGROUP)], timeout=10)
-    # cgroup v2 wants processes in leaves only, or no child could have controllers.
+    # cgroup v2 can enable controllers for the children of a cgroup only if it has no processes itself.
     (CGROUP / "init").mkdir(exist_ok=True)
     (CGROUP / "init" / "cgroup.procs").write_text("0")
 
@@ -149,9 +148,9 @@ def unmount_hugepages() -> None:
 
 
 def private_run(settings: BubbleSettings) -> None:
-    """Give podman, crun and netavark an empty /run, as after a boot, and our resolver.
+    """Mount an empty /run for podman, crun and netavark, and install the lab's resolver configuration.
 
-    Their run-time state must not survive the bubble: the processes it speaks of do not.
+    Their runtime state must end with the bubble, because the processes that it describes do.
     """
     resolver = Path(os.path.realpath("/etc/resolv.conf"))
     content = f"nameserver {RESOLVER}\n" if settings.outside else "# this lab has no outside\n"
@@ -160,7 +159,7 @@ def private_run(settings: BubbleSettings) -> None:
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=256m", "labctl", "/run"], timeout=10)
     Path("/run/lock").mkdir()
     if libvirt_sockets.is_relative_to("/run"):
-        # The libvirtd that the machines are in is the host's; the daemon asks it for their power.
+        # The VMs run in the host's libvirtd, and labd needs its socket to control their power.
         libvirt_sockets.mkdir(parents=True)
         run(
             ["mount", "--no-canonicalize", "--bind", f"/proc/self/fd/{before}", str(libvirt_sockets)],
@@ -179,9 +178,9 @@ def private_run(settings: BubbleSettings) -> None:
 
 
 def private_dev(devices: Sequence[str]) -> None:
-    """A /dev that holds only what a node may have: no disk, no terminal of the host's.
+    """Mount a /dev with only these devices, and without the host's disks and terminals.
 
-    Privileged containers get every device node they can see; these are all there are.
+    This limits the nodes, because a privileged container gets every device in its engine's /dev.
     """
     kept = {}
     for name in devices:
@@ -207,7 +206,7 @@ def private_dev(devices: Sequence[str]) -> None:
 
 
 def private_libvirt(folder: Path) -> None:
-    """Put the lab's own directories where libvirt looks, so that it never touches the host's machines."""
+    """Mount the lab's directories over libvirt's standard ones, so that it never touches the host's VMs."""
     for name in LIBVIRT_FOLDERS:
         ours, place = folder / name.replace("/", "-"), Path("/", name)
         ours.mkdir(mode=0o755, parents=True, exist_ok=True)
@@ -219,9 +218,10 @@ def private_libvirt(folder: Path) -> None:
 
 
 def own_accounts(folder: Path) -> None:
-    """The accounts that libvirt requires to start, though our machines run as root (qemu.conf).
+    """Add the accounts that libvirtd needs in order to start, although the VMs run as root (qemu.conf).
 
-    Debian makes them in libvirt-daemon-system, which would also start a libvirtd of the host's.
+    They exist only in the bubble. Debian creates them in libvirt-daemon-system, but installing that package
+    would also start a libvirtd on the host.
     """
     fields = {"passwd": ":x:64055:64055::/nonexistent:/usr/sbin/nologin", "group": ":x:64055:"}
     for name, rest in fields.items():
@@ -303,7 +303,7 @@ class Services:
         crashes.record(self._paths, name, reason, output, lasting=lasting)
 
     def reap(self) -> int:
-        """Wait for children forever. Ends only when a service cannot be kept up."""
+        """Reap children and restart services. Returns an exit code if an essential service keeps failing."""
         while True:
             try:
                 pid, status = os.wait()

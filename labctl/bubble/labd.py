@@ -66,7 +66,7 @@ def main() -> int:
 
         keeper = LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
         threading.Thread(target=keeper.watch, args=(stop,), daemon=True).start()
-    # One supply for both: a start that a reboot has asked for must not survive a BMC's power-off.
+    # The BMCs and the reboot watcher share one supply, so that a BMC's power-off cancels a pending reboot.
     sever = partial(_cut_everywhere, engine) if settings.machines else cut
     supply = PowerSupply(settings, engine, keeper, sever)
     faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
@@ -88,7 +88,10 @@ def main() -> int:
 
 
 def report_crash(paths: LabPaths, service: str, error: BaseException | None) -> None:
-    """The daemon keeps running, because the lab would end if it exited repeatedly. `up` restarts it."""
+    """Log and record the crash of one of the daemon's threads.
+
+    The daemon keeps running, because the lab would end if it exited repeatedly. `up` restarts it.
+    """
     details = "".join(traceback.format_exception(error))
     log.error("%s crashed:\n%s", service, details)
     if not crashes.lasting(paths):  # the first error is the cause
@@ -150,7 +153,7 @@ def serve_bmcs(paths: LabPaths, settings: BubbleSettings, supply: PowerSupply, s
 def watch_resets(
     engine: PodmanEngine, supply: PowerSupply, tracer: ResetTracer, stop: threading.Event
 ) -> None:
-    """Start a node again that rebooted itself, as a real machine does, and an appliance that failed.
+    """Restart nodes that have rebooted themselves, as real servers do, and appliances that have failed.
 
     reboot(2) in a PID namespace ends its init with SIGHUP for a restart and SIGINT for a
     power-off (pid_namespaces(7)), so the exit code distinguishes them.
@@ -161,7 +164,7 @@ def watch_resets(
             for name, code in exits(engine, stop, tracer.follow):
                 log.info("%s went down with exit code %d", name, code)
                 if name in engine.appliances():
-                    # One that was stopped ends with 0, and stays down.
+                    # An appliance that was stopped on purpose exits with 0, and stays off.
                     if code != 0 and _allowed(starts.setdefault(name, [])):
                         engine.start(name)
                 elif code == EXIT_REBOOT:

@@ -1,4 +1,4 @@
-"""A lab's listeners on the host's 127.0.0.1, also when its ports change while it runs."""
+"""Opens a lab's listeners on the host's 127.0.0.1, and adapts them if its ports change while it runs."""
 
 from __future__ import annotations
 
@@ -48,10 +48,11 @@ def listen(first: int, last: int) -> socket.socket:
 def fitting(
     forwards: Sequence[BubbleForward], inherited: Sequence[socket.socket], host: int
 ) -> list[socket.socket]:
-    """A listener for each forward: one that the lab began with, or a new one.
+    """Return a listener for each forward: an inherited one if its port fits, or else a new one.
 
-    Those that no forward needs any more are closed for everybody who holds them.
-    host: a file descriptor of the host's network namespace.  Raises OSError, HostLacks.
+    Inherited listeners that are no longer needed are shut down, also for the other processes that hold them.
+    Raises OSError, HostLacks.
+    host: a file descriptor of the host's network namespace.
     """
     left = [
         candidate for candidate in inherited if candidate.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
@@ -67,12 +68,12 @@ def fitting(
                 break
     for listener in left:
         listener.shutdown(socket.SHUT_RDWR)
-        listener.detach()  # the daemon names it again when it starts again
+        listener.detach()  # keep the descriptor open: the daemon's next start gets the same arguments
     return [found.get(at) or _on_host(host, wanted) for at, wanted in enumerate(forwards)]
 
 
 def _on_host(host: int, wanted: BubbleForward) -> socket.socket:
-    """A new listener, made by a thread that enters the host's network for it."""
+    """Open a new listener in a thread that enters the host's network namespace."""
 
     def enter_and_listen() -> socket.socket:
         kernel.setns(f"/proc/self/fd/{host}", kernel.CLONE_NEWNET)

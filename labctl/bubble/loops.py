@@ -1,7 +1,7 @@
-"""Loop devices belong to the whole kernel: those of labs are hidden from udev, and removed with the labs.
+"""Hides the labs' loop devices from the host's udev, and removes them with the labs.
 
-A node's initiator takes a free one (loop(4), LOOP_CTL_GET_FREE), and the kernel makes one more when
-there is none. They free themselves when their initiator ends, but the empty device would stay.
+Loop devices belong to the whole kernel. A node's initiator takes a free one (loop(4), LOOP_CTL_GET_FREE), and
+the kernel creates one if none is free. A device is detached when its initiator exits, but it is not removed.
 """
 
 from __future__ import annotations
@@ -19,8 +19,9 @@ from labctl.host.boot import boot_id
 LOOP_CTL_REMOVE = 0x4C81  # linux/loop.h
 CONTROL = Path("/dev/loop-control")
 NOTE = ".loops"
-# Before 60-persistent-storage.rules, which then does not read the disk: LVM, mdadm and udisks act on what it
-# finds. Without nowatch, udev would re-read the partition table whenever a node closes a disk.
+# This rule precedes 60-persistent-storage.rules and keeps that from probing the disk, because LVM, mdadm and
+# udisks would act on the result. Without nowatch, udev would re-read the partition table whenever a node
+# closes a disk.
 RULE = """\
 # labctl: these loop devices are the disks of a lab's nodes.
 SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*", \\
@@ -39,12 +40,12 @@ def unhide(paths: LabPaths) -> None:
 
 
 def _rule_name(paths: LabPaths) -> str:
-    """Each lab has its own copy, so the rule lasts as long as any lab runs."""
+    """Return the name of the lab's rule file. Each lab has one, so the rule applies while any lab runs."""
     return f"59-{'-'.join(paths.cgroup.parts)}.rules"
 
 
 def remember(labs: Path) -> None:
-    """Note which loop devices there are before this directory's first lab since the host booted."""
+    """Record which loop devices exist, unless this directory has a record from the host's current boot."""
     note = labs / NOTE
     if not files.read(note).startswith(boot_id()):
         note.write_text(" ".join([boot_id(), *map(str, sorted(_present()))]))
@@ -66,7 +67,7 @@ def tidy(labs: Path, *, last: bool) -> None:
         control = os.open(CONTROL, os.O_RDWR | os.O_CLOEXEC)
         try:
             for number in sorted(_present() - before):
-                with contextlib.suppress(OSError):  # EBUSY: another lab's, or somebody else's by now
+                with contextlib.suppress(OSError):  # EBUSY: another lab or program is using it
                     fcntl.ioctl(control, LOOP_CTL_REMOVE, number)
         finally:
             os.close(control)

@@ -14,10 +14,10 @@ MULTICAST = "224.0.0.0/4"
 
 
 def own_network(subnets: list[str]) -> None:
-    """A network namespace of our own, with loopback up and no route to the outside for the lab's addresses.
+    """Enter a new network namespace, in which the lab's subnets are unreachable until their bridges exist.
 
-    Or a packet for a node would follow the default route until its bridge has an address, and
-    reach whoever has that address on the host's own network.
+    A packet for a node would otherwise follow the default route, and reach whoever has that address on the
+    host's network.
     """
     kernel.unshare(kernel.CLONE_NEWNET)
     run(["ip", "link", "set", "lo", "up"], timeout=10)
@@ -32,10 +32,10 @@ def own_network(subnets: list[str]) -> None:
 
 
 def make_bridge(bridge: Bridge) -> None:
-    """A bridge without a spanning tree, which would keep a new port silent for half a minute.
+    """Create a bridge with a fixed MAC address and without STP, which would block a new port for 30 s.
 
-    Its hardware address stays: left to itself a bridge takes that of one of its ports, so when that node's
-    power was cut, no other node reached its BMC before its ARP cache forgot the old one (arp(7)).
+    By default a bridge takes the MAC address of one of its ports. If that node lost power, the other nodes
+    could not reach its BMC until their ARP entries expired (arp(7)).
     """
     argv = ["ip", "link", "add", bridge.name, "address", bridge.mac, "type", "bridge", "stp_state", "0"]
     run(argv, timeout=10)
@@ -46,7 +46,8 @@ def make_bridge(bridge: Bridge) -> None:
         timeout=10,
     )
     if bridge.shared:
-        # netavark removes a bridge with its last port; this one stays. Cut names of networks may be alike.
+        # netavark removes a bridge with its last port, so add a port that stays. It is named after the MAC
+        # address, because shortened network names may collide.
         port = f"keep-{bridge.mac[9:].replace(':', '')}"
         run(["ip", "link", "add", port, "type", "veth", "peer", "name", f"{port}-p"], timeout=10)
         run(["ip", "link", "set", port, "master", bridge.name, "up"], timeout=10)

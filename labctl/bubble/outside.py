@@ -15,19 +15,20 @@ from labctl.base.run import python_module
 from labctl.host.namespaces import unshare
 from labctl.host.packages import find_program
 
-# /proc/1/ns is closed to pasta, so the bubble's network namespace gets a name, as from ip-netns(8).
-# AppArmor's profile for pasta lets it open files in /tmp. Only pasta gets this /tmp: the labctl that starts
-# it may be in the host's.
+# pasta may not open /proc/1/ns, so the bubble's network namespace is bound to a file, as by ip-netns(8).
+# AppArmor's profile for pasta lets it open files in /tmp. pasta gets a private /tmp, and no other process
+# does, because the labctl that starts it may be installed in the host's.
 NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
 WITH_NETNS = f'mount -t tmpfs labctl /tmp && : >{NETNS} && mount --bind /proc/1/ns/net {NETNS} && exec "$@"'
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
 SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")
-# passt(1), with slirp4netns's addresses; by itself it would take the host's, and forward every open port.
+# passt(1). It gets the addresses that slirp4netns uses; by default it would copy the host's, and forward
+# every open port.
 PASTA = (
     "--foreground", "--quiet", "--ipv4-only", "--config-net", "--ns-ifname", "tap0",
     "--address", "10.0.2.100", "--netmask", "24", "--gateway", "10.0.2.2", "--dns-forward", RESOLVER,
     "--no-map-gw", "-t", "none", "-u", "none", "-T", "none", "-U", "none",
-    # As nobody, its default, it may not enter a namespace of root's.
+    # As its default user, nobody, it may not enter a namespace that belongs to root.
     "--runas", "0", "--netns", NETNS,
 )  # fmt: skip
 SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")

@@ -28,7 +28,11 @@ def routes() -> str:
 
 
 def run_once(command: list[str]) -> None:
-    """Run pasta until it needs a restart. That ends its connections, so a new route is no reason."""
+    """Run pasta, and return when it should be started again.
+
+    A running pasta is killed only if the name servers change, because a restart ends its connections. If it
+    exits by itself, this waits until the name servers or the routes change, for at most RETRY_SECONDS.
+    """
     servers, known_routes = name_servers(), routes()
     pasta = spawn(command, log_file=Path("/dev/stderr"))
     while pasta.poll() is None:

@@ -1,4 +1,4 @@
-"""The nodes' power, as their BMCs, `labctl power` and faults switch it: here a node is fenced.
+"""Switches the nodes' power for their BMCs, `labctl power` and faults. Fencing takes effect here.
 
 Runs in the lab's daemon (labctl.bubble.labd).
 """
@@ -51,21 +51,22 @@ class PowerSupply:
         self._timeout_factor = settings.pace
         self._engine = engine
         self._starting: dict[str, threading.Event] = {}
-        # Switched on, yet there is no machine behind the switch: its container was removed. A BMC
-        # that refused would keep the others from ever considering that node fenced.
+        # Nodes that were powered on although their container or VM has been removed. They are reported as on:
+        # if the BMC refused the request, the cluster would never consider such a node fenced.
         self._without_machine: set[str] = set()
-        # Without power, yet with something under way to a disk: a node is off when it can do no harm.
+        # Nodes that have lost power, but may still have writes in flight to a shared disk. They are reported
+        # as on until the target confirms that none is left.
         self._not_cut: set[str] = set()
         self._held: set[str] = set()
-        # Switched off by its BMC. A fence agent polls until it sees that, so a start that something else
-        # requests must not show before it happens.
+        # Nodes that their BMC has powered off. A fence agent polls until it sees "off", so a start that
+        # something else requests is not reported before it happens.
         self._off_by_bmc: set[str] = set()
         self._lock = threading.Lock()
         self.around_boot: Callable[[str], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
     def is_on(self, name: str) -> bool:
         if name in self._without_machine and name in self._engine.observe():
-            self._without_machine.discard(name)  # `labctl up` has made it again
+            self._without_machine.discard(name)  # `labctl up` has recreated it
         is_starting = name in self._starting or name in self._without_machine
         if is_starting and name not in self._off_by_bmc:
             return True
@@ -88,9 +89,12 @@ class PowerSupply:
 
     @contextlib.contextmanager
     def losing_power(self, name: str) -> Iterator[None]:
-        """For a block in which a node goes down by itself. As in power_off(), its disk I/O ends first."""
+        """Enclose a block in which a node goes down by itself.
+
+        As in power_off(), the node is reported as on until its pending disk I/O has been aborted.
+        """
         with self._lock:
-            is_switched_off = name in self._not_cut  # power_off() is at work
+            is_switched_off = name in self._not_cut  # power_off() is in progress, and aborts the I/O
             self._not_cut.add(name)
         yield
         if not is_switched_off:
@@ -166,7 +170,7 @@ class PowerSupply:
 
 
 class BmcPower:
-    """The supply as the BMCs use it (labctl.bubble.bmc.board.PowerPort)."""
+    """Adapts the PowerSupply for the BMCs (labctl.bubble.bmc.board.PowerPort)."""
 
     def __init__(self, supply: PowerSupply) -> None:
         self._supply = supply

@@ -38,7 +38,11 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 @dataclass(frozen=True)
 class RelaySettings:
-    """subnets: the lab's.  clients: those among them whose nodes may reach the outside."""
+    """The settings of the relay, which it reads for each request.
+
+    subnets: all subnets of the lab.
+    clients: the subnets whose nodes may reach the outside.
+    """
 
     proxy: HostProxy
     subnets: list[str]
@@ -71,7 +75,7 @@ def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: in
         try:
             listener.bind(("", port))
         except OSError as error:
-            if error.errno == errno.EADDRINUSE:  # it is running
+            if error.errno == errno.EADDRINUSE:  # the relay is already running
                 return
             raise
         listener.listen()
@@ -82,7 +86,7 @@ def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: in
 
 
 class RequestRefused(Exception):
-    """Its arguments are the status and the text of the answer."""
+    """Ends a request with an error response. Its arguments are the HTTP status and the text."""
 
 
 async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -138,7 +142,7 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
 
 
 async def _pass_head(far_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """Pass on the head of an answer, but replace an error page: a proxy's may quote the request's headers."""
+    """Forward a response's head. Raises RequestRefused for an error, whose page may quote the password."""
     while True:
         head = await far_reader.readuntil(END_OF_HEAD)
         status = head.decode("latin-1").splitlines()[0].partition(" ")[2]

@@ -1,4 +1,4 @@
-"""Makes a container node that resets itself as silent as one that loses power (ADR 85).
+"""Disconnects a container node that resets itself, as if it had lost power (ADR 85).
 
 SysRq, `reboot -f` and Pacemaker's panic call reboot(2), which kills the node's init. The kernel then kills
 all other processes (pid_namespaces(7)) and closes their connections. A traced init stops between these two
@@ -27,7 +27,7 @@ EXIT_SECONDS = 20.0
 
 
 class ResetTracer:
-    """Traces each node's init in a thread of its own. If the daemon ends, the kernel lets the inits go."""
+    """Traces each node's init in its own thread. If the daemon exits, the kernel detaches from them."""
 
     def __init__(self, engine: PodmanEngine, supply: PowerSupply, nodes: Collection[str]) -> None:
         self._engine = engine
@@ -76,10 +76,10 @@ class ResetTracer:
 
 
 def await_kill(pid: int) -> bool:
-    """Trace the init of a PID namespace until it ends. Raises OSError.
+    """Trace the init of a PID namespace until it exits. Raises OSError.
 
-    True if another process has killed it; it is then held until this thread detaches or ends. In an orderly
-    shutdown it exits, or calls reboot(2) itself, and is not held.
+    Returns True if another process has killed it. It then stays stopped until this thread detaches or ends.
+    In an orderly shutdown it exits or calls reboot(2) itself, and is not stopped.
     """
     kernel.ptrace(kernel.PTRACE_SEIZE, pid, kernel.PTRACE_O_TRACEEXIT)
     while True:

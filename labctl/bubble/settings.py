@@ -14,7 +14,7 @@ from labctl.bubble.bmc.spec import BmcSpec
 
 @dataclass(frozen=True)
 class BubbleForward:
-    """A listener on 127.0.0.1 of the host: the first free port of first..last, to address:port inside."""
+    """Forwards the first free port from `first` to `last` on the host's 127.0.0.1 to address:port."""
 
     first: int
     last: int
@@ -24,9 +24,11 @@ class BubbleForward:
 
 @dataclass(frozen=True)
 class Bridge:
-    """A network's bridge: its hardware address, and its address with prefix length.
+    """The bridge of one of the lab's networks.
 
-    outside: it leads out, it is no internal network's.  shared: containers are connected to it.
+    address: its IP address with the prefix length.
+    outside: the network is not internal, so it gets outbound NAT.
+    shared: containers are connected to it.
     """
 
     name: str
@@ -39,17 +41,17 @@ class Bridge:
 
 @dataclass(frozen=True)
 class BubbleSettings:
-    """Everything that a bubble's processes need; paths are absolute host paths.
+    """The settings of a bubble's processes. Paths are absolute paths on the host.
 
-    addresses: each node's, by which corosync's other members and iSCSI targets know it.
-    storage: name of the driver that serves the shared disks, or none.
-    subnets: the lab's own, never to be looked for outside.
-    machines: names of those that are virtual machines.  libvirtd: for these; else empty.
-    pace: the factor of the lab's timeouts.  wires: the directory of the sockets of machines in
-    another libvirtd, else empty.
-    exports: what serves the disks of machines on another host, else empty.
-    callers: ids of the host's users who may use the forwarded ports.
-    ssh: listeners for the nodes' ssh servers, by node.
+    addresses: each node's IP addresses, by which corosync and the iSCSI targets know it.
+    storage: the name of the driver that serves the shared disks, or "none".
+    subnets: the lab's subnets, which are never routed to the outside.
+    machines: the names of the virtual machines.
+    libvirtd: the command of the lab's private libvirtd, if it has one.
+    wires: the directory of the VMs' network sockets, if they run in another libvirtd.
+    exports: the command that serves the VMs' disks, if they run on a remote host.
+    callers: the UIDs of the host's users who may use the forwarded ports.
+    ssh: the listener for each node's ssh server.
     """
 
     lab: str
@@ -88,7 +90,7 @@ class BubbleSettings:
         return {"forwards": mappings[:count], "ssh": dict(zip(self.ssh, ports[count:], strict=True))}
 
     def save(self, path: Path) -> None:
-        """Values of None are left out, because the daemon of an older lab rejects unknown keys."""
+        """Write the settings as JSON, without values of None: an older lab's daemon rejects unknown keys."""
         document = asdict(
             self, dict_factory=lambda pairs: {key: value for key, value in pairs if value is not None}
         )

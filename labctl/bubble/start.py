@@ -1,7 +1,6 @@
-"""Start, find and end a lab's bubble, from the host's side.
+"""Starts, finds and stops a lab's bubble from the host.
 
-Nothing is remembered about a running bubble: it is found by looking at /proc, so a
-lost or damaged file cannot hide one.
+A running bubble is found by searching /proc, so a lost or damaged file cannot hide it.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ MODULE = "labctl.bubble.init"
 
 @dataclass(frozen=True)
 class Bubble:
-    """A running bubble: the host's ids of unshare(1) and of the bubble's PID 1."""
+    """A running bubble. outer and init are the host's process ids of unshare(1) and of the bubble's PID 1."""
 
     lab: str
     outer: int
@@ -92,8 +91,8 @@ def start(
 ) -> Bubble:
     """Start the bubble and wait until its podman answers.
 
-    lasting: it outlives labctl; else it ends with this thread, whatever ends that (setpriv(1)).
-    Raises HostLacks when the host refuses a namespace, a mount or a port.
+    lasting: the bubble outlives labctl. Otherwise it is killed when this thread ends (setpriv(1)).
+    Raises HostLacks if the host refuses a namespace, a mount or a port.
     """
     for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(parents=True, exist_ok=True)
@@ -165,14 +164,15 @@ def start(
             code="lab.start_failed",
         )
     _leave_session(paths, bubble, lasting=lasting)
-    process.returncode = 0  # it outlives us, or stop() collects it; Popen is not to ask
+    process.returncode = 0  # it outlives us, or stop() reaps it, so Popen must not wait for it
     return bubble
 
 
 def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
-    """Remove an earlier bubble's sockets. libvirtd: the command of the next one's, empty for none.
+    """Remove the sockets of an earlier bubble.
 
-    libvirtd and virtqemud name theirs after themselves; the lab's is found under one name.
+    libvirtd: the command of the new bubble's libvirt daemon, if any. virtqemud's socket has a different name,
+    so it gets a link under the name of libvirtd's.
     """
     for path in (paths.socket, paths.libvirt_socket, paths.virtqemud_socket):
         path.unlink(missing_ok=True)
@@ -181,9 +181,9 @@ def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
 
 
 def await_podman(paths: LabPaths, timeout: float = 10.0) -> None:
-    """Wait until the podman of a running bubble answers: a labctl that was killed leaves it starting.
+    """Wait until the podman of a running bubble answers. It may still be starting if labctl was killed.
 
-    It is no error if it does not; then the first call fails.
+    A timeout is not an error here, because the first API call reports it.
     """
     with contextlib.suppress(TimedOut):
         wait_until(
@@ -205,14 +205,14 @@ def _accepts(path: Path) -> bool:
 
 
 def _leave_session(paths: LabPaths, bubble: Bubble, *, lasting: bool) -> None:
-    """Take unshare(1) itself out of the caller's cgroup, too: systemd ends a login's at its end."""
+    """Move unshare(1) out of the caller's cgroup, which systemd may kill at logout, and keep WSL running."""
     move(bubble.outer, paths.cgroup / "init")
     if lasting and wsl.version() and not wsl.keep_running(bubble.outer):
         current().warn(Text("Cannot run wsl.exe, so WSL may stop the lab when you close its last terminal."))
 
 
 def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
-    """What the running bubble listens on: (host port, port asked for, address, port inside)."""
+    """Return the running bubble's forwards as (host port, requested port, node address, node port)."""
     try:
         ready = json.loads(paths.ready.read_text())
         return [(int(a), int(b), str(c), int(d)) for a, b, c, d in ready["forwards"]]
@@ -232,7 +232,7 @@ def callers_of(paths: LabPaths) -> list[int]:
 
 
 def stop(paths: LabPaths) -> bool:
-    """End every process of the lab and remove its cgroups. True when something ran."""
+    """Kill every process of the lab and remove its cgroups. Returns whether the bubble was running."""
     bubble = find(paths)
     if bubble is not None:
         for pid in (bubble.init, bubble.outer):
@@ -257,7 +257,7 @@ def remove_cgroups(paths: LabPaths) -> None:
 
     The kernel empties a killed cgroup a moment after its last process is gone. Raises TimedOut.
     """
-    for root in cgroup2_mounts()[:1]:  # any one shows the whole tree
+    for root in cgroup2_mounts()[:1]:  # every mount shows the whole tree
         ours = root / paths.cgroup
 
         def gone(top: Path = ours) -> bool:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from labctl.bubble.power import PowerSupply
 
 log = logging.getLogger("labctl.power")
-ANSWER_SECONDS: Final = 120.0  # first everything that the node has under way to a disk is cut off
+ANSWER_SECONDS: Final = 120.0  # a power-off first waits until the node's disk I/O is aborted
 DONE: Final = "done"
 CONFIRMS: Final = "confirms_power"  # a key of ready.json; the daemons of labctl 0.2.0 answer "" for success
 

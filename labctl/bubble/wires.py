@@ -1,8 +1,8 @@
-"""Carries frames between the lab's bridges and machines whose QEMU is not in the bubble.
+"""Carries Ethernet frames between the lab's bridges and VMs whose QEMU runs outside the bubble.
 
-Such a QEMU has a unix stream socket for each network card, in a directory of the lab: a frame there is a
-length of four bytes, the highest first, and so many bytes (qemu(1), -netdev stream).  A socket's name is
-PORT@BRIDGE; a tap of that name joins it to that bridge.  QEMU listens, so either side may end and come back.
+Such a QEMU has a Unix stream socket for each network card, in a directory of the lab. Each frame is preceded
+by its length as four big-endian bytes (qemu(1), -netdev stream). A socket is named PORT@BRIDGE, and a TAP
+device named PORT connects it to that bridge. QEMU is the listener, so either side can restart.
 
 Run as: python -m labctl.bubble.wires FOLDER
 """
@@ -30,18 +30,18 @@ from labctl.base.run import run
 log = logging.getLogger("labctl.wires")
 
 NAME = re.compile(r"(?P<port>[A-Za-z0-9_.-]{1,15})@(?P<bridge>[A-Za-z0-9_.-]{1,15})")
-LOOK = 0.2  # s between two looks for a machine that has started
-LOOK_FAR = 2.0  # s, when such a look costs a way to another host
+LOOK = 0.2  # seconds between scans for newly started VMs
+LOOK_FAR = 2.0  # seconds between attempts on a socket that is forwarded to a remote host
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000  # linux/if_tun.h
 FRAME_MAX = 65536 + 14
-AT_ONCE = 256  # frames of one wire before the others have their turn; more than CHUNK has of the usual size
+AT_ONCE = 256  # frames per wire before the next gets its turn; at the usual size, more than CHUNK
 CHUNK = 256 * 1024  # bytes
 
 
 def frames(held: bytearray) -> Iterator[bytes]:
-    """The whole frames at the beginning of what has come from QEMU; they are taken out of it.
+    """Yield the complete frames at the start of the data from QEMU, and remove them from the buffer.
 
-    Raises ValueError for a length that no frame has.
+    Raises ValueError for a length above FRAME_MAX.
     """
     at = 0
     try:
@@ -93,7 +93,7 @@ class Wire:
             log.info("%s joined", self.path.name)
         try:
             for frame in frames(self._from_machine):
-                with contextlib.suppress(OSError):  # a bridge that takes no frame drops it, as wires do
+                with contextlib.suppress(OSError):  # a frame that the bridge refuses is lost, as on a cable
                     os.write(self.tap, frame)
         except ValueError as error:
             log.error("%s: %s", self.path.name, error)
@@ -102,7 +102,7 @@ class Wire:
 
     def from_bridge(self) -> bool:
         """Forward frames from the bridge to QEMU. False if QEMU has disconnected."""
-        with contextlib.suppress(OSError):  # nothing more, or an interface that somebody took down
+        with contextlib.suppress(OSError):  # no frames are left, or the interface is down
             for _ in range(AT_ONCE):
                 self._to_machine += framed(os.read(self.tap, FRAME_MAX))
         return self.flush()
@@ -121,7 +121,7 @@ class Wire:
 
     def close(self) -> None:
         self.link.close()
-        os.close(self.tap)  # the interface goes with it
+        os.close(self.tap)  # this removes the TAP device
 
 
 class Relay:
@@ -130,8 +130,9 @@ class Relay:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._wires: dict[Path, Wire] = {}
-        self._links: dict[Path, socket.socket] = {}  # to who answered at the last look
-        self._later: dict[Path, float] = {}  # when to look again for a machine that was not there
+        # Connected in the last scan, but not yet joined to a bridge.
+        self._links: dict[Path, socket.socket] = {}
+        self._later: dict[Path, float] = {}  # when to retry a socket that had no VM behind it
         self._selector = selectors.DefaultSelector()
         self._due = 0.0
 
@@ -165,7 +166,7 @@ class Relay:
                     if link := reach(path):
                         self._links[path] = link
                     continue
-                # By now ssh has closed it if there is no machine behind it.
+                # If the socket is forwarded and has no VM behind it, ssh has closed it since the last scan.
                 link = self._links.pop(path)
                 if ended(link):
                     self._later[path] = time.monotonic() + LOOK_FAR
@@ -177,7 +178,7 @@ class Relay:
 
     def _carry(self, wire: Wire, ready: object, events: int) -> None:
         if self._wires.get(wire.path) is not wire:
-            return  # it ended by the event before this one
+            return  # an earlier event of this round has closed it
         waited = wire.waits
         if ready == wire.tap:
             alive = wire.waits or wire.from_bridge()
@@ -192,13 +193,13 @@ class Relay:
             del self._wires[wire.path]
             if wire.heard:
                 log.info("%s ended", wire.path.name)
-            else:  # the way to another host is there, and a machine behind it is not
+            else:  # ssh accepted the connection, but the remote VM is not running
                 self._later[wire.path] = time.monotonic() + LOOK_FAR
         elif wire.waits != waited:
             self._turn(wire)
 
     def _turn(self, wire: Wire) -> None:
-        """Wait for QEMU to take more instead of for the bridge, or the other way round."""
+        """Stop reading from the bridge while QEMU's socket is full, or resume once the buffer is sent."""
         if wire.waits:
             self._selector.unregister(wire.tap)
             self._selector.modify(wire.link, selectors.EVENT_READ | selectors.EVENT_WRITE, wire)
@@ -208,7 +209,7 @@ class Relay:
 
 
 def reach(path: Path) -> socket.socket | None:
-    """Connect to this socket; None if nobody is listening, or if it is not a machine's."""
+    """Connect to a VM's network socket. Returns None if the path is not one, or if nothing listens."""
     link = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
     try:
         if not NAME.fullmatch(path.name) or not stat.S_ISSOCK(path.lstat().st_mode):
@@ -231,7 +232,7 @@ def ended(link: socket.socket) -> bool:
 
 
 def join(path: Path, link: socket.socket) -> Wire | None:
-    """Connect a machine's network card to its bridge; None, and the link closed, if that fails."""
+    """Connect a VM's network socket to its bridge. If that fails, close the socket and return None."""
     port, _, bridge = path.name.partition("@")
     tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     try:

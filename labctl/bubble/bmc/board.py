@@ -16,8 +16,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
-# serversession, not pyghmi.ipmi.bmc: that one loads the whole client with its vendors' modules,
-# 9 MB and 0.2 s more, and its chassis control blocks.
+# pyghmi.ipmi.bmc is not used: it imports the whole client with its vendor modules, which costs 9 MB and 0.2
+# s, and its chassis control blocks.
 from pyghmi.ipmi.private import serversession
 
 from labctl.base.errors import LabError
@@ -31,14 +31,14 @@ DIRECTIVES = {0: "off", 1: "on", 2: "cycle", 3: "reset", 5: "soft"}  # table 28-
 
 ANSWER_AFTER = 4.0  # s; a longer action is answered "accepted" before the client gives up
 SESSION_IDLE = 60.0  # s, section 6.12.15
-SESSION_LIMIT = 256  # per BMC; the longest unused one is dropped
+SESSION_LIMIT = 256  # per BMC; the least recently used session is dropped
 
 
 class PowerPort(Protocol):
-    """The slice of engine.base.Engine that a BMC needs.
+    """The part of engine.base.Engine that a BMC needs.
 
-    Called from several threads, for one node at most one switch and one is_on at a time.
-    power_off of a node that is off and power_on of one that is on must do no harm.
+    It is called from several threads, but for each node at most one power change and one is_on() run at a
+    time. Powering off a node that is off, or powering on one that is on, must be harmless.
     """
 
     def is_on(self, name: str) -> bool: ...
@@ -58,7 +58,7 @@ class _Action:
 
 
 class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
-    """One board controller.  Everything but the two threads' bodies runs in the loop."""
+    """One node's BMC. All methods except _look() and _work() run in the server's event loop."""
 
     def __init__(
         self,
@@ -81,7 +81,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self._node, self._power, self._post, self._on_event = spec.node, power, post, on_event
         self._boot: dict[int, bytes] = {5: bytes(5)}
         self._actions: deque[_Action] = deque()  # the first one runs
-        self._switched = 0  # actions done so far
+        self._switched = 0  # the number of completed actions
         self._state_requests: list[Reply] = []
         self._looking = False
 
@@ -89,7 +89,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self._on_event(f"BMC of {self._node}: {text}.")
 
     def receive(self, data: bytes, sender: Address) -> None:
-        """One datagram: to its session, to a new one, or to what needs none (table 13-8)."""
+        """Dispatch a datagram: it needs no session, opens one, or belongs to an existing one (table 13-8)."""
         if len(data) < 16 or data[0] != 6 or data[2:4] != b"\xff\x07":
             return
         kind = data[5] & 0x3F
@@ -111,7 +111,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 del self.sessions[other.key]
 
     def handle(self, netfn: int, command: int, data: bytes, reply: Reply) -> None:
-        """One request of a session; reply may come later.  IndexError: the data are too short."""
+        """Handle a request, and call reply now or later. Raises IndexError if the data is too short."""
         match netfn, command:
             case 0x06, 0x01:  # get device id, table 20-2
                 reply(data=bytes([0, 0, 1, 0, 2, 0, 0, 0, 0, 0, 0]))
@@ -124,7 +124,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
             case 0x00, 0x04:  # identify: there is no light to blink
                 self.say("identify")
                 reply()
-            case 0x00, 0x08:  # set boot options: kept, as far as the lab can use them
+            case 0x00, 0x08:  # set boot options: they are only stored
                 self._boot[data[0] & 0x7F] = data[1:]
                 reply()
             case 0x00, 0x09:
@@ -162,14 +162,14 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
 
     def _looked(self, on: bool, failure: Exception | None, switched: int) -> None:
         self._looking = False
-        if not self._state_requests:  # a switch began meanwhile, and they have their answer
+        if not self._state_requests:  # a power change has begun meanwhile, and answered them
             return
         if failure is not None:
             self.say(f"cannot read the power state: {_line(failure)}")
             self._report_power_state(None)
             _raise_if_unexpected(failure)
         elif switched != self._switched:
-            self._start_look()  # seen before the last switch: old news
+            self._start_look()  # the state was read before the last power change, so it is stale
         else:
             self._report_power_state(on)
 
@@ -187,8 +187,9 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
             reply(BAD_FIELD)
             return
         last = self._actions[-1] if self._actions else None
-        # Join the same directive if it still waits.  A running "off" may be joined, too: the
-        # node is dead when it ends.  A running reset not: it may have cut the power long ago.
+        # A request joins the same action if that is still queued. It may also join a running "off", because
+        # the node is off when that ends. It must not join a running reset, which may have cut the power
+        # before this request arrived.
         if last is not None and last.name == name and (len(self._actions) > 1 or name == "off"):
             last.replies.append(reply)
         else:
@@ -232,16 +233,16 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
 
 
 def _in_thread(target: Callable[..., None], *args: object) -> None:
-    # A daemon: an engine that hangs must not keep the process from ending.
+    # A daemon thread, so that a hanging engine does not keep the process from exiting.
     threading.Thread(target=target, args=args, daemon=True).start()
 
 
 def _raise_if_unexpected(failure: Exception | None) -> None:
-    """A refusal of the engine or the target is the BMC's answer. Any other exception is a crash."""
+    """Raise the failure unless it is a LabError. That is an expected refusal, which the BMC has reported."""
     if failure is not None and not isinstance(failure, LabError):
         raise failure
 
 
 def _line(error: Exception) -> str:
-    """An error in one line, as on_event wants it."""
+    """Format an error as a single line, for on_event."""
     return " ".join(str(error).split()) or repr(error)

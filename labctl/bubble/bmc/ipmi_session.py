@@ -77,8 +77,11 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         self.used = time.monotonic()
 
     def receive(self, data: bytes) -> None:
-        """One datagram.  A repeated step of the handshake gets the same answer again: a new
-        random number would contradict the one that the client has already."""
+        """Handle one datagram.
+
+        A retransmitted step of the handshake gets the same answer again, because a new random number would
+        contradict the one that the client already has.
+        """
         self.used = time.monotonic()
         if data in self._handshake:
             with contextlib.suppress(OSError):  # a fault may block the answer
@@ -112,7 +115,7 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
     def handle_client_request(self, request: dict[str, Any]) -> None:
         reply = Reply(self, bytes(request["data"]))
         if self._last is not None and self._last.key == reply.key:
-            self._last.resend()  # the client asked again; nothing is done twice
+            self._last.resend()  # a retransmitted request must not be executed twice
             return
         self._last = reply
         try:

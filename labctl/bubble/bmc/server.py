@@ -23,7 +23,7 @@ from labctl.bubble.bmc.board import BmcBoard, PowerPort
 from labctl.bubble.bmc.ipmi_session import Address
 from labctl.bubble.bmc.spec import BmcSpec
 
-TICK = 0.2  # s; how soon the loop sees `stop`
+TICK = 0.2  # s; the longest time until the loop notices `stop`
 IP_FREEBIND = 15  # linux/in.h; Python's socket module does not name it
 
 
@@ -35,12 +35,13 @@ def serve(
     on_event: Callable[[str], None],
     on_crash: Callable[[Exception], None],
 ) -> None:
-    """Answer for all these BMCs until stop is set; returns within a fraction of a second then.
+    """Serve these BMCs until stop is set, and then return within a fraction of a second.
 
-    All sockets are bound before the first answer; an address that does not exist yet is fine.
-    on_event gets one line per happening (listening, power switched, failures), always from
-    the calling thread.  on_crash gets each unexpected exception, after which the BMCs continue.
-    Raises HostLacks when an address cannot be bound.
+    All sockets are bound before the first answer. Their addresses need not exist yet. Raises HostLacks if an
+    address cannot be bound.
+    on_event: receives a line for each event (listening, power changes, failures), always in the calling
+    thread.
+    on_crash: receives each unexpected exception, after which the BMCs continue.
     """
     loop = _Loop()
     try:
@@ -81,7 +82,7 @@ def _bind(spec: BmcSpec) -> socket.socket:
         raise refused(str(error), fix) from None
     sock = socket.socket(family, kind, proto)
     try:
-        # The bridge with this address may be made after us.
+        # The bridge with this address may be created later.
         sock.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
         sock.bind(address)
     except OSError as error:
@@ -114,15 +115,15 @@ class _Loop:
         handle: Callable[[bytes, Address], None],
         tick: Callable[[], None] | None = None,
     ) -> None:
-        """Give every datagram of sock to handle(data, sender); call tick now and then."""
+        """Pass every datagram of sock to handle(data, sender), and call tick in every iteration."""
         self._selector.register(sock, selectors.EVENT_READ, handle)
         if tick is not None:
             self._ticks.append(tick)
 
     def post(self, work: Callable[[], None]) -> None:
-        """Have work done by the loop's thread; the only method that other threads may call."""
+        """Schedule work for the loop's thread. This is the only method that other threads may call."""
         self._posted.put(work)
-        with contextlib.suppress(OSError):  # full: it wakes anyway; closed: nobody waits any more
+        with contextlib.suppress(OSError):  # a full socket wakes the loop anyway; a closed one has no loop
             self._wake.send(b"!")
 
     def run(self, stop: threading.Event, on_crash: Callable[[Exception], None]) -> None:

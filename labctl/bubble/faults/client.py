@@ -228,7 +228,10 @@ def _require_no_conflict(connection: LabConnection, kind: FaultType, fault: Faul
 
 
 def _require_daemon_support(paths: LabPaths, kind: FaultType) -> None:
-    """A running lab keeps the daemon of the labctl that started it. Raises ActionFailed."""
+    """Raise ActionFailed if the lab's daemon does not know this kind of fault.
+
+    A running lab keeps the daemon of the labctl that started it, which may be older.
+    """
     ready = files.read_object(paths.ready)
     if ready and kind.name not in ready.get(KINDS_OF_DAEMON, KINDS_OF_0_4):
         flag = lab_flag(paths.lab)

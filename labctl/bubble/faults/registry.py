@@ -15,7 +15,7 @@ MODULES = (machines, daemons, operating_system, network, disks, bmc)
 
 
 def _declared_in(module: ModuleType) -> list[FaultType]:
-    """A kind is a subclass of FaultType with a name."""
+    """Return an instance of each subclass of FaultType that the module defines with its own `name`."""
     kinds = []
     for value in vars(module).values():
         is_defined_here = isinstance(value, type) and value.__module__ == module.__name__

@@ -34,7 +34,7 @@ Unit = Annotated[str, Field(pattern=r"^\w[\w@.-]*\.[a-z]+$", examples=["sshd.ser
 AbsolutePath = Annotated[str, Field(pattern=r"^/[\w@+./-]*$", examples=["/etc/chrony.conf"])]
 Agent = Annotated[str, Field(pattern=r"^(ocf:[\w.-]+|stonith):[\w.-]+$", examples=["ocf:heartbeat:IPaddr2"])]
 
-# What labctl itself looks up; exercises use further keys.
+# The keys that labctl itself reads. Exercises use further ones.
 _REQUIRED = {
     "units.chrony", "units.iscsi_login", "units.pcsd", "units.target",
     "paths.chrony_conf", "paths.corosync_log", "paths.iscsi_records",
@@ -43,7 +43,7 @@ _NOT_INHERITED = {"auto", "proven", "end_of_life", "successor"}
 
 
 class FromPackages(pydantic.BaseModel):
-    """How to make the base without a registry: mmdebstrap with this suite."""
+    """The settings for building the base image without a registry. suite: the argument of mmdebstrap."""
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
@@ -90,7 +90,8 @@ class FamilyLifecycle(pydantic.BaseModel):
 class Family(FamilyFile, FamilyLifecycle):
     """A family with everything that it inherits.
 
-    directories: its ancestors' and then its own; those of built-in families are relative to sources().
+    directories: those of its ancestors, and then its own. For built-in families they are relative to
+    sources().
     """
 
     directories: tuple[Path, ...]

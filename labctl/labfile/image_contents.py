@@ -1,4 +1,4 @@
-"""What a node must contain, and a shell script that lists what a running node lacks of it."""
+"""The required contents of a node, and a shell script that lists those that a running node lacks."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ need() { "has_$1" "$2" || printf '%s %s\n' "$1" "$2"; }
 
 @dataclass(frozen=True)
 class Contents:
-    """Things in a node. agents: as pcs names them, e.g. ocf:heartbeat:IPaddr2 or stonith:fence_scsi."""
+    """Units, paths, programs and agents of a node. Agents are named as in pcs, e.g. stonith:fence_scsi."""
 
     units: frozenset[str] = frozenset()
     paths: frozenset[str] = frozenset()
@@ -54,7 +54,7 @@ class Contents:
 
 
 def promised(family: Family, also: Contents | None = None) -> Contents:
-    """What family.yaml names, and also, without the units and paths that the family calls optional."""
+    """Return the contents from family.yaml plus `also`, without the family's optional units and paths."""
     also = also or Contents()
 
     def required(part: str, named: dict[str, str], more: frozenset[str]) -> frozenset[str]:

@@ -17,9 +17,12 @@ from labctl.labfile.other_lab import family_with, name_next_to
 
 @dataclass(frozen=True)
 class KernelFeature:
-    """need: its word in an exercise's `needs`.  facility: what it uses of the kernel.
+    """A feature that needs a kernel per node, and the signs by which its use is recognized.
 
-    agents: the types of its resource and fence agents.  units: its systemd services.
+    need: its name in an exercise's `needs`.
+    facility: the part of the kernel that it uses.
+    agents: the types of its resource and fence agents.
+    units: its systemd services.
     commands, devices: regular expressions for the commands that fail without it, and for the paths of its
     block devices. Both Python and bash must understand them.
     """

@@ -48,13 +48,19 @@ def load_lab(
     environment: Mapping[str, str] | None = None,
     say: ProgressCallback = lambda _: None,
 ) -> LabSpec:
-    """Read a lab's description.
+    """Read and validate a lab's description.
 
-    name: the lab's own name (`--lab`).  file: its main file, the packaged one when None.
-    The scenario's file is merged into it, then the overrides in order; then the number of
-    nodes is fitted.  environment: for ${VARIABLES}, the process's own when None; see also project().
-    say: gets what is no error, and yet other than somebody may expect.
-    Raises UsageError for a wrong name, scenario or number, BadFile with every error found.
+    The scenario's file is merged into the main file, and then the overrides in order.
+
+    name: the lab's name (`--lab`).
+    file: the main file; by default, the built-in one.
+    nodes: the number of members to which the lab is then resized.
+    environment: the values of ${VARIABLES}; by default, the process's environment and the .env file in
+    project().
+    say: receives notices about settings that are valid, but may not have the expected effect.
+
+    Raises UsageError for an invalid name, scenario or number of nodes, and BadFile with every error in the
+    files.
     """
     if _LAB_NAME.fullmatch(name) is None:
         raise UsageError(
@@ -79,7 +85,10 @@ def load_lab(
 
 
 def project(file: Path | None, overrides: Sequence[Path]) -> Path:
-    """Compose's project directory, which has the .env file: that of the user's first file."""
+    """Return Compose's project directory, which holds the .env file.
+
+    That is the directory of the user's first file, or the current directory if there is none.
+    """
     return next(iter([*([file] if file else []), *overrides]), Path("compose.yaml")).absolute().parent
 
 
@@ -104,7 +113,10 @@ class Reading:
 
 
 def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: int | None = None) -> Reading:
-    """The files, the first being the base, merged and completed. nodes: only so many of them count."""
+    """Merge the files into the first one, validate the result, and choose the omitted values.
+
+    nodes: keep only this many members.
+    """
     mistakes: list[Mistake] = []
     trees = []
     for path in files:
@@ -141,7 +153,7 @@ def _readable_part(data: Data) -> ComposePart:
         try:
             return ComposePart.model_validate(data)
         except ValidationError as error:
-            # All places first: taking one out must not make another lead elsewhere.
+            # Find all paths before removing any, because a removal could change where another one leads.
             paths = {
                 _wrong_part(data, key_path(ComposePart, detail), missing=detail["type"] == "missing")
                 for detail in error.errors(include_url=False)
@@ -153,7 +165,10 @@ def _readable_part(data: Data) -> ComposePart:
 
 
 def _wrong_part(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
-    """The path to take out for an error: the value, what lacks a value, or the whole list around it."""
+    """Return the path to remove for a validation error.
+
+    That is the invalid value, the mapping that lacks a required key, or the whole list that contains either.
+    """
     there: list[str] = []
     for part in path[:-1] if missing else path:
         if not isinstance(data, dict) or not isinstance(part, str) or part not in data:
@@ -176,7 +191,7 @@ def scenarios() -> tuple[str, ...]:
 
 
 def scenario_file(name: str) -> Path:
-    """A scenario's override file; UsageError names the nearest and lists all."""
+    """Return a scenario's override file. Raises UsageError for an unknown name."""
     known = scenarios()
     if name not in known:
         raise unknown(Text("scenario"), name, known, code="scenario.not_found")
@@ -184,7 +199,7 @@ def scenario_file(name: str) -> Path:
 
 
 def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec:
-    """The model of a form without errors."""
+    """Convert a validated and completed lab file into a LabSpec."""
     part = form.x_lab
     nodes = []
     for index, (node, service) in enumerate(form.members_first(), start=1):

@@ -36,7 +36,7 @@ class Network(Frozen):
 
     @property
     def bridge(self) -> IPv4Address:
-        """The address that the bridge takes: the gateway, or the subnet's first."""
+        """The bridge's address: the gateway, or else the first address of the subnet."""
         return self.gateway or self.subnet[1]
 
 
@@ -49,7 +49,7 @@ class Interface(Frozen):
 
 
 class PortForward(Frozen):
-    """The first free port of host_ports (first, last) on host_ip leads to the node's port."""
+    """Forwards the first free port of the range host_ports (first, last) on host_ip to a node's port."""
 
     host_ip: Address
     host_ports: tuple[Port, Port]
@@ -57,7 +57,7 @@ class PortForward(Frozen):
 
 
 class Volume(Frozen):
-    """source: a path of the host, the name of one of podman's volumes, or nothing."""
+    """A mount in a node. source: a path on the host, the name of a podman volume, or empty."""
 
     type: Literal["bind", "volume", "tmpfs"]
     source: str
@@ -68,8 +68,8 @@ class Volume(Frozen):
 class Extras(Frozen):
     """A node's additions to the standard image.
 
-    image: in a description the file's name for it; in a lab that was made the id, however it came about.
-    build: the Containerfile that makes it, in the directory `context`.
+    image: the image name from the lab file. Once the lab is created, it is the id of the node's custom image.
+    build: the Containerfile from which the image is built, with the directory `context` as build context.
     """
 
     volumes: tuple[Volume, ...] = ()
@@ -91,11 +91,11 @@ class Extras(Frozen):
 
 
 class NodeSpec(Frozen):
-    """One machine of the lab; interfaces are in the order of their names.
+    """One node of the lab. Its interfaces are sorted by name.
 
-    role: what it is if no member of a cluster.
-    cluster: the name of a member's or remote node's cluster, "" for that of x-lab.cluster.
-    node_name, node_id: in its cluster, if they are not its host name and its index.
+    role: "member", or the function of a node that is not a cluster member.
+    cluster: the cluster of a member or remote node; empty for the main one, x-lab.cluster.
+    node_name, node_id: its name and id in the cluster, if they differ from its hostname and its index.
     groups: its groups in the Ansible inventory.
     """
 
@@ -138,7 +138,7 @@ class NodeSpec(Frozen):
         return self.node_id or self.index
 
     def address(self, network: str) -> IPv4Address:
-        """The node's address in a network; UsageError when it has none there."""
+        """Return the node's address in a network. Raises UsageError if it is not attached to that network."""
         for interface in self.interfaces:
             if interface.network == network:
                 return interface.address
@@ -150,11 +150,11 @@ class NodeSpec(Frozen):
         )
 
     def spec_hash(self, lab: LabSpec) -> str:
-        """16 hex digits over all that, when changed, requires a new machine.
+        """Return a hash of the settings whose change requires recreating the node's machine.
 
-        Family counts as lab.family says it: resolve "auto" before comparing.  Names in
-        /etc/hosts, passwords, forwarded ports, BMC ports and initiator names are left out:
-        a machine that stays gets them, too.
+        It includes lab.family as it is, so resolve "auto" before comparing hashes. Names in /etc/hosts,
+        passwords, forwarded ports, BMC ports and initiator names are left out, because they can be changed on
+        an existing machine.
         """
         networks = [lab.network(nic.network) for nic in self.interfaces]
         facts: dict[str, object] = {
@@ -172,9 +172,13 @@ class NodeSpec(Frozen):
 
 
 class LabSpec(LabSections):
-    """A whole lab.  source: the main file it was read from.  nodes: the members come first.
+    """The description of a whole lab.
 
-    What is written for one cluster takes that cluster's view of the lab (docs/adr/0021-cluster-views.md).
+    Code for one cluster takes that cluster's view of the lab: a LabSpec whose nodes are only that cluster's
+    members (docs/adr/0021-cluster-views.md).
+
+    source: the main file from which it was read.
+    nodes: all nodes, with the members first.
     """
 
     name: str
@@ -220,7 +224,11 @@ class LabSpec(LabSections):
         return self._cluster(node.cluster)
 
     def _cluster(self, name: str) -> LabSpec:
-        """With the members of one cluster alone, and its name; the lab itself where there is nothing else."""
+        """Return the view of the lab for one cluster. name: as in NodeSpec.cluster.
+
+        The view is a copy that has this cluster's name, and only its members as nodes. If all nodes are
+        members of this cluster, the lab itself is returned.
+        """
         nodes = tuple(node for node in self.members if node.cluster == name)
         if len(nodes) == len(self.nodes):
             return self
@@ -240,16 +248,16 @@ class LabSpec(LabSections):
 
     @property
     def has_machines(self) -> bool:
-        """Whether any node is a virtual machine; the target is one, too, then."""
+        """Whether any node is a virtual machine. The iSCSI target is then a VM, too."""
         return any(node.mode == "vm" for node in self.nodes)
 
     @property
     def has_containers(self) -> bool:
-        """Whether any node is a container; together with machines it is a mixed lab."""
+        """Whether any node is a container. A lab that also has VMs is called mixed."""
         return any(node.mode == "container" for node in self.nodes)
 
     def node(self, name: str) -> NodeSpec:
-        """A node by any name that the lab file gives it; UsageError names the nearest and lists all."""
+        """Find a node by any name that the lab file gives it. Raises UsageError for an unknown name."""
         for node in self.nodes:
             if name in (node.name, node.hostname):
                 return node
@@ -259,7 +267,7 @@ class LabSpec(LabSections):
         raise unknown(Text("node"), name, [node.name for node in self.nodes], code="node.not_found")
 
     def network(self, name: str) -> Network:
-        """A network by name; UsageError names the nearest and lists all."""
+        """Find a network by name. Raises UsageError for an unknown name."""
         for network in self.networks:
             if network.name == name:
                 return network
@@ -281,11 +289,11 @@ class LabSpec(LabSections):
 
     @property
     def has_arbitrator(self) -> bool:
-        """Whether Booth may run in the lab: then any node may, and its commands may be called anywhere."""
+        """Whether the lab has a Booth arbitrator. Booth and its commands may then run on any node."""
         return any(node.role == "arbitrator" for node in self.others)
 
     def hosts_table(self) -> str:
-        """/etc/hosts of every node: names lead to the cluster's first link, so corosync binds there."""
+        """Return the nodes' /etc/hosts. Names resolve to the first link, so corosync binds there."""
         # Booth's labs have no IPv6, and EL's Postfix exits if it cannot bind every address of localhost.
         localhost6 = "" if self.has_arbitrator else "localhost "
         lines = ["127.0.0.1 localhost", f"::1 {localhost6}ip6-localhost ip6-loopback"]
@@ -301,10 +309,11 @@ class LabSpec(LabSections):
 
 
 def resized(lab: LabSpec, count: int) -> LabSpec:
-    """The lab with its first `count` members, or with members added after its last; at most one cluster.
+    """Return the lab with `count` members, by dropping the last ones or appending new ones.
 
-    Aliases and the time service of a node that goes fall to the last that stays.
-    Raises UsageError outside cluster.min_nodes to scale.max, or when the subnets have no free space.
+    The lab must not have several clusters. The last remaining member takes over the aliases and the time
+    service of the dropped ones. Raises UsageError if count is outside the range from cluster.min_nodes to
+    scale.max, or if a subnet has no free address.
     """
     least, most = lab.cluster.min_nodes, lab.scale.max - len(lab.others)
     if not least <= count <= most:
@@ -333,7 +342,7 @@ def resized(lab: LabSpec, count: int) -> LabSpec:
 
 
 def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
-    """One more node after the given ones, like `template`, at the next free addresses."""
+    """Return a copy of `template` to follow these nodes, with the next name and free addresses."""
     index = len(nodes) + 1
     name = f"node{index}"
     taken_names = {word for node in (*nodes, *lab.others) for word in (node.name, *node.aliases)}
@@ -370,7 +379,7 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
 
 
 def _next_interface(lab: LabSpec, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
-    """An interface at the last node's address in that network plus the step, past any taken address."""
+    """Return a copy of the interface with the next free address after the last node's, in address steps."""
     network = lab.network(nic.network)
     taken = {other.address for node in (*nodes, *lab.others) for other in node.interfaces}
     taken |= {lab.vips.nfs, lab.vips.web, lab.vips.mariadb, lab.vips.web_exercise}

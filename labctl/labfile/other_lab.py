@@ -1,4 +1,4 @@
-"""The name and family of a second lab that has what the first one lacks."""
+"""Chooses the name and family of a second lab, for features that the first lab lacks."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ NEED_FAMILY = frozenset({"dlm", "drbd"})
 
 
 def name_next_to(lab: str, kind: str) -> str:
-    """`vm` next to the default lab, `kim-vm` next to lab kim: students on one host never share a lab."""
+    """Return the name of a second lab of this kind, e.g. `vm` for the default lab, and `kim-vm` for lab kim.
+
+    The prefix keeps students on one host from sharing a lab.
+    """
     if lab == DEFAULT_LAB:
         return kind
     if len(lab) > MAX_PREFIX:

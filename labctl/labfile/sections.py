@@ -1,7 +1,8 @@
 """The sections under x-lab in a lab file, for settings that Compose does not have.
 
-Each class is read from the file and kept in the model as it is.  Sizes are whole MiB.
-Every key has a default; what depends on the rest of the file is open until labctl.labfile.parser.complete.
+The same classes validate the file and are stored in the model. Sizes are whole MiB. Every key has a default.
+Defaults that depend on the rest of the file are placeholders until labctl.labfile.parser.complete chooses
+them.
 """
 
 from __future__ import annotations
@@ -85,7 +86,7 @@ class Section(Frozen):
 
 
 def without_empty(model: type[BaseModel], data: object) -> object:
-    """The values of a mapping that a file holds, without those that are empty and have a default."""
+    """Drop the optional keys whose value is empty, so that their defaults apply."""
     if data is None:
         return {}
     if not isinstance(data, dict):
@@ -95,7 +96,7 @@ def without_empty(model: type[BaseModel], data: object) -> object:
 
 
 def left_open(value: Any) -> Any:
-    """A default that the JSON Schema does not show, since the file's other parts decide."""
+    """Declare a placeholder as a field's default. The JSON Schema omits it, because it is replaced later."""
     return Field(default_factory=lambda: value)
 
 
@@ -107,13 +108,15 @@ class QuorumDevice(Frozen):
 
 
 class ClusterSpec(Section):
-    """The cluster: links are network names, the first is corosync's link 0.
+    """The settings of the cluster.
 
     enabled: false for a lab without Corosync and Pacemaker, in which only the first link still has an effect.
-    dc_deadtime: Pacemaker's own notation; token_ms, token_coefficient_ms: corosync's totem token and what
-    each node after the second adds to it, its defaults when None;
-    op_timeout: of operations that say none of their own, Pacemaker's default when None.
-    cib: a file with the cluster's configuration, in place of labctl's own.
+    links: the names of the networks that Corosync uses. The first one is link 0.
+    dc_deadtime: Pacemaker's dc-deadtime.
+    token_ms: Corosync's token timeout. If it is unset, Corosync's default applies.
+    token_coefficient_ms: the time that each node after the second adds to the token timeout.
+    op_timeout: the timeout of operations that set none. If it is unset, Pacemaker's default applies.
+    cib: a file with the cluster's configuration, which replaces the one that labctl generates.
     """
 
     # Stored only if it is false, so that older versions read every other lab.
@@ -145,9 +148,10 @@ class Credentials(Section):
 
 
 class FencingSpec(Section):
-    """Node n's BMC listens at UDP first_port + n - 1 on the bridge of `network`.
+    """The nodes' BMCs and fence devices.
 
-    monitor: the time between two looks at a fence device; MONITOR when None.
+    The BMC of node n listens on UDP port first_port + n - 1, on the bridge of `network`.
+    monitor: the interval of the fence devices' monitor operation; 60s by default.
     """
 
     enabled: Flag = True
@@ -175,7 +179,7 @@ class DiskSpec(Frozen):
 
 
 class ChapSpec(Frozen):
-    """CHAP for the target's portal; with mutual_userid and mutual_password the target proves itself, too."""
+    """CHAP credentials. With mutual_userid and mutual_password, the target also authenticates itself."""
 
     userid: ChapWord
     password: ChapWord
@@ -188,9 +192,10 @@ def _disks() -> tuple[DiskSpec, ...]:
 
 
 class Storage(Section):
-    """The iSCSI target; `initiator` is a template that holds {node}.
+    """The iSCSI target and its shared disks.
 
-    driver: who serves the disks and logs in (docs/adr/0010-storage-drivers.md).
+    driver: the implementation of the target and the initiators (docs/adr/0010-storage-drivers.md).
+    initiator: the template of the nodes' initiator names, which must contain {node}.
     """
 
     driver: StorageDriver = "auto"
@@ -209,23 +214,24 @@ class Time(Section):
 
 
 class Vm(Section):
-    """A node's virtual machine: memory in MiB."""
+    """The memory and the number of CPUs of a node's virtual machine."""
 
     memory: Size = 4096
     cpus: Annotated[int, Field(strict=True, ge=1, le=256)] = 2
 
 
 class Scale(Section):
-    """How `--nodes` goes beyond the described nodes."""
+    """The settings for the nodes that `--nodes` adds to those in the file."""
 
     address_step: Annotated[int, Field(strict=True, ge=1, le=64)] = 5
     max: Annotated[int, Field(strict=True, ge=MIN_NODES, le=MAX_NODES)] = MAX_NODES
 
 
 class LabSections(Section):
-    """All of x-lab. packages: that every node gets beyond those of the image.
+    """x-lab: the settings of a lab that Compose does not have.
 
-    isolated: no network leads out of the lab.
+    packages: additional packages to install on every node.
+    isolated: no network has access to the outside.
     """
 
     family: Family = "auto"

@@ -1,7 +1,7 @@
 """The scalar types of a lab file, each with its validation rule and error message.
 
-The types serve both the model (already typed values pass) and the file's form
-(text is read); the JSON Schema shows what the file takes.
+Each type parses the text of a lab file, and also accepts the converted values of the model. The JSON Schema
+describes the file's notation.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LA
 # Also as Compose's byte values: 512m, 2gb (compose-spec, 11-extension.md).
 _SIZE: Final = re.compile(r"([0-9]{1,9}) ?([MGT])(?:I?B)?", re.IGNORECASE)
 _SIZES: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
-# RFC 6335, section 6: for whoever asks for no certain port, as Compose lets a file do.
+# The dynamic ports of RFC 6335, section 6. They are used if a file publishes a port without choosing one.
 ANY_PORTS: Final = (49152, 65535)
-# What a file leaves open; labctl.labfile.parser.complete chooses it.
+# Placeholders for omitted values, which labctl.labfile.parser.complete replaces.
 OPEN_ADDRESS: Final = IPv4Address("0.0.0.0")  # noqa: S104 (nobody listens there)
 OPEN_SUBNET: Final = IPv4Network("0.0.0.0/32")
 _UNFIT: Final = tuple(
@@ -84,7 +84,7 @@ def _size(value: object) -> int:
 
 
 def _flag(value: object) -> object:
-    """go-yaml, which Compose reads with, takes YAML 1.1's words for a bool, too."""
+    """Convert YAML 1.1's boolean words, such as yes and off, which Compose's go-yaml accepts, too."""
     words = {"yes": True, "on": True, "true": True, "no": False, "off": False, "false": False}
     return words.get(value.lower(), value) if isinstance(value, str) else value
 

@@ -19,8 +19,9 @@ from labctl.labfile.values import OPEN_ADDRESS, OPEN_SUBNET
 F = TypeVar("F", bound=ComposeForm)
 
 ALONE = "default"  # Compose's network for services that name none
-JOINING = "cluster"  # made where no network has all nodes
-# The last byte of an address, where the subnet is large enough and nobody has it; as in labctl's own lab.
+JOINING = "cluster"  # the network that is added if no other has all nodes
+# The preferred last byte of each address, as in the built-in lab. It is used if the subnet is large enough
+# and the address is free.
 VIPS = {"nfs": 250, "web": 210, "mariadb": 240, "web_exercise": 254}
 TARGET = 100
 FIRST_NODE, NEXT_NODE = 110, 10
@@ -29,7 +30,7 @@ FIRST_NODE, NEXT_NODE = 110, 10
 def completed(form: F) -> F:
     """The form with all omitted values chosen. An address stays unset only if its subnet is full."""
     networks = dict(form.networks)
-    # A service that names no network is where all others are, which need not be Compose's default.
+    # A service that names no network joins those that all other services share, or else Compose's default.
     named = {name: service for name, service in form.services.items() if service.networks}
     usual = _shared(named, networks) if named else []
     services = {name: _attached(service, usual or [ALONE]) for name, service in form.services.items()}
@@ -117,7 +118,7 @@ def _with_roles(
 
 
 def _named(name: str, service: ServiceForm, addresses: _Addresses, wanted: int) -> ServiceForm:
-    """The service with its host name, and each interface with name and address."""
+    """Return the service with its hostname, and with a name and an address for each interface."""
     names = _interfaces(service)
     nics = {
         network: _changed(
@@ -148,7 +149,10 @@ class _Addresses:
         self._taken = {*nics, *bridges, *firsts, lab.storage.address, *(address for _, address in lab.vips)}
 
     def chosen(self, given: IPv4Address, network: str, last: int) -> IPv4Address:
-        """The file's address, or a free one in this network. last: its last byte, if possible."""
+        """Return the given address if the file sets it, or else allocate a free one in this network.
+
+        last: the preferred last byte. Returns OPEN_ADDRESS if the network is full or undefined.
+        """
         subnet = self._subnets.get(network)
         if given != OPEN_ADDRESS or subnet is None:
             return given

@@ -21,7 +21,8 @@ def words(text: str) -> frozenset[str]:
 class ComposeSection(BaseModel):
     """Drops x- extensions and the keys of the specification that labctl does not read.
 
-    unused: those keys. `up` names them, unless `implied` has their value, which holds in every lab anyway.
+    unused: the keys that labctl does not read. `up` prints a notice if a file has one.
+    implied: the values of unused keys that need no notice, because every lab behaves that way anyway.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

@@ -24,10 +24,11 @@ BRIDGE_LETTERS = 12
 
 
 def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:
-    """All inconsistencies in a file.
+    """Yield all inconsistencies in a lab file.
 
-    form: as much of it as could be read, completed.  data: all of it, for the names in it.
-    wanted: the number of nodes that the lab is to have, whatever the file has.
+    form: the valid part of the file, with the omitted values chosen.
+    data: the whole file, which also has the names of invalid services and networks.
+    wanted: the value of --nodes. If it is given, the number of nodes in the file is not checked.
     """
     nodes = keys_at(data, "services")
     networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
@@ -106,7 +107,10 @@ def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
 
 
 def _without_cluster(form: ComposePart) -> Iterator[Problem]:
-    """The keys that ask for a part of a cluster. Mere settings are ignored: the built-in file has some."""
+    """Report the keys that need a cluster, in a lab that has none.
+
+    Plain cluster settings are accepted, because the built-in file has some.
+    """
     found = Text("requires a cluster, but x-lab.cluster.enabled is false")
     if form.x_lab.cluster.cib:
         yield ("x-lab", "cluster", "cib"), "no-cluster", found
@@ -118,7 +122,7 @@ def _without_cluster(form: ComposePart) -> Iterator[Problem]:
 
 
 def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
-    """Compose allows any x- key here, so a misspelled x-lab would be ignored."""
+    """Report keys that are x-lab with swapped letters, which would be ignored as Compose extensions."""
     paths: list[tuple[str, ...]] = [(), *(("services", node) for node in nodes)]
     for place in paths:
         for key in keys_at(data, *place):
@@ -160,7 +164,7 @@ def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Pro
 
 
 def _bridges(networks: Collection[str]) -> Iterator[Problem]:
-    """Each network is a bridge br-NAME, and an interface's name is cut to 15 characters."""
+    """Report networks whose bridges would have the same name, because br-NAME is cut to 15 characters."""
     taken: dict[str, str] = {}
     for name in networks:
         other = taken.setdefault(name[:BRIDGE_LETTERS], name)
@@ -188,7 +192,7 @@ def _subnets(form: ComposePart) -> Iterator[Problem]:
 
 
 def _claims(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:
-    """Every address that the file assigns: its key path, its network, itself."""
+    """Yield the key path, the network and the value of every address in the file."""
     for name, network in form.networks.items():
         gateway = network.ipam.config[0].gateway
         if gateway is not None:
@@ -252,7 +256,7 @@ def _references(form: ComposePart, networks: Collection[str], data: Data) -> Ite
     wanted.append((("x-lab", "storage", "network"), lab.storage.network))
     wanted.append((("x-lab", "fencing", "network"), lab.fencing.network))
     for path, network in wanted:
-        if not network:  # left open, and there are no nodes
+        if not network:  # none could be chosen, because the lab has no nodes
             continue
         if network not in networks:
             near = did_you_mean(network, networks)
@@ -344,7 +348,8 @@ def _chap(form: ComposePart) -> Iterator[Problem]:
             Text("must differ from userid: mutual CHAP needs separate credentials for each direction"),
         )
     elif chap.mutual_password == chap.password:
-        # RFC 7143, section 9.2.1: with one secret for both, each answer to the target also answers for it.
+        # RFC 7143, section 9.2.1: with the same secret, the initiator's response could be replayed as the
+        # target's.
         yield (
             (*path, "mutual_password"),
             "chap",

@@ -18,7 +18,7 @@ from labctl.base.yamlfile.read import read_text
 from labctl.labfile.parser.interpolation import interpolate
 
 MAX_BYTES: Final = 64 * 1024
-# A value in quotes may go over several lines; one without ends at a comment, which a space comes before.
+# A quoted value may span several lines. An unquoted value ends at a # that follows a space.
 _LINE: Final = re.compile(
     r"""[^\S\n]*(?:export[^\S\n]+)?(?P<name>[^\s=:\#\'"]+)[^\S\n]*
         (?:[=:][^\S\n]*
@@ -34,11 +34,11 @@ _ESCAPES: Final = {**dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)), 
 def read_dotenv(
     path: Path, environment: Mapping[str, str], *, raw: bool = False
 ) -> tuple[dict[str, str], list[Mistake]]:
-    """The variables of a file, none when it is not there, and every error in it.
+    """Return the variables of a file and all errors in it. A missing file has neither.
 
-    The error of a value has the variable's name as its path.
-    environment: for the variables in values, before those of the file itself.
-    raw: values are taken as they are, with their quotes and dollars.
+    An error in a value has the variable's name as its path.
+    environment: resolves variables in values, and takes precedence over the file's own variables.
+    raw: take values literally, including quotes and dollar signs.
     """
     if not path.is_file():
         return {}, []
@@ -82,7 +82,7 @@ def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[st
 
 
 def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:
-    """The value of a line. A name alone takes it from the environment, None where that has none."""
+    """Return the value of a line. A name without a value is looked up in `known`, and is None if unset."""
     if found["literal"] is not None:
         return found["literal"].replace("\\'", "'")
     if found["quoted"] is not None:
@@ -93,7 +93,7 @@ def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:
 
 
 def _unescaped(escape: re.Match[str]) -> str:
-    """A backslash that starts no known escape sequence stays."""
+    """Return the character for an escape sequence. An unknown sequence is left unchanged."""
     if escape["octal"]:
         return chr(int(escape["octal"], 8))
     return _ESCAPES.get(escape["character"], escape[0])

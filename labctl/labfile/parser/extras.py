@@ -16,7 +16,8 @@ from labctl.labfile.parser.form import BuildForm, ServiceForm
 from labctl.labfile.parser.mounts import EnvFileForm, VolumeForm
 
 NODE_IMAGE: Final = "localhost/labctl/node"
-OF_LAB: Final = ("/dev", "/proc", "/run", "/sys")  # its own, whatever the host has there
+# Host directories that cannot be mounted: the lab has its own.
+OF_LAB: Final = ("/dev", "/proc", "/run", "/sys")
 OURS: Final = "Containerfile.node"  # in labctl's own compose.yaml, for other Compose tools
 DOCKERFILES: Final = ("Containerfile", "Dockerfile")
 
@@ -30,8 +31,9 @@ class Project:
     say: ProgressCallback
 
     def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
-        """The extras of one node. packages: those that every node gets."""
-        # Without a value it is the caller's variable, or none: compose-spec, 05-services.md, environment.
+        """Return the extras of one node. packages: the packages that every node gets."""
+        # A variable without a value is taken from the caller's environment, or is left unset (compose-spec,
+        # 05-services.md, environment).
         known = {name: self.environment.get(name) if value is None else value
                  for name, value in service.environment.items()}  # fmt: skip
         built = self._built(node, service.build) if service.build else ""
@@ -55,7 +57,7 @@ class Project:
         return Path(self.folder, word).resolve()
 
     def _read(self, node: str, files: Sequence[EnvFileForm]) -> dict[str, str]:
-        """The variables of all files; the last one counts. Raises BadFile."""
+        """Return the variables of all files. Later files override earlier ones. Raises BadFile."""
         found: dict[str, str] = {}
         for file in files:
             path = self._path(file.path)
@@ -97,7 +99,7 @@ class Project:
         return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)
 
     def _built(self, node: str, build: BuildForm) -> str:
-        """The file of a build that begins with labctl's node image; "" for one of something else."""
+        """Return the path of the build's Containerfile, or "" unless that is based on labctl's node image."""
         folder = self._path(build.context)
         names = [*([build.dockerfile] if build.dockerfile else []), *DOCKERFILES]
         path = next((folder / name for name in names if (folder / name).is_file()), None)

@@ -43,7 +43,7 @@ REFUSED: Final = dict.fromkeys(
 )
 # Docker's and podman's names of the bridge driver's option (podman-network-create(1), --opt).
 MTU_OPTIONS: Final = ("com.docker.network.driver.mtu", "mtu")
-MTUS: Final = range(68, 65521)  # from IPv4's least (RFC 791) to a TAP device's most
+MTUS: Final = range(68, 65521)  # from the minimum of IPv4 (RFC 791) to the maximum of a TAP device
 
 
 class AttachmentForm(ComposeSection):
@@ -56,7 +56,7 @@ class AttachmentForm(ComposeSection):
 
 
 class NodeForm(Section):
-    """services.NAME.x-lab: what labctl knows of a node beyond Compose."""
+    """services.NAME.x-lab: the settings of a node that Compose does not have."""
 
     role: Role = "member"
     cluster: ClusterName = left_open("")
@@ -83,7 +83,7 @@ def _context(value: object) -> object:
 
 
 class BuildForm(ComposeSection):
-    """services.NAME.build: an image of one's own, made from labctl's."""
+    """services.NAME.build: a custom image that is based on labctl's node image."""
 
     unused = words(
         """additional_contexts args cache_from cache_to dockerfile_inline entitlements extra_hosts isolation
@@ -140,7 +140,7 @@ class SubnetForm(ComposeSection):
 
 
 def _ipv4(value: object) -> object:
-    """The subnets without those of IPv6, which a network of Compose may have as well."""
+    """Drop the IPv6 subnets, which a Compose network may have in addition to its IPv4 subnet."""
     if not isinstance(value, list):
         return value
     return [entry for entry in value if not (isinstance(entry, dict) and ":" in str(entry.get("subnet")))]
@@ -182,7 +182,7 @@ class NetworkForm(ComposeSection):
 
 
 class NamedVolumeForm(ComposeSection):
-    """volumes.NAME. A node's volume needs no such entry."""
+    """volumes.NAME. A node can use a named volume without this entry."""
 
     unused = words("driver driver_opts external labels name")
     implied: ClassVar = {"driver": "local", "external": False}
@@ -205,7 +205,7 @@ class ComposeForm(ComposeSection):
 
 
 class ComposePart(ComposeForm):
-    """As much of the file as could be read."""
+    """The part of a lab file that is valid."""
 
     model_config = ConfigDict(extra="ignore")
 

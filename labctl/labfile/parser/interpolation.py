@@ -41,7 +41,7 @@ def _filled(text: str, environment: Mapping[str, str], depth: int) -> str:
         if name is None or depth == MAX_DEPTH:
             raise ValueError(_BAD)
         if operator:
-            # What is not taken may name variables that are not set.
+            # The word after the operator may refer to unset variables if it is not used.
             needed = (_given(name, operator, environment) is None) is not operator.endswith("+")
             end = _closing_brace(text, at)
             word, at = _filled(text[at:end], environment if needed else _Any(), depth + 1), end

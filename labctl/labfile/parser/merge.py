@@ -1,9 +1,9 @@
-"""Compose's rules for putting an override file over a base file.
+"""Compose's rules for merging an override file into a base file.
 
-Mappings merge, sequences are appended, single values are replaced; `!reset` takes a key away and `!override`
-puts the new value in the old one's place (compose-spec, 13-merge.md).  The exceptions are those of that page
-and of Compose itself (compose-go, override/merge.go and uncity.go): shell commands are replaced, some lists
-hold one entry of a kind or are another way to write a mapping, and a new subnet replaces the old one.
+Mappings are merged, sequences are appended, and single values are replaced. `!reset` removes a key, and
+`!override` replaces its value without merging (compose-spec, 13-merge.md). The exceptions are those of that
+page and of Compose itself (compose-go, override/merge.go and uncity.go): shell commands are replaced, some
+lists have unique entries or are another notation for a mapping, and a new subnet replaces the old one.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from labctl.base.yamlfile.mistake import KeyPath, Mistake
 from labctl.base.yamlfile.tree import Data, Item, MappingEntry
 from labctl.labfile.parser.ports import LOCAL, as_long
 
-# By their path without the names of services and networks.
+# The keys with special rules, in the notation of _rule().
 REPLACED: Final = ("services.command", "services.entrypoint", "services.healthcheck.test")
 ONE_OR_MORE: Final = tuple(
     f"services.{key}" for key in ("dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs")
@@ -37,7 +37,7 @@ def without_resets(item: Item) -> Item:
 
 
 def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -> Item:
-    """`over` merged into `base`.  If their kinds clash, that is added to errors and the base stays."""
+    """Return `over` merged into `base`. If their types conflict, add a mistake and keep the base."""
     rule = _rule(path)
     if over.mark == "override":
         return without_resets(replace(over, mark=""))
@@ -65,7 +65,7 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
 
 
 def _rule(path: KeyPath) -> str:
-    """services.node1.ports as services.ports: the rules are the same for every service and network."""
+    """Return the path without the name of the service or network: services.node1.ports is services.ports."""
     return ".".join(str(part) for at, part in enumerate(path) if at != 1 or path[0] == "x-lab")
 
 
@@ -149,7 +149,7 @@ def _listed(item: Item) -> Item:
 
 
 def _named(item: Item) -> Mapping[str, MappingEntry] | None:
-    """A mapping, or the one that a list is short for: `networks: [a, b]`, `environment: [A=1]`."""
+    """Return the item as a mapping, or None. Lists such as `[a, b]` and `[A=1]` are short for mappings."""
     if isinstance(item.value, Mapping):
         return item.value
     if not isinstance(item.value, tuple) or not all(isinstance(child.value, str) for child in item.value):

@@ -14,13 +14,13 @@ from labctl.labfile.parser.compose_section import words as keys
 from labctl.labfile.values import Flag, HostPath
 
 Kind = Literal["bind", "volume", "tmpfs"]
-# A path, with its options behind it; Windows' own paths make no sense here.
+# The short syntax, [SOURCE:]TARGET[:OPTIONS]. Windows paths are not supported.
 _SHORT: Final = re.compile(r"(?:(?P<source>[^:]+):)?(?P<target>/[^:]*)(?::(?P<options>[A-Za-z,]+))?")
 OWN: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (a node's own)
 
 
 class VolumeForm(ComposeSection):
-    """A volume: a path of the host (bind), one of podman's by its name, or memory (tmpfs)."""
+    """A mount in a node: a path on the host (bind), a named podman volume (volume), or memory (tmpfs)."""
 
     unused = keys("bind consistency tmpfs volume")
 
@@ -45,7 +45,7 @@ class VolumeForm(ComposeSection):
 
 
 def as_long(value: object) -> object:
-    """The long form of a volume. A source with a slash, a dot or ~ is a path, as for Compose."""
+    """Convert a volume to its long syntax. As in Compose, a source that starts with /, . or ~ is a path."""
     if not isinstance(value, str):
         return value
     found = _SHORT.fullmatch(value)
@@ -65,14 +65,14 @@ def _pairs(value: object) -> object:
 
 
 def _word(value: object) -> object:
-    """A value as Compose writes it into an environment."""
+    """Convert a boolean or a number to the string that Compose would put into the environment."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return str(value) if isinstance(value, int | float) else value
 
 
 class EnvFileForm(ComposeSection):
-    """A file of variables. format: raw takes each line as it is."""
+    """A file of environment variables. With `format: raw`, its values are taken literally."""
 
     path: HostPath
     required: Flag = True

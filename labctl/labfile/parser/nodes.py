@@ -12,10 +12,11 @@ from labctl.base.yamlfile.tree import Item
 
 
 def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
-    """The file with the first `count` members of its cluster, and the names of the other members.
+    """Return the file with only its first `count` members, and the names of the dropped ones.
 
-    The last that stays takes over their aliases and the time service, as in labctl.labfile.model.resized.
-    Machines that are no members stay.  Raises UsageError for a lab of several clusters.
+    The last remaining member takes over their aliases and the time service, as in
+    labctl.labfile.model.resized. Nodes that are not members are kept. Raises UsageError for a lab with
+    several clusters.
     """
     names = tuple(name for name in keys(root, "services") if _word(root, name, "role") in ("", "member"))
     if len({_word(root, name, "cluster") for name in names}) > 1:
@@ -39,7 +40,7 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
 
 
 def _word(root: Item, service: str, key: str) -> str:
-    """services.NAME.x-lab.KEY as far as it is a word, "" where there is none."""
+    """Return services.NAME.x-lab.KEY in lowercase, or "" if it is missing or not a string."""
     found = at(root, "services", service, "x-lab", key)
     return found.value.lower() if found is not None and isinstance(found.value, str) else ""
 

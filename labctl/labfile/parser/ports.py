@@ -15,9 +15,10 @@ LOCAL: Final = "127.0.0.1"
 
 
 class PortForm(ComposeSection):
-    """A forwarded TCP port; `published` is a port or a range, of which the first free one is taken.
+    """A TCP port of a node that is forwarded from the host.
 
-    host_ip: "" where the file names none.
+    published: a port of the host, or a range of which the first free port is used.
+    host_ip: 127.0.0.1, or empty, which means the same.
     """
 
     unused = words("app_protocol mode name")
@@ -58,7 +59,7 @@ _SHORT: Final = re.compile(
 
 
 def as_long(value: object) -> object:
-    """The long form of a port; `published` as text whichever way it was written."""
+    """Convert a port to its long syntax, in which `published` is always a string."""
     if isinstance(value, dict):
         published = value.get("published")
         return {**value, "published": str(published)} if type(published) is int else value

@@ -1,8 +1,8 @@
-"""Pacemaker's cluster properties, so that a misspelled one is no silent default.
+"""Pacemaker's cluster properties, so that a misspelled name is reported instead of being ignored.
 
-From Pacemaker's own table, cluster_options[] in lib/common/options.c (3.0), with the names that only 2.1 has
-(pacemaker-schedulerd(7), pacemaker-controld(7)). A node prints its own with
-`crm_attribute --list-options=cluster --all`.
+The list comes from cluster_options[] in Pacemaker's lib/common/options.c (3.0), plus the names that only 2.1
+has (pacemaker-schedulerd(7), pacemaker-controld(7)). To list those of a node, run `crm_attribute
+--list-options=cluster --all`.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.labfile.parser.compose_section import words
 
 PLACE: Final = ("x-lab", "cluster", "properties")
-# A name this near to a known one is a slip; another one may be of a newer Pacemaker, or a script's own.
+# A name that is this similar to a known one is assumed to be a typo. Any other name may belong to a newer
+# Pacemaker, or to a script.
 SLIP: Final = 0.8
 
 # As lib/common/strings.c reads them.
@@ -43,7 +44,7 @@ _CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
         _BOOLEANS,
     ),
 }
-# As lib/common/strings.c reads them (get_multiplier_divisor): a unit may go on as it likes, "5 minutes".
+# As lib/common/strings.c reads them (get_multiplier_divisor): any text may follow a unit, as in "5 minutes".
 _TIME: Final = re.compile(r"P.+|\s*[+-]?\d[\d.]*\s*((s|us|m|h).*)?", re.IGNORECASE | re.DOTALL)
 _NUMBER: Final = re.compile(r"\s*[+-]?(\d.*|INFINITY)", re.DOTALL)
 _FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
@@ -89,7 +90,10 @@ def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
 
 
 def replaced_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """Properties whose value Pacemaker cannot read, and what it must be: the cluster keeps its default."""
+    """Yield the name and the required format of each property whose value Pacemaker cannot parse.
+
+    The cluster uses the default for such a property.
+    """
     for name, value in properties.items():
         if name in _FORMS and not _FORMS[name][0].fullmatch(value):
             yield name, _FORMS[name][1]

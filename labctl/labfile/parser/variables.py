@@ -10,7 +10,7 @@ from typing import Final
 from labctl.base.yamlfile.mistake import Mistake
 from labctl.labfile.parser.dotenv import read_dotenv
 
-# How ./lab hands over what a file asks for, when sudo has dropped it.
+# sudo drops the user's variables, so ./lab passes those that a lab file uses with this prefix.
 HANDED: Final = "LABCTL_FILE_"
 
 

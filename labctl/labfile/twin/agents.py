@@ -18,7 +18,7 @@ NO_ALERT = "/bin/true"
 def replacements(
     configuration: CibConfiguration, keep: Collection[str]
 ) -> dict[ResourceAgent, ResourceAgent]:
-    """The twin's agent for each of the CIB's. keep: full names or types. Raises UsageError."""
+    """Map each agent in the CIB to the twin's. keep: full names or types to keep. Raises UsageError."""
     resources = configuration.section("resources")
     agents = sorted(
         {ResourceAgent.of(item) for item in resources.iter() if item.tag in ("primitive", "template")}
@@ -42,7 +42,10 @@ def replacements(
 
 
 def _stub_name(agent: ResourceAgent, taken: set[str]) -> str:
-    """A file name. Different agents get different stubs, so that rules can still tell them apart."""
+    """Return an unused file name for an agent's stub, and add it to `taken`.
+
+    Different agents get different stubs, so that rules can still tell them apart.
+    """
     name = re.sub(r"[^A-Za-z0-9_.@-]", "_", agent.type.rpartition("/")[2])[:100].lstrip(".@-") or "agent"
     if name in taken:
         name = f"{name}-{len(taken)}"
@@ -87,7 +90,10 @@ def _same_resources(
 
 
 def silence_alerts(configuration: CibConfiguration, report: TwinReport) -> None:
-    """An alert's own parameters name mail servers and senders, so they go with its recipients."""
+    """Replace the alert agents with NO_ALERT, and remove their recipients and parameters.
+
+    The parameters are removed because they name mail servers and senders.
+    """
     unwanted = set()
     for alert in configuration.element.iterfind("alerts/alert"):
         name = alert.get("id", "")

@@ -30,9 +30,11 @@ def declare(
     declarations: Sequence[str],
     report: TwinReport,
 ) -> None:
-    """Call it after the agents are replaced. Raises UsageError.
+    """Give each stub the parameters that tell it which node attributes and promotion scores to set.
 
-    behaviors: of the original agents.  declarations: the user's, as RESOURCE:STATE:NAME=VALUE.
+    Call it after the agents are replaced. Raises UsageError for an invalid declaration.
+    behaviors: those of the original agents, by resource id.
+    declarations: the user's additional attributes, as RESOURCE:STATE:NAME=VALUE.
     """
     stubs = {
         primitive.get("id", ""): primitive

@@ -21,7 +21,7 @@ CONTAINER_MONITOR = "60s"
 
 
 def replace(cib: ET.Element, report: TwinReport) -> None:
-    """Changes the configuration, and moves the replicas' histories to the nodes that run them."""
+    """Replace the bundles in the CIB, and move each replica's history to the node that runs it."""
     configuration, states = CibConfiguration(cib), node_records(cib)
     for bundle in configuration.element.findall("resources/bundle"):
         name = bundle.get("id", "")
@@ -64,7 +64,7 @@ def _container(configuration: CibConfiguration, bundle: ET.Element, engine: str)
 
 
 def _move(guest: NodeRecord, host: NodeRecord, instance: str) -> None:
-    """The host gets the history and the promotion score of the instance in the guest node."""
+    """Move an instance's history and the promotion scores from a guest node to the node that runs it."""
     for history in guest.resources:
         if primitive_of(history.id) == primitive_of(instance) and history.last_result:
             history.element.set("id", instance)

@@ -36,7 +36,7 @@ OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so th
 
 @dataclass(frozen=True)
 class Twin:
-    """agents: the twin's agent for each of the original's."""
+    """The result of convert(). agents: maps each original agent to the twin's."""
 
     cib: ET.Element
     lab_file: str
@@ -52,7 +52,7 @@ class Twin:
 
 
 def checked(cib: ET.Element, pacemaker: schema.CommandRunner, name: str, report: TwinReport) -> ET.Element:
-    """The CIB in a schema that this Pacemaker reads. name: of its file. Raises BadFile."""
+    """Return the CIB in a schema that this Pacemaker accepts. name: the CIB's file name. Raises BadFile."""
     configuration, declared = next(cib.iter("configuration")), cib.get("validate-with", "")
     nodes.refuse_unsupported(CibConfiguration(configuration))
     accepted = schema.accepted(pacemaker, configuration, declared, name)
@@ -76,9 +76,10 @@ def convert(
     catalog: AgentCatalog | None = None,
     promotions: Mapping[str, AgentPromotion] | None = None,
 ) -> Twin:
-    """Pure, and linear in the size of the CIB, which it changes. Raises BadFile, UsageError.
+    """Convert a production CIB into its twin. Raises BadFile, UsageError.
 
-    promotions: by primitive, with the scores that the CIB shows; they take precedence over the catalog.
+    This modifies `cib`, does no I/O, and takes linear time in the size of the CIB.
+    promotions: the promotion scores found in the CIB, by primitive. They take precedence over the catalog.
     """
     bundles.replace(cib, report)
     configuration = CibConfiguration(cib)

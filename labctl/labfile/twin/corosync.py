@@ -16,7 +16,7 @@ from labctl.pacemaker.corosync_conf import NodelistEntry, parse_corosync_conf, s
 MAX_LINKS = 8
 MAX_LINES = 2000
 MAX_VOTES = 1000
-# Key in the lab file, and its range there.
+# For each key of corosync.conf: its key in the lab file, and the minimum and maximum allowed there.
 TOKEN = {"token": ("token_ms", 100, 600_000), "token_coefficient": ("token_coefficient_ms", 0, 60_000)}
 # The lab's own corosync.conf has these, too.
 SAME = {
@@ -28,8 +28,10 @@ SAME = {
 
 @dataclass
 class CorosyncSettings:
-    """cluster: further keys of x-lab.cluster. quorum_device: None without one.
+    """The settings of corosync.conf that go into the twin's lab file.
 
+    cluster: further keys of x-lab.cluster.
+    quorum_device: None if the cluster has none.
     has_device_settings: the quorum device has timeouts or heuristics, which are not kept.
     """
 
@@ -47,7 +49,7 @@ class CorosyncSettings:
 
 
 def read(text: str, report: TwinReport) -> CorosyncSettings:
-    """Raises BadFile."""
+    """Parse a corosync.conf, and report each setting that the twin does not keep. Raises BadFile."""
     conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
     if not (conf.is_complete and conf.has("totem")):
         raise BadFile(
@@ -75,6 +77,7 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
 
 
 def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
+    """Store one value of corosync.conf in the settings. Returns False if a lab file cannot express it."""
     number, device = unsigned(value), settings.quorum_device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value

@@ -36,7 +36,11 @@ KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retri
 def connect(
     configuration: CibConfiguration, nodes: Sequence[str], report: TwinReport, *, watchdog: float | None
 ) -> None:
-    """Call it before the agents are replaced. watchdog: its timeout, if production relies on one."""
+    """Rewrite the fence devices' parameters for the lab's BMCs, and add a device in place of a watchdog.
+
+    Call it before the agents are replaced.
+    watchdog: the watchdog timeout in seconds, if the production cluster relies on one.
+    """
     in_levels = _using_watchdog(configuration, nodes)
     devices = configuration.fence_devices()
     parameters, watchdog_device = {}, ""
@@ -85,7 +89,10 @@ def _using_watchdog(configuration: CibConfiguration, nodes: Sequence[str]) -> li
 
 
 def _identity(device: ET.Element, targets: Sequence[str]) -> dict[str, str]:
-    """The fencer does not tell an agent the device's id, which it needs to find its injected faults."""
+    """Return the parameters that give a device its targets and its own id.
+
+    The agent needs the id to find its injected faults, and the fencer does not pass it.
+    """
     return {"pcmk_host_list": " ".join(targets), "device": device.get("id", "")}
 
 
@@ -122,7 +129,7 @@ def _is_kept(name: str, value: str) -> bool:
 def _add_device(
     configuration: CibConfiguration, targets: Sequence[str], watchdog: float, report: TwinReport
 ) -> str:
-    """A container has no watchdog, so a BMC takes its place. Returns the device's id."""
+    """Add a BMC fence device in place of the watchdog, which containers lack. Returns the device's id."""
     properties = configuration.properties()
     device = configuration.add(configuration.section("resources"), "primitive", ADDED_DEVICE)
     name = device.get("id", "")

@@ -25,7 +25,10 @@ _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile("[0-9]"), li
 
 
 def lab_file(machines: Sequence[TwinNode], corosync: CorosyncSettings, *, fencing: bool, family: str) -> str:
-    """Every name in it has passed a pattern, so none has a `$` for Compose to substitute."""
+    """Return the text of the twin's lab file.
+
+    Nothing needs escaping: all names have been validated, so none has a `$` for Compose to substitute.
+    """
     links = [f"link{number}" for number in range(corosync.links)]
     quorum = {key: int(value) if value.isdecimal() else value for key, value in corosync.quorum.items()}
     cluster = {

@@ -1,6 +1,6 @@
-"""What a twin cannot reproduce, and which figures of a drill that changes.
+"""Warnings about what a twin cannot reproduce, each with the drill figures that it affects.
 
-It reads the twin's own configuration, so `import` and a drill give the same warnings.
+They are derived from the twin's own configuration, so `import` and a drill give the same warnings.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from labctl.pacemaker.fence_methods import FenceMethod, fence_method
 
 # The ids of empty property sets that record what the lab file lacks.
 NO_COROSYNC_CONF, NO_DEVICE_SETTINGS = "labctl-default-quorum", "labctl-default-quorum-device"
-FROZEN = "labctl-frozen"  # begins the id of a node's set of attributes that were transient
+FROZEN = "labctl-frozen"  # the id prefix of a node's attribute set that was transient in production
 KDUMP = "import.kdump"
 FROM_DETECTION: tuple[DrillFigure, ...] = ("noticed", "fencing", "promoted", "gap", "whole")
 FROM_FENCING, FROM_RECOVERY = FROM_DETECTION[1:], FROM_DETECTION[2:]

@@ -27,7 +27,12 @@ SHOWN_NAMES = 20
 
 @dataclass(frozen=True)
 class TwinNode:
-    """name: in the cluster.  service, hostname: in the lab file.  old_id: in the original CIB."""
+    """One machine of a twin.
+
+    name: its node name in the cluster.
+    service, hostname: its names in the lab file.
+    old_id: its node id in the original CIB.
+    """
 
     name: str
     service: str
@@ -101,7 +106,11 @@ def _members(
     nodelist: Sequence[NodelistEntry],
     report: TwinReport,
 ) -> dict[ET.Element, NodelistEntry | None]:
-    """corosync's nodelist decides who is a member: a CIB also remembers removed nodes, or has none yet."""
+    """Return the CIB's element of each member with its nodelist entry, and add or remove elements to match.
+
+    corosync's nodelist decides who is a member, because a CIB may still list removed nodes, or none yet.
+    Without a nodelist, all of these nodes are members.
+    """
     if not nodelist:
         return dict.fromkeys(nodes)
     by_id = {node.get("id"): node for node in nodes}
@@ -154,7 +163,11 @@ def _require_fit(members: Sequence[str], remotes: Sequence[str], others: int) ->
 
 
 def _ids(old: Sequence[str]) -> list[int]:
-    """Each id that corosync 3 accepts stays. Heartbeat's UUIDs and ids derived from addresses do not."""
+    """Return the new id for each old node id.
+
+    Ids that corosync 3 accepts are kept. Others, such as Heartbeat's UUIDs and ids derived from addresses,
+    are replaced with the lowest free numbers.
+    """
     kept = [
         int(old_id)
         if re.fullmatch(r"[1-9][0-9]{0,4}", old_id)

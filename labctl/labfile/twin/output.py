@@ -17,7 +17,7 @@ from labctl.base.text import Text
 
 
 def require_free(directory: Path) -> None:
-    """Raises UsageError unless the directory is missing or empty: a twin is edited, so none is replaced."""
+    """Raise UsageError unless the directory is missing or empty. An existing twin may have been edited."""
     try:
         used = any(directory.iterdir())
     except FileNotFoundError:
@@ -35,9 +35,9 @@ def require_free(directory: Path) -> None:
 
 
 def write(directory: Path, files: Mapping[str, str], owner: tuple[int, int]) -> None:
-    """owner: user and group id. Only the owner may enter: the files describe a production cluster.
+    """Write these files into the directory, all or none. Raises UsageError, HostLacks.
 
-    Raises UsageError, HostLacks.
+    owner: the user id and group id. Only the owner may read the files, which describe a production cluster.
     """
     target = directory.resolve()
     # An existing directory is filled in place: it may be a mount point or somebody's working directory.

@@ -13,7 +13,7 @@ _WORDS = (
     r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
     r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
 )
-# Every pattern needs one of these; looking for them is much faster.
+# Every match of the patterns contains one of these strings, which are much faster to search for.
 _STEMS = ("pass", "pw", "secret", "token", "credential", "community", "key", "://", "-u")
 SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
 CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
@@ -54,7 +54,7 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
 
 
 def masker(configuration: CibConfiguration) -> Callable[[str], str]:
-    """As without_passwords(), but it also removes the configuration's own wherever they appear."""
+    """Return a function like without_passwords() that also masks this CIB's passwords in any text."""
     pairs = (
         pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", ""))
     )

@@ -11,7 +11,10 @@ WATCHDOG_TIMEOUT = "stonith-watchdog-timeout"
 
 
 def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
-    """If the cluster relied on self-fencing with a watchdog, returns the seconds that it waits for that."""
+    """Rename and remove the cluster properties that the twin cannot keep.
+
+    Returns the watchdog timeout in seconds if the cluster relied on self-fencing with a watchdog, else None.
+    """
     _rename(configuration, report)
     values = configuration.declared(configuration.section("crm_config"), PROPERTIES)
     has_devices = bool(configuration.fence_devices())
@@ -28,7 +31,7 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
 
 
 def _rename(configuration: CibConfiguration, report: TwinReport) -> None:
-    """If a property has both names, the new one counts."""
+    """Rename properties according to OLD_NAMES. If both names are set, the new name's value is kept."""
     pairs = configuration.property_pairs(*OLD_NAMES)
     _drop(configuration, {OLD_NAMES[pair.attrib["name"]] for pair in pairs}, report)
     for pair in pairs:

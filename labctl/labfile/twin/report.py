@@ -41,7 +41,10 @@ class TwinWarning(Result):
 
 @dataclass
 class TwinReport:
-    """warnings: the things that the twin cannot reproduce, or that may keep it from working."""
+    """Collects the changes that the conversion makes.
+
+    warnings: the things that the twin cannot reproduce, or that may keep it from working.
+    """
 
     substitutions: list[Substitution] = field(default_factory=list)
     warnings: list[TwinWarning] = field(default_factory=list)

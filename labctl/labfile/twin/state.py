@@ -66,7 +66,10 @@ def carry_over(
 
 
 def stays_transient(attribute: str, maintained: Collection[str]) -> bool:
-    """A permanent promotion score would return the role to a failed node as soon as it is back."""
+    """Whether a node attribute stays transient in the twin: a promotion score, or one that a stub maintains.
+
+    A permanent promotion score would return the role to a failed node as soon as it is back.
+    """
     return attribute.startswith("master-") or attribute in maintained
 
 
@@ -87,7 +90,10 @@ def _online(status: ET.Element, machine: TwinNode) -> ET.Element:
 
 
 def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
-    """Pacemaker 1.1 numbered the promotion scores of anonymous clones; the twin's numbers would differ."""
+    """Return a node's transient attributes, without instance numbers in anonymous clones' promotion scores.
+
+    Pacemaker 1.1 numbered these scores, and the twin's instance numbers would differ.
+    """
     values = {}
     for pair in record.attributes:
         numbered = re.fullmatch(r"master-(.+):[0-9]+", pair.name)
@@ -102,7 +108,10 @@ def _make_permanent(
     machine: TwinNode,
     report: TwinReport,
 ) -> None:
-    """The agents that would set these transient attributes after a reboot are stubs, which do not."""
+    """Store transient attributes as permanent ones, except Pacemaker's own, and report dropped fail counts.
+
+    In production, agents set these attributes again after a reboot. The twin's stubs do not.
+    """
     for name, value in values.items():
         if FAILURE.match(name) and value != "0":
             report.add("status", f"{machine.name}: {name}", value)
@@ -122,7 +131,10 @@ def _make_permanent(
 def _warn_of_missing_attributes(
     configuration: CibConfiguration, offline: set[str], report: TwinReport
 ) -> None:
-    """Production's agents set them, but the CIB has no status for a node that was offline."""
+    """Warn of attributes that constraints test, and that some nodes have but offline nodes lack.
+
+    In production an agent sets them, but the CIB has no status for a node that was offline.
+    """
     nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
     for name in limits.unmaintained(configuration):
         lacking = [node for node, values in nodes.items() if name not in values]
@@ -131,7 +143,7 @@ def _warn_of_missing_attributes(
 
 
 def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:
-    """The record of a probe that found the resource running; labctl.nodes.cluster.own_cib reads it."""
+    """Add the record of a probe that found the resource running. labctl.nodes.cluster.own_cib reads it."""
     resource = ET.SubElement(history, "lrm_resource", id=instance)
     key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"
     probe = {

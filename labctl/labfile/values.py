@@ -169,7 +169,7 @@ Size = Annotated[
     BeforeValidator(_size, json_schema_input_type=str),
     PlainSerializer(lambda mib: f"{mib}MiB", return_type=str, when_used="json"),
 ]
-"""Whole MiB; in the file, and wherever a lab is kept, text with a unit: 512MiB, 2GiB."""
+"""A size in whole MiB. Lab files and stored labs have it as text with a unit, e.g. 512MiB or 2GiB."""
 Iqn = Annotated[str, AfterValidator(_iqn)]
 IqnTemplate = Annotated[str, AfterValidator(_iqn_template)]
 Property = Annotated[str, BeforeValidator(_property, json_schema_input_type=str | int | float | bool)]
@@ -226,4 +226,4 @@ NetworkName = Annotated[
 Port = Annotated[int, Field(strict=True, ge=1, le=65535)]
 Flag = Annotated[bool, Field(strict=True), BeforeValidator(_flag, json_schema_input_type=bool)]
 AnyCase: Final = BeforeValidator(_lower)
-"""Before a Literal of lowercase words: people write Debian, too."""
+"""Lowercases a value before it is validated, so that users may also write Debian."""

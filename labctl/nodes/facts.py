@@ -233,11 +233,12 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if document["format"] != FORMAT:
         raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
     commands: Mapping[str, Mapping[str, Any]] = document["commands"]
+    # `out` has the output of every program that exited, and `good` only of those that succeeded.
     out = {name: str(answer["out"]) if answer["rc"] is not None else "" for name, answer in commands.items()}
     good = {name: text if commands[name]["rc"] == 0 else "" for name, text in out.items()}
     whole_cib = good["cib"] if good.get("cib", "").startswith("<cib") else ""
     if whole_cib:
-        good["cib"] = "".join(whole_cib[whole_cib.find("<configuration") :].partition("</configuration>")[:2])
+        good["cib"] = _configuration_section(whole_cib)
     routes = [route for route in _documents(good, "routes") if route.get("dst") == "default"]
     controller, cluster = controller_state(good.get("controller", "")), _view(good.get("crm_mon", ""))
     if cluster is not None:
@@ -246,7 +247,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if "quorum" in commands and commands["quorum"]["rc"] is None:
         corosync = None  # the other tools' answers alone would read as a cluster without members or votes
     cib = good.get("cib", "")
-    read = _configuration.__wrapped__ if "<date_expression" in cib else _configuration  # time decides those
+    depends_on_time = "<date_expression" in cib  # the result must not be cached then
+    read = _configuration.__wrapped__ if depends_on_time else _configuration
     fencing, policy, clones = read(cib)
     return NodeFacts(
         hostname=str(document["hostname"]),
@@ -302,6 +304,11 @@ _view = lru_cache(maxsize=4)(parse_crm_mon)
 @lru_cache(maxsize=4)
 def _configuration(cib: str) -> tuple[FenceSetup | None, ClusterPolicy | None, tuple[Clone, ...]]:
     return parse_cib(cib), parse_configuration(cib), parse_clones(cib)
+
+
+def _configuration_section(cib: str) -> str:
+    content, end_tag, _ = cib[cib.find("<configuration") :].partition("</configuration>")
+    return content + end_tag
 
 
 def parse_failed_units(listing: str) -> tuple[str, ...]:

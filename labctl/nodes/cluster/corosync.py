@@ -33,32 +33,9 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
     layout must not change: labctl.lab.amend assumes that a node's file was edited if it differs.
     legacy: return the file of a lab that an older labctl created.
     """
-    totem: list[tuple[str, object]] = [
-        ("version", 2),
-        ("cluster_name", lab.cluster.name),
-        ("transport", "knet"),
-        ("crypto_cipher", "aes256"),
-        ("crypto_hash", "sha256"),
-        ("cluster_uuid", cluster_uuid),
-    ]
-    if lab.cluster.token_ms:
-        totem.append(("token", lab.cluster.token_ms))
-    if not legacy or lab.is_large or (lab.cluster.token_ms or 0) > TOKEN_MS:
-        totem.append(("seqno_unchanged_const", ROUNDS_BEFORE_REST))
-    coefficient_ms = lab.cluster.token_coefficient_ms
-    if coefficient_ms is None:
-        coefficient_ms = TOKEN_COEFFICIENT_MS
-    else:
-        totem.append(("token_coefficient", coefficient_ms))
-    ping_ms = max(lab.cluster.token_ms or 0, TOKEN_MS) // PINGS_PER_TOKEN
-    token_ms = (lab.cluster.token_ms or TOKEN_MS) + coefficient_ms * max(0, len(lab.nodes) - 2)
-    if token_ms < SHORTEST_TOKEN_MS:
-        totem.append(("token_retransmits_before_loss_const", 2))
-    timers: list[tuple[str, object]] = [("knet_ping_interval", ping_ms)]
-    if token_ms // 2 < SHORTEST_TIMER_MS:
-        timers.append(("knet_ping_timeout", SHORTEST_TIMER_MS))
+    totem = _totem(lab, cluster_uuid, legacy=legacy)
+    timers = _link_timers(lab)
     interfaces = [section("interface", [("linknumber", n), *timers]) for n in range(len(lab.cluster.links))]
-    totem = list({**dict(totem), **{str(name): value for name, value in lab.cluster.totem.items()}}.items())
     nodes = []
     for node in lab.nodes:
         links = [(f"ring{n}_addr", node.address(link)) for n, link in enumerate(lab.cluster.links)]
@@ -66,15 +43,54 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
         votes = [] if node.votes == 1 else [("quorum_votes", node.votes)]
         nodes.append(section("node", [*links, *identity, *votes]))
     logging = [("to_logfile", "yes"), ("logfile", logfile), ("to_syslog", "yes"), ("timestamp", "on")]
-    return "\n".join(
-        [
-            section("totem", totem, interfaces),
-            section("nodelist", children=nodes),
-            section("quorum", _quorum(lab)),
-            section("logging", logging),
-            *([section("system", NOT_REAL_TIME)] if lab.is_large and lab.has_containers else []),
-        ]
-    )
+    sections = [
+        section("totem", totem, interfaces),
+        section("nodelist", children=nodes),
+        section("quorum", _quorum(lab)),
+        section("logging", logging),
+    ]
+    if lab.is_large and lab.has_containers:
+        sections.append(section("system", NOT_REAL_TIME))
+    return "\n".join(sections)
+
+
+def _totem(lab: LabSpec, cluster_uuid: str, *, legacy: bool) -> list[tuple[str, object]]:
+    options: dict[str, object] = {
+        "version": 2,
+        "cluster_name": lab.cluster.name,
+        "transport": "knet",
+        "crypto_cipher": "aes256",
+        "crypto_hash": "sha256",
+        "cluster_uuid": cluster_uuid,
+    }
+    if lab.cluster.token_ms:
+        options["token"] = lab.cluster.token_ms
+    has_long_token = (lab.cluster.token_ms or 0) > TOKEN_MS
+    if not legacy or lab.is_large or has_long_token:
+        options["seqno_unchanged_const"] = ROUNDS_BEFORE_REST
+    if lab.cluster.token_coefficient_ms is not None:
+        options["token_coefficient"] = lab.cluster.token_coefficient_ms
+    if _effective_token_ms(lab) < SHORTEST_TOKEN_MS:
+        options["token_retransmits_before_loss_const"] = 2
+    options.update(lab.cluster.totem.items())
+    return list(options.items())
+
+
+def _link_timers(lab: LabSpec) -> list[tuple[str, object]]:
+    ping_ms = max(lab.cluster.token_ms or 0, TOKEN_MS) // PINGS_PER_TOKEN
+    timers: list[tuple[str, object]] = [("knet_ping_interval", ping_ms)]
+    default_ping_timeout_ms = _effective_token_ms(lab) // 2
+    if default_ping_timeout_ms < SHORTEST_TIMER_MS:
+        timers.append(("knet_ping_timeout", SHORTEST_TIMER_MS))
+    return timers
+
+
+def _effective_token_ms(lab: LabSpec) -> int:
+    """Return the token timeout that corosync uses: each node after the second adds token_coefficient."""
+    coefficient_ms = lab.cluster.token_coefficient_ms
+    if coefficient_ms is None:
+        coefficient_ms = TOKEN_COEFFICIENT_MS
+    return (lab.cluster.token_ms or TOKEN_MS) + coefficient_ms * max(0, len(lab.nodes) - 2)
 
 
 def _quorum(lab: LabSpec) -> list[tuple[str, object]]:

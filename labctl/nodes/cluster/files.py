@@ -92,12 +92,11 @@ def hosts_with(lab: LabSpec, present: str) -> File:
     added = []
     for line in filter(str.strip, present.splitlines()):
         address, *names = line.partition("#")[0].split() or [""]
-        if lab_names.isdisjoint(map(str.lower, names)):
+        user_names = [name for name in names if name.lower() not in lab_names]
+        if user_names == names:
             added.append(line)
-        elif theirs := [
-            name for name in names if name.lower() not in lab_names
-        ]:  # a cluster may depend on them
-            added.append(" ".join([address, *theirs]))
+        elif user_names:  # a cluster may depend on them
+            added.append(" ".join([address, *user_names]))
     return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
 
 

@@ -57,27 +57,28 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
-    tops = {
+    top_level = {
         member: top for top in configuration.section("resources") for member in configuration.members(top)
     }
     has_real_agents = False
     for node in node_records(cib).values():
         for resource in node.resources:
-            agent, top = ResourceAgent.of(resource.element), tops.get(resource.id)
+            agent, top = ResourceAgent.of(resource.element), top_level.get(resource.id)
             if top is None or agent.provider == STUB_PROVIDER or not resource.last_result:
                 continue
-            has_real_agents |= not _starts_early(agent)
-            place = {"rsc": top.get("id", ""), "node": node.name, "score": "INFINITY"}
-            role = {"role": "Promoted"} if resource.last_result == RUNNING_PROMOTED else {}
-            if role or not configuration.is_promotable(top):
-                configuration.add(
-                    configuration.section("constraints"),
-                    "rsc_location",
-                    f"{AWAITING}-{resource.id}",
-                    **place,
-                    **role,
-                )
-    return [_unmanaged(configuration.element), *[configuration.element] * has_real_agents, element]
+            if not _starts_early(agent):
+                has_real_agents = True
+            location = {"rsc": top.get("id", ""), "node": node.name, "score": "INFINITY"}
+            if resource.last_result == RUNNING_PROMOTED:
+                location["role"] = "Promoted"
+            elif configuration.is_promotable(top):
+                continue  # of a promotable clone, only the promoted instances are pinned
+            constraints = configuration.section("constraints")
+            configuration.add(constraints, "rsc_location", f"{AWAITING}-{resource.id}", **location)
+    pinned = configuration.element
+    if has_real_agents:
+        return [_unmanaged(pinned), pinned, element]
+    return [_unmanaged(pinned), element]
 
 
 def _starts_early(agent: ResourceAgent) -> bool:
@@ -115,22 +116,18 @@ def initial_state(cib: ET.Element) -> dict[str, NodeState]:
 
     Roles are read only from the probe records that labctl.labfile.twin.state writes.
     """
-    names = maintained(CibConfiguration(cib))
-    return {
-        name: NodeState(
-            roles={
-                resource.id: "promoted" if probe.code == RUNNING_PROMOTED else "started"
-                for resource in node.resources
-                for probe in resource.operations
-                if resource.element.get("provider") == STUB_PROVIDER
-                and probe.element.get("crm-debug-origin") == "labctl"
-            },
-            attributes={
-                pair.name: pair.value for pair in node.attributes if stays_transient(pair.name, names)
-            },
-        )
-        for name, node in node_records(cib).items()
-    }
+    maintained_by_stubs = maintained(CibConfiguration(cib))
+    states = {}
+    for name, node in node_records(cib).items():
+        roles = {}
+        for resource in node.resources:
+            is_stub = resource.element.get("provider") == STUB_PROVIDER
+            for probe in resource.operations:
+                if is_stub and probe.element.get("crm-debug-origin") == "labctl":
+                    roles[resource.id] = "promoted" if probe.code == RUNNING_PROMOTED else "started"
+        transient = [pair for pair in node.attributes if stays_transient(pair.name, maintained_by_stubs)]
+        states[name] = NodeState(roles=roles, attributes={pair.name: pair.value for pair in transient})
+    return states
 
 
 def transition_delay(cib: ET.Element) -> float:

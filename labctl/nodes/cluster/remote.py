@@ -87,7 +87,8 @@ def additions(
         for action, interval in (("start", 0), ("monitor", lengthen(MONITOR_SECONDS)))
     ]
     resources.append(primitive(name, REMOTE_AGENT, options, operations))
-    for resource in resources if settings and settings.is_opt_in else ():
-        connection = resource.get("id", "")
-        constraints.append(rule_location(f"location-{connection}-members", connection, "#kind eq cluster"))
+    if settings and settings.is_opt_in:  # there, a resource runs only where a constraint allows it
+        for resource in resources:
+            added_id = resource.get("id", "")
+            constraints.append(rule_location(f"location-{added_id}-members", added_id, "#kind eq cluster"))
     return added

@@ -302,9 +302,9 @@ class PodmanEngine:
                 self._require_runtime(name)
             raise
         output = err[:500] + out[:500]
-        if (code in PODMAN_CODES and output.startswith(PODMAN_ERROR)) or (
-            code and RUNTIME_ERROR.search(output)
-        ):
+        is_podman_error = code in PODMAN_CODES and output.startswith(PODMAN_ERROR)
+        is_runtime_error = code != 0 and RUNTIME_ERROR.search(output) is not None
+        if is_podman_error or is_runtime_error:
             self._require_runtime(name)
         return code, out, err
 

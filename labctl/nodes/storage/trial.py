@@ -37,26 +37,25 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
         return DataTestFacts(
             untried=Text("the nodes' distribution has no user-space iSCSI initiator for this test")
         )
-    mark, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
+    pattern, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
+    block = f"-P {pattern} {offset} {BLOCK}"
     check = saveconfig.check_target(lab)
-    where = f"-P {mark} {offset} {BLOCK}"
-    names = {node.name: saveconfig.check_initiator(node.initiator) for node in (writer, reader)}
+    writer_image = _image(lab, check, saveconfig.check_initiator(writer.initiator))
+    reader_image = _image(lab, check, saveconfig.check_initiator(reader.initiator))
     at_writer, at_reader = engine.node(writer.name), engine.node(reader.name)
-    written = _io(at_writer, _image(lab, check, names[writer.name]), [f"write {where}", "flush"])
-    read = "nothing was written" if written else ""
-    if not written:
-        read = _io(at_reader, _image(lab, check, names[reader.name]), [f"read {where}"])
+    write_error = _io(at_writer, writer_image, [f"write {block}", "flush"])
+    read_error = "nothing was written" if write_error else _io(at_reader, reader_image, [f"read {block}"])
+
     stranger = f"{writer.initiator}.stranger"
     password = lab.storage.chap.password if lab.storage.chap else None
-    let_in = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"], password)
+    refusal = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"], password)
+    acl_error = ""
+    if not refusal:
+        acl_error = Text(
+            "the unauthorised initiator {initiator} could log in and read data", initiator=stranger
+        )
     return DataTestFacts(
-        writer=writer.name,
-        reader=reader.name,
-        written=written,
-        read=read,
-        stranger=""
-        if let_in
-        else Text("the unauthorised initiator {initiator} could log in and read data", initiator=stranger),
+        writer=writer.name, reader=reader.name, written=write_error, read=read_error, stranger=acl_error
     )
 
 

@@ -100,8 +100,13 @@ def _has_harmful_profiles() -> bool:
     profiles = files.read(APPARMOR / "profiles").splitlines()  # each is "NAME (MODE)"; a name may be a path
     if not HARMFUL.isdisjoint(profiles):
         return True
-    modes = {Path(name).name: mode for name, _, mode in (line.rpartition(" ") for line in profiles)}
-    return not RUNTIMES.isdisjoint(modes) and any(modes.get(name) == "(enforce)" for name in SIGNALLED)
+    modes = {}
+    for line in profiles:
+        name, _, mode = line.rpartition(" ")
+        modes[Path(name).name] = mode
+    labels_containers = not RUNTIMES.isdisjoint(modes)
+    confines_node_programs = any(modes.get(program) == "(enforce)" for program in SIGNALLED)
+    return labels_containers and confines_node_programs
 
 
 def _server_pid(path: Path) -> int:

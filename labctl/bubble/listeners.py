@@ -54,22 +54,23 @@ def fitting(
     Raises OSError, HostLacks.
     host: a file descriptor of the host's network namespace.
     """
-    left = [
+    unused = [
         candidate for candidate in inherited if candidate.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
     ]
-    found: dict[int, socket.socket] = {}
+    reused: dict[int, socket.socket] = {}
     # Single ports first: a range takes what is left, as it did when the lab started.
-    for at in sorted(range(len(forwards)), key=lambda at: forwards[at].last - forwards[at].first):
-        wanted = forwards[at]
-        for listener in left:
-            if wanted.first <= listener.getsockname()[1] <= wanted.last:
-                found[at] = listener
-                left.remove(listener)
+    narrowest_first = sorted(enumerate(forwards), key=lambda pair: pair[1].last - pair[1].first)
+    for position, wanted in narrowest_first:
+        for listener in unused:
+            port = listener.getsockname()[1]
+            if wanted.first <= port <= wanted.last:
+                reused[position] = listener
+                unused.remove(listener)
                 break
-    for listener in left:
+    for listener in unused:
         listener.shutdown(socket.SHUT_RDWR)
         listener.detach()  # keep the descriptor open: the daemon's next start gets the same arguments
-    return [found.get(at) or _on_host(host, wanted) for at, wanted in enumerate(forwards)]
+    return [reused.get(position) or _on_host(host, wanted) for position, wanted in enumerate(forwards)]
 
 
 def _on_host(host: int, wanted: BubbleForward) -> socket.socket:

@@ -57,14 +57,18 @@ class Bubble:
 
 def find(paths: LabPaths) -> Bubble | None:
     """The lab's running bubble, or None."""
-    mine = str(_settings_file(paths))
+    settings_file = str(_settings_file(paths))
     outer = None
     for pid, argv in processes.owned():
-        if len(argv) >= 3 and argv[-1] == mine and argv[-2] == MODULE:
-            if "--" in argv:  # the starter's own options end there (labctl.host.namespaces)
-                outer = outer if processes.is_nested(pid) else pid  # a container has the same paths
-            elif parent := processes.parent_of_init(pid):
-                return Bubble(paths.lab, parent, pid)
+        runs_this_lab = len(argv) >= 3 and argv[-1] == settings_file and argv[-2] == MODULE
+        if not runs_this_lab:
+            continue
+        is_starter = "--" in argv  # the starter's own options end there (labctl.host.namespaces)
+        if is_starter:
+            if not processes.is_nested(pid):  # a labctl in a container has the same paths
+                outer = pid
+        elif parent := processes.parent_of_init(pid):
+            return Bubble(paths.lab, parent, pid)
     # The child has no argv of its own while it starts or exits.
     if outer is not None and (child := processes.first_owned_child(outer)):
         return Bubble(paths.lab, outer, child)

@@ -26,7 +26,7 @@ from labctl.bubble.bmc.spec import BmcSpec
 
 # Completion codes, table 5-2; the second of table 28-14.
 UNKNOWN_COMMAND, NO_SUCH_PARAMETER, BAD_FIELD = 0xC1, 0x80, 0xCC
-OPEN_SESSION = 0x10  # payload type, table 13-16
+IPMI_MESSAGE, OPEN_SESSION = 0x00, 0x10  # payload types, table 13-16
 DIRECTIVES = {0: "off", 1: "on", 2: "cycle", 3: "reset", 5: "soft"}  # table 28-4
 
 ANSWER_AFTER = 4.0  # s; a longer action is answered "accepted" before the client gives up
@@ -90,15 +90,18 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
 
     def receive(self, data: bytes, sender: Address) -> None:
         """Dispatch a datagram: it needs no session, opens one, or belongs to an existing one (table 13-8)."""
-        if len(data) < 16 or data[0] != 6 or data[2:4] != b"\xff\x07":
+        is_ipmi_over_rmcp = len(data) >= 16 and data[0] == 6 and data[2:4] == b"\xff\x07"
+        if not is_ipmi_over_rmcp:
             return
-        kind = data[5] & 0x3F
-        if data[4] != 6 or (kind == 0 and data[6:10] == bytes(4)):
+        is_ipmi_2 = data[4] == 6  # the authentication type RMCP+
+        kind, session_id = data[5] & 0x3F, data[6:10]
+        if not is_ipmi_2 or (kind == IPMI_MESSAGE and session_id == bytes(4)):
             self.sessionless_data(data, sender)
         elif kind == OPEN_SESSION and len(data) >= 24:
             self._open(data, sender)
-        elif kind in (0, RAKP1, RAKP3):
-            session = self.sessions.get(data[6:10] if kind == 0 else data[20:24])
+        elif kind in (IPMI_MESSAGE, RAKP1, RAKP3):
+            # During the handshake, the session's id is in the payload instead of the header.
+            session = self.sessions.get(session_id if kind == IPMI_MESSAGE else data[20:24])
             if session is not None and session.sockaddr == sender:
                 session.receive(data)
 
@@ -107,7 +110,9 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         self.sessions[session.key] = session
         oldest_first = sorted(self.sessions.values(), key=lambda other: other.used)
         for index, other in enumerate(oldest_first):
-            if session.used - other.used > SESSION_IDLE or len(oldest_first) - index > SESSION_LIMIT:
+            is_idle = session.used - other.used > SESSION_IDLE
+            exceeds_limit = len(oldest_first) - index > SESSION_LIMIT
+            if is_idle or exceeds_limit:
                 del self.sessions[other.key]
 
     def handle(self, netfn: int, command: int, data: bytes, reply: Reply) -> None:

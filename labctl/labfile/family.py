@@ -198,12 +198,7 @@ def _load(name: str, search_path: str) -> Family:
         )
         raise unknown(Text("family"), name, sorted(known), fix=fix, code="family.not_found")
     lineage = _lineage(name, known)
-    merged: dict[str, Any] = {}
-    for file in lineage:
-        for keys in (file, _read_lifecycle(sources() / known[file.name] / LIFECYCLE_FILE)):
-            for key in keys.model_fields_set - (set() if file.name == name else _NOT_INHERITED):
-                value = getattr(keys, key)
-                merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
+    merged = _merged_keys(name, lineage, known)
     missing = [key for key in ("title", "release", "base", "cpu_model") if not merged.get(key)]
     named = {f"{part}.{key}" for part in ("units", "paths") for key in merged.get(part, ())}
     missing += sorted(_REQUIRED.union(merged.get("optional", ())) - named)
@@ -220,6 +215,21 @@ def _load(name: str, search_path: str) -> Family:
     for key in ("title", "base"):
         merged[key] = merged[key].replace("{release}", merged["release"])
     return Family(**merged, directories=tuple(known[file.name] for file in lineage))
+
+
+def _merged_keys(name: str, lineage: list[FamilyFile], known: dict[str, Path]) -> dict[str, Any]:
+    """Merge the keys of a family's lineage. Mappings are combined; for other keys, the last value counts."""
+    merged: dict[str, Any] = {}
+    for file in lineage:
+        lifecycle = _read_lifecycle(sources() / known[file.name] / LIFECYCLE_FILE)
+        is_ancestor = file.name != name
+        for keys in (file, lifecycle):
+            for key in keys.model_fields_set:
+                if is_ancestor and key in _NOT_INHERITED:
+                    continue
+                value = getattr(keys, key)
+                merged[key] = {**merged.get(key, {}), **value} if isinstance(value, dict) else value
+    return merged
 
 
 @cache

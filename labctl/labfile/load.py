@@ -89,7 +89,9 @@ def project(file: Path | None, overrides: Sequence[Path]) -> Path:
 
     That is the directory of the user's first file, or the current directory if there is none.
     """
-    return next(iter([*([file] if file else []), *overrides]), Path("compose.yaml")).absolute().parent
+    user_files = [file, *overrides] if file else overrides
+    first = user_files[0] if user_files else Path("compose.yaml")
+    return first.absolute().parent
 
 
 def _fix(mistakes: Sequence[Mistake]) -> str:

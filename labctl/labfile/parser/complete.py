@@ -102,18 +102,20 @@ def _with_roles(
     lab: LabSections, project: str, nodes: list[str], shared: list[str], networks: Mapping[str, NetworkForm]
 ) -> LabSections:
     """Choose the networks' roles, the time server and the cluster name. project: Compose's project name."""
-    outside = [name for name in shared if not networks[name].internal]
-    inside = [name for name in shared if networks[name].internal]
-    links = lab.cluster.links or tuple((inside or shared)[:1])
-    name = re.sub(r"[^A-Za-z0-9_-]", "_", project)[:32]
-    fencing = lab.fencing.network or next(iter([*outside, *links]), "")
-    storage = lab.storage.network or next(iter([*shared[::-1], *links]), "")
+    external = [name for name in shared if not networks[name].internal]
+    internal = [name for name in shared if networks[name].internal]
+    links = lab.cluster.links or tuple((internal or shared)[:1])
+    first_link = links[0] if links else ""
+    default_fencing = external[0] if external else first_link
+    default_storage = shared[-1] if shared else first_link
+    default_time_server = nodes[-1] if nodes else ""
+    default_name = re.sub(r"[^A-Za-z0-9_-]", "_", project)[:32] or "ha_cluster_lab"
     return _changed(
         lab,
-        cluster=_changed(lab.cluster, links=links, name=lab.cluster.name or name or "ha_cluster_lab"),
-        fencing=_changed(lab.fencing, network=fencing),
-        storage=_changed(lab.storage, network=storage),
-        time=_changed(lab.time, server=lab.time.server or next(reversed(nodes), "")),
+        cluster=_changed(lab.cluster, links=links, name=lab.cluster.name or default_name),
+        fencing=_changed(lab.fencing, network=lab.fencing.network or default_fencing),
+        storage=_changed(lab.storage, network=lab.storage.network or default_storage),
+        time=_changed(lab.time, server=lab.time.server or default_time_server),
     )
 
 

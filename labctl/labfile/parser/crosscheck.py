@@ -135,13 +135,11 @@ def _names(form: ComposePart) -> Iterator[Problem]:
     taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
-        words = [(name, path), (service.hostname, (*path, "hostname"))]
-        if service.hostname.lower() == name.lower():
-            words.pop()
-        for word, place in [
-            *words,
-            *((alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases),
-        ]:
+        claims = [(name, path)]
+        if service.hostname.lower() != name.lower():
+            claims.append((service.hostname, (*path, "hostname")))
+        claims += [(alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases]
+        for word, place in claims:
             if other := taken.get(word.lower()):  # the resolver and Pacemaker ignore case
                 found = Text("the name {name} is already used by {other}", name=word, other=other)
                 yield place, "duplicate-name", found

@@ -42,9 +42,11 @@ def _filled(text: str, environment: Mapping[str, str], depth: int) -> str:
             raise ValueError(_BAD)
         if operator:
             # The word after the operator may refer to unset variables if it is not used.
-            needed = (_given(name, operator, environment) is None) is not operator.endswith("+")
+            is_set = _given(name, operator, environment) is not None
+            uses_word = is_set if operator.endswith("+") else not is_set
             end = _closing_brace(text, at)
-            word, at = _filled(text[at:end], environment if needed else _Any(), depth + 1), end
+            word = _filled(text[at:end], environment if uses_word else _Any(), depth + 1)
+            at = end
         if found["name"]:
             if text[at : at + 1] != "}":
                 raise ValueError(_BAD)

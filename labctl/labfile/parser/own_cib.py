@@ -25,15 +25,16 @@ def identity_problems(form: ComposePart) -> Iterator[Problem]:
             claims["node_id"] = settings.node_id or position
         for key, value in claims.items():
             other = taken.setdefault((settings.cluster or cluster.name, value), name)
-            if other != name and (getattr(settings, key) or getattr(form.services[other].x_lab, key)):
+            # Duplicate hostnames are reported elsewhere, so one of the nodes must set this key itself.
+            is_explicit = getattr(settings, key) or getattr(form.services[other].x_lab, key)
+            if other != name and is_explicit:
                 found = Text("{address} is already used by {other}", address=value, other=f"services.{other}")
                 yield ("services", name, "x-lab", key), "duplicate-name", found
         if cluster.cib and settings.cluster not in ("", cluster.name):
             found = Text("a lab with x-lab.cluster.cib has only one cluster")
             yield ("services", name, "x-lab", "cluster"), "several-clusters", found
-    if cluster.quorum_device and not (
-        cluster.cib and any(service.x_lab.role == "qnetd" for service in form.services.values())
-    ):
+    has_qnetd = any(service.x_lab.role == "qnetd" for service in form.services.values())
+    if cluster.quorum_device and not (cluster.cib and has_qnetd):
         found = Text("requires x-lab.cluster.cib, and a node with role qnetd")
         yield ("x-lab", "cluster", "quorum_device"), "quorum-device", found
 

@@ -7,6 +7,7 @@ NAME=VALUE. Pacemaker would not pass meta-attributes to it. The values come from
 from __future__ import annotations
 
 import re
+import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 
 from labctl.base.errors import UsageError, unknown
@@ -41,29 +42,12 @@ def declare(
         for primitive in configuration.primitives()
         if configuration.agent(primitive).provider == STUB_PROVIDER
     }
-    wanted: dict[str, list[tuple[str, str]]] = {}
-    for declaration in declarations:
-        if not (declaration.isprintable() and (match := DECLARATION.fullmatch(declaration))):
-            raise UsageError(
-                Text("{value!r} is not of the form RESOURCE:STATE:NAME=VALUE.", value=declaration[:200]),
-                details=Text("Available: {names}", names=", ".join(STATES)),
-                fix="labctl import --help",
-                code="import.invalid_attribute",
-            )
-        if match[1] not in stubs:
-            raise unknown(Text("resource"), match[1], stubs, code="import.invalid_attribute")
-        wanted.setdefault(match[1], []).append((match[2], match[3]))
+    wanted = _parse_declarations(declarations, stubs)
     clones = filter(configuration.is_promotable, configuration.section("resources"))
     promotable = {member for clone in clones for member in configuration.members(clone)}
     for name, primitive in stubs.items():
         behavior = behaviors.get(name, AgentBehavior())
-        pairs = [
-            (state, f"{attribute}={value}")
-            for attribute, values in behavior.attributes.items()
-            for state, value in zip(STATES, values, strict=True)
-            if re.fullmatch(PAIR, f"{attribute}={value}")
-        ]
-        pairs = [*wanted.get(name, ()), *pairs]  # the stub takes the first value of a name
+        pairs = [*wanted.get(name, ()), *_agent_pairs(behavior)]  # the stub takes the first value of a name
         if not pairs and name not in promotable:
             continue
         present, lists = configuration.declared(primitive, PARAMETERS), {}
@@ -78,6 +62,37 @@ def declare(
         configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", lists).set("score", "INFINITY")
         if behavior.promotion and behavior.promotion.condition and not behavior.promotion.is_typical:
             configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
+
+
+def _parse_declarations(
+    declarations: Sequence[str], stubs: Mapping[str, ET.Element]
+) -> dict[str, list[tuple[str, str]]]:
+    """Return the user's pairs of a state and NAME=VALUE, by resource id. Raises UsageError."""
+    wanted: dict[str, list[tuple[str, str]]] = {}
+    for declaration in declarations:
+        if not (declaration.isprintable() and (match := DECLARATION.fullmatch(declaration))):
+            raise UsageError(
+                Text("{value!r} is not of the form RESOURCE:STATE:NAME=VALUE.", value=declaration[:200]),
+                details=Text("Available: {names}", names=", ".join(STATES)),
+                fix="labctl import --help",
+                code="import.invalid_attribute",
+            )
+        resource, state, pair = match.groups()
+        if resource not in stubs:
+            raise unknown(Text("resource"), resource, stubs, code="import.invalid_attribute")
+        wanted.setdefault(resource, []).append((state, pair))
+    return wanted
+
+
+def _agent_pairs(behavior: AgentBehavior) -> list[tuple[str, str]]:
+    """Return the attributes that the original agent sets, as pairs of a state and NAME=VALUE."""
+    pairs = []
+    for attribute, values in behavior.attributes.items():
+        for state, value in zip(STATES, values, strict=True):
+            pair = f"{attribute}={value}"
+            if re.fullmatch(PAIR, pair):
+                pairs.append((state, pair))
+    return pairs
 
 
 def maintained(configuration: CibConfiguration) -> set[str]:

@@ -36,9 +36,11 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
         if primitive is None:
             primitive = _container(configuration, bundle, container.tag)
         else:
-            meta |= {"ordered": "true"}
-            meta |= {"promotable": "true", "promoted-max": str(promoted)} if promoted else {}
-            meta |= {"notify": "true"} if is_true(configuration.meta(primitive).get("notify")) else {}
+            meta["ordered"] = "true"
+            if promoted:
+                meta |= {"promotable": "true", "promoted-max": str(promoted)}
+            if is_true(configuration.meta(primitive).get("notify")):
+                meta["notify"] = "true"
         bundle.tag = "clone"
         bundle[:] = [part for part in bundle if part.tag in (META, PARAMETERS, "primitive")]
         configuration.add_set(bundle, META, f"{name}-replicas", meta).set("score", "INFINITY")
@@ -46,7 +48,8 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
         for host in states.values():
             for history in host.resources:
                 number = history.id.removeprefix(f"{name}-{container.tag}-")
-                if number == history.id or not number.isdecimal() or not history.last_result:
+                is_replica = number != history.id and number.isdecimal()
+                if not is_replica or not history.last_result:
                     continue
                 instance = primitive.get("id", "") + (f":{number}" if per_host > 1 else "")
                 if not has_guests:

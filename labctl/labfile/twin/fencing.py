@@ -74,9 +74,10 @@ def connect(
             "import.unfenced_nodes",
             Text("No fence device can fence these nodes: {nodes}", nodes=", ".join(uncovered)),
         )
-    for level in configuration.element.iter("fencing-level") if watchdog_device else ():
-        names = level.get("devices", "").split(",")
-        level.set("devices", ",".join(watchdog_device if name == WATCHDOG else name for name in names))
+    if watchdog_device:
+        for level in configuration.element.iter("fencing-level"):
+            names = level.get("devices", "").split(",")
+            level.set("devices", ",".join(watchdog_device if name == WATCHDOG else name for name in names))
 
 
 def _using_watchdog(configuration: CibConfiguration, nodes: Sequence[str]) -> list[str]:

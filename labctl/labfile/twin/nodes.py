@@ -118,7 +118,9 @@ def _members(
     found: dict[ET.Element, NodelistEntry | None] = {}
     for entry in nodelist:
         name = entry.node_name
-        node = by_name.get(name.lower(), None if entry.name else by_id.get(str(entry.id)))
+        node = by_name.get(name.lower())
+        if node is None and not entry.name:
+            node = by_id.get(str(entry.id))
         if node is None:
             node = ET.SubElement(configuration.section("nodes"), "node", id=str(entry.id), uname=name)
         found[node] = entry
@@ -168,19 +170,19 @@ def _ids(old: Sequence[str]) -> list[int]:
     Ids that corosync 3 accepts are kept. Others, such as Heartbeat's UUIDs and ids derived from addresses,
     are replaced with the lowest free numbers.
     """
-    kept = [
-        int(old_id)
-        if re.fullmatch(r"[1-9][0-9]{0,4}", old_id)
-        and int(old_id) <= MAX_NODE_ID
-        and old_id not in old[:position]
-        else 0
-        for position, old_id in enumerate(old)
-    ]
+    ids: dict[int, int] = {}  # by position
+    for position, old_id in enumerate(old):
+        is_valid = re.fullmatch(r"[1-9][0-9]{0,4}", old_id) and int(old_id) <= MAX_NODE_ID
+        is_duplicate = old_id in old[:position]
+        if is_valid and not is_duplicate:
+            ids[position] = int(old_id)
+    kept = set(ids.values())
     free = (number for number in count(1) if number not in kept)
-    # In the order of the old numbers, which decides a tie between partitions.
-    order = sorted(range(len(old)), key=lambda position: (len(old[position]), old[position]))
-    new = {position: next(free) for position in order if not kept[position]}
-    return [new.get(position, number) for position, number in enumerate(kept)]
+    # New ids follow the order of the old numbers, which decides a tie between partitions.
+    for position in sorted(range(len(old)), key=lambda position: (len(old[position]), old[position])):
+        if position not in ids:
+            ids[position] = next(free)
+    return [ids[position] for position in range(len(old))]
 
 
 def _names(name: str, taken: set[str]) -> tuple[str, str]:

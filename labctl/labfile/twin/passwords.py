@@ -69,6 +69,8 @@ def masker(configuration: CibConfiguration) -> Callable[[str], str]:
 
 def without_passwords(text: str) -> str:
     lower = text.casefold()
-    for pattern in (*EMBEDDED, MYSQL_OPTION) if any(stem in lower for stem in _STEMS) else ():
+    if not any(stem in lower for stem in _STEMS):
+        return text
+    for pattern in (*EMBEDDED, MYSQL_OPTION):
         text = pattern.sub(rf"\g<1>{REMOVED}", text)
     return text

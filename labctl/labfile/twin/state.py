@@ -97,7 +97,10 @@ def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
     values = {}
     for pair in record.attributes:
         numbered = re.fullmatch(r"master-(.+):[0-9]+", pair.name)
-        values[f"master-{numbered[1]}" if numbered and numbered[1] not in unique else pair.name] = pair.value
+        if numbered and numbered[1] not in unique:
+            values[f"master-{numbered[1]}"] = pair.value
+        else:
+            values[pair.name] = pair.value
     return values
 
 
@@ -138,8 +141,10 @@ def _warn_of_missing_attributes(
     nodes = {name: configuration.declared(node, PARAMETERS) for name, node in configuration.nodes().items()}
     for name in limits.unmaintained(configuration):
         lacking = [node for node, values in nodes.items() if name not in values]
-        if len(lacking) < len(nodes) and (lacking := [node for node in lacking if node in offline]):
-            report.warn("import.missing_attribute", limits.missing_attribute(name, lacking))
+        is_set_somewhere = len(lacking) < len(nodes)
+        lacking_offline = [node for node in lacking if node in offline]
+        if is_set_somewhere and lacking_offline:
+            report.warn("import.missing_attribute", limits.missing_attribute(name, lacking_offline))
 
 
 def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:

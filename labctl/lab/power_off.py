@@ -86,7 +86,7 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
 
     try:
         cib = save({}, then=f"{shlex.join(query)} || true")  # it fails where Pacemaker is not running
-        if attributes := _attributes(cib, spec.hostname):
+        if attributes := kept_attributes(cib, spec):
             save(attributes, then="true")
     except LabError as error:
         warn(Text("{node} keeps only its disks: {reason}", node=spec.name, reason=error.message))
@@ -94,9 +94,11 @@ def _save_node(engine: Engine, spec: NodeSpec, warn: ProgressCallback) -> bool:
     return True
 
 
-def _attributes(cib: str, hostname: str) -> dict[str, str]:
+def kept_attributes(cib: str, spec: NodeSpec) -> dict[str, str]:
     """Return the node's transient attributes that must survive a power-off."""
     root = xml_or_none(cib)
-    record = None if root is None else node_records(root).get(hostname.lower())
+    records = {} if root is None else node_records(root)
+    names = (spec.member_name, spec.hostname, spec.name)  # a user's cluster may use any of them
+    record = next((records[name.lower()] for name in names if name.lower() in records), None)
     pairs = record.attributes if record else []
     return {pair.name: pair.value for pair in pairs if pair.name.startswith(KEPT_ATTRIBUTES)}

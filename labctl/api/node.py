@@ -100,6 +100,7 @@ class Node:
             )
         require_type("stdin", stdin, "str | bytes | None")
         require_type("user", user, "str | None")
+        _require_variables(env)
         require_type("timeout", timeout, "float | None")
         argv = tuple(map(str, argv))
         timeout = scaled(COMMAND_SECONDS, self._lab.resolved()) if timeout is None else timeout
@@ -240,12 +241,15 @@ class Node:
         return power(self._lab, action, self.name)
 
 
-def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] | None) -> tuple[str, ...]:
-    """The command as this user, with these variables. Raises TypeError."""
-    if not isinstance(env, Mapping | None) or any(
-        not isinstance(key, str) or "=" in key for key in env or ()
-    ):
+def _require_variables(env: object) -> None:
+    """Raises TypeError."""
+    has_names = isinstance(env, Mapping) and all(isinstance(key, str) and "=" not in key for key in env)
+    if env is not None and not has_names:
         raise TypeError(f"env must map the names of variables to their values, not {env!r:.80}")
+
+
+def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] | None) -> tuple[str, ...]:
+    """The command as this user, with these variables."""
     if not user and not env:
         return argv
     as_user = ("runuser", "--user", user, "--") if user else ()

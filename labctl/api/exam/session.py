@@ -102,7 +102,14 @@ class LabExam:
 
     @operation
     def assign(
-        self, exam: Exam, *, seed: int, minutes: int | None, again: bool, save: bool, lock_timeout: float = 0
+        self,
+        exam: Exam,
+        *,
+        seed: int,
+        minutes: int | None,
+        again: bool,
+        save: bool | None = None,
+        lock_timeout: float = 0,
     ) -> None:
         """Start an exam for a teacher, in place of the student's own.
 

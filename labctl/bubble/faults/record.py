@@ -61,7 +61,7 @@ class ActiveFault:
 
     since: start time in seconds since the epoch.
     ends: end time on the host's monotonic clock, or None.
-    plan: the result of Kind.plan().
+    plan: the result of FaultType.plan().
     boot: identifies the run of the lab; most faults end when the lab stops.
     machines: the start time of each affected node.
     trouble: the error of the last attempt to heal it.

@@ -395,7 +395,9 @@ class ProgressDisplay:
         words = (f"{self._stage}: " if self._stage else "") + translate(text)
         measured = text if isinstance(text, Measured) else None
         if self._status:
-            self._status.update(_status_line(f"[{seconds:4.0f} s] {words}", measured))
+            # Naming a spinner makes rich draw at once, so that the next message cannot hide this one.
+            spinner = None if measured else "dots"
+            self._status.update(_status_line(f"[{seconds:4.0f} s] {words}", measured), spinner=spinner)
         elif not measured or words != self._last[0] or seconds - self._last[1] >= REPEAT_SECONDS:
             self._last = (words, seconds)
             amount = f" ({measured.amount})" if measured else ""

@@ -11,6 +11,7 @@ from labctl.base import files, run
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
+from labctl.host.limits import container_limits, ulimit_options
 from labctl.lab.transport import Transport, podman_client
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine
@@ -111,6 +112,7 @@ def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[
     if machine is None or lab.description().node(name).mode == "vm":
         return ""
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
+    options += ulimit_options(container_limits())  # podman's defaults may exceed the host's
     argv = podman_client(
         lab.paths, "run", *options, machine.image, *journalctl, "--directory=/var/log/journal"
     )

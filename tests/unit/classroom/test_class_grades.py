@@ -131,10 +131,10 @@ def test_the_table_tells_ready_from_unopened(course, engine):  # noqa: F811
     assert row().progress is None
     assign(PROVEN)
     assert row().progress == "unopened"
-    for said, progress in (("no", "failing"), ("yes", "ready"), ("no", "failing"), ("yes", "ready")):
+    for said, shown in (("no", "failing"), ("yes", "ready"), ("no", "failing"), ("yes", "ready")):
         answer(engine, ["bash", "-c", "say"], said)
         course.preview()
-        assert (row().progress, row().passed) == (progress, False)
+        assert (row().progress, row().passed) == (shown, False)
     course.check(proofs=False)
     assert row().progress == "ready"
     course.start(reset=True)

@@ -138,7 +138,7 @@ def test_a_node_that_reboots_during_a_cut_gets_no_packet(lab):  # noqa: F811
         before = lab.started("node2")
         lab("power", "cycle", "node2")
         lab.await_restart("node2", before)
-        received = ["cat", "/sys/class/net/eth2/statistics/rx_packets"]
+        received = ["grep", "^Icmp:", "/proc/net/snmp"]
         at_boot = lab.on("node2", *received).stdout
         lab.on("node2", "sleep", "2")
         assert lab.on("node2", *received).stdout == at_boot

@@ -149,7 +149,8 @@ class Loss(FrameFilter):
 
     def action(self, fault: Fault) -> str:
         percent = amount.percent(fault.amount or "20%")
-        return f"numgen random mod 10000 < {max(1, round(percent * 100))} drop"
+        highest_dropped = max(1, round(percent * 100)) - 1  # nft rejects a comparison with 10000
+        return f"numgen random mod 10000 <= {highest_dropped} drop"
 
 
 class Rate(FrameFilter):

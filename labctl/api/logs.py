@@ -112,7 +112,9 @@ def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[
     if machine is None or lab.description().node(name).mode == "vm":
         return ""
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]
-    options += ulimit_options(container_limits())  # podman's defaults may exceed the host's
+    options += ["--env=SYSTEMD_COLORS=0"]  # as PID 1, journalctl assumes a console
+    # A host may refuse podman's default limits, and the eBPF program of a cgroup's device rules.
+    options += [*ulimit_options(container_limits()), "--cgroups=disabled"]
     argv = podman_client(
         lab.paths, "run", *options, machine.image, *journalctl, "--directory=/var/log/journal"
     )

@@ -68,6 +68,7 @@ def test_a_node_that_is_off_has_its_journal(lab):
     node.run("sh", "-c", "logger canary-$((6 * 7)); journalctl --sync")
     with lab.fault("power-off", node):
         assert "canary-42" in node.journal()
+        assert "\x1b" not in node.journal()
         assert "canary-42" not in node.journal(unit="ssh")
     lab.wait_for_node("node2", state="booted")
     assert "canary-42" in node.journal(lines=5000)

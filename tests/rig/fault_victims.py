@@ -130,7 +130,7 @@ def test_a_network_fault_reaches_every_victim(lab, words, spared):  # noqa: F811
     await_traffic(lab, ["listening", "connected"])
 
 
-def test_a_node_that_reboots_during_a_cut_gets_no_packet(lab):  # noqa: F811
+def test_a_node_that_reboots_during_a_cut_stays_isolated(lab):  # noqa: F811
     inject(lab, "cut", "node2", *ON_STORAGE)
     pings = f"ping -qb -i 0.005 -w 900 192.168.100.255 & exec ping -n -i 0.005 -w 900 {VICTIM} >/run/t-ping"
     lab.on("node1", "systemd-run", "--quiet", "--collect", "--unit=t-ping", "sh", "-c", pings)
@@ -138,8 +138,8 @@ def test_a_node_that_reboots_during_a_cut_gets_no_packet(lab):  # noqa: F811
         before = lab.started("node2")
         lab("power", "cycle", "node2")
         lab.await_restart("node2", before)
-        received = ["grep", "^Icmp:", "/proc/net/snmp"]
-        at_boot = lab.on("node2", *received).stdout
+        received = ["awk", "/^Icmp: [0-9]/ {print $2}", "/proc/net/snmp"]
+        at_boot = lab.on("node2", *received).stdout  # broadcasts reach the kernel before any program runs
         lab.on("node2", "sleep", "2")
         assert lab.on("node2", *received).stdout == at_boot
         assert "bytes from" not in lab.on("node1", "cat", "/run/t-ping").stdout

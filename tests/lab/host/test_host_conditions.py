@@ -24,7 +24,7 @@ from tests.rig.fault_contract import (  # noqa: F401 (collected here, with this 
 )
 from tests.rig.fault_victims import (  # noqa: F401
     test_a_network_fault_reaches_every_victim,
-    test_a_node_that_reboots_during_a_cut_gets_no_packet,
+    test_a_node_that_reboots_during_a_cut_stays_isolated,
     victims,
 )
 

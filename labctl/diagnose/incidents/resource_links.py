@@ -54,8 +54,7 @@ class ResourceLinker:
         self._nodes, self._devices = nodes, devices
         # Why each resource stops or moves, until the DC is idle.
         self._pending_causes: dict[str, CauseLink] = {}
-        self._completed_causes: dict[str, CauseLink] = {}  # the same for the last completed transition
-        self._completed_at = 0.0
+        self._completed_causes: dict[str, tuple[CauseLink, float]] = {}  # the same after that, and since when
         self._planned_starts: dict[Role, PlannedStart] = {}  # those whose result has not been logged
         self._failed_unfencing: IncidentStep | None = None  # the last failed one
 
@@ -157,8 +156,8 @@ class ResourceLinker:
         # Without such a transition, remove it now, or later operations would be linked to it.
         plan = self._graph.last_plan
         is_part_of_transition = is_start_or_promotion and plan and at - plan.at <= RECOVERY_SECONDS
-        if not is_part_of_transition:
-            self._pending_causes.pop(resource, None)
+        if not is_part_of_transition and resource in self._pending_causes:
+            self._completed_causes[resource] = self._pending_causes.pop(resource), at
 
     def _fencing_or_cause(self, cause: IncidentStep) -> IncidentStep:
         """Find the step that a start has waited for: the fencing of the cause's node, or else the cause."""
@@ -193,9 +192,11 @@ class ResourceLinker:
         resource, at = resource_of(record), record.at
         if link := self._link_to_recovery(resource, at):
             return link
-        # By another node's clock, a stop can follow the end of its transition.
-        if resource in self._completed_causes and at - self._completed_at <= SKEW_SECONDS:
-            return self._completed_causes[resource]
+        # By another node's clock, a stop can follow the start elsewhere, or the end of its transition.
+        if resource in self._completed_causes:
+            link, completed_at = self._completed_causes[resource]
+            if at - completed_at <= SKEW_SECONDS:
+                return link
         if link := self._nodes[record.event.node].link_to_absence(at):
             return link
         trigger = self._current_trigger(at)
@@ -340,12 +341,10 @@ class ResourceLinker:
             if is_fence_result or _has_planned_after(dc, trigger):
                 self._graph.trigger = None
 
-        if self._pending_causes:
-            self._completed_causes, self._completed_at = self._pending_causes, record.at
-            self._pending_causes = {}
-            for resource, link in self._completed_causes.items():
-                if not self._has_reacted(dc, link.cause):
-                    self._pending_causes[resource] = link
+        for resource, link in list(self._pending_causes.items()):
+            self._completed_causes[resource] = link, record.at
+            if self._has_reacted(dc, link.cause):
+                del self._pending_causes[resource]
 
         # The transition is complete, so its starts have happened by now at the latest.
         for role, start in self._planned_starts.items():

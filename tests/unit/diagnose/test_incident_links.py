@@ -159,3 +159,19 @@ def test_a_state_whose_end_is_not_logged_takes_no_later_outage(incidents):
         "node-lost",
         "operation-failed",
     ]
+
+
+@pytest.mark.parametrize("stop_is_merged_first", [True, False])
+def test_a_plan_is_the_cause_of_the_stops_of_its_second(incidents, stop_is_merged_first):
+    plan = (10, "b", "s: Actions: Move ip ( a -> b )", *MOVE)
+    stops = (10, "a", result("stop", "db", "a"), result("stop", "ip", "a"))
+    starts = (11, "b", result("start", "ip", "b"), result("start", "db", "b"), IDLE)
+    [incident] = incidents(*((stops, plan) if stop_is_merged_first else (plan, stops)), starts)
+    assert (incident.cause.resource, incident.intended) == ("ip", True)
+    assert sorted(outage.resource for outage in incident.downtime) == ["db", "ip"]
+
+
+def test_a_stop_that_is_merged_after_the_whole_move_belongs_to_it(incidents):
+    move = [(10, "b", *MOVE, result("start", "db", "b")), (11, "b", result("monitor", "db", "b"), IDLE)]
+    [incident] = incidents(*move, (11, "a", result("stop", "db", "a")))
+    assert incident.nodes == ["a", "b"]

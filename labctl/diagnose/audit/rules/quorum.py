@@ -26,7 +26,7 @@ def _ignored(run: AuditRun) -> Iterator[RuleBreach]:
     baseline = run.baseline
     if baseline.cluster.properties.get("no-quorum-policy") != "ignore":
         return
-    text = Text("no-quorum-policy is ignore, so an isolated node fences the others and starts resources.")
+    text = Text("no-quorum-policy is ignore, so an isolated node may take over all resources.")
     policy = "freeze" if _has_dlm(baseline) else "stop"  # the users of DLM cannot stop without quorum
     fix = Text(
         "Set no-quorum-policy={policy}. Two nodes need two_node in corosync.conf first.", policy=policy

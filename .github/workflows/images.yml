@@ -40,6 +40,8 @@ jobs:
       FAMILY: ${{ matrix.family }}
       # The default family and its successor. Debian's course is an area of the tests.
       TEST_COURSE: ${{ matrix.family == 'centos' || matrix.family == 'alma9' }}
+      # GitHub's documentation, "Using artifact attestations": a private repository needs Enterprise Cloud.
+      CAN_ATTEST: ${{ !github.event.repository.private || github.event.enterprise != null }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -74,11 +76,12 @@ jobs:
             echo "- $name@$digest" >> "$GITHUB_STEP_SUMMARY"
           done
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.CAN_ATTEST == 'true'
         with:
           subject-name: ${{ steps.publish.outputs.repository }}
           subject-digest: ${{ steps.publish.outputs.reference }}
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        if: steps.publish.outputs.vm_reference
+        if: env.CAN_ATTEST == 'true' && steps.publish.outputs.vm_reference
         with:
           subject-name: ${{ steps.publish.outputs.repository }}
           subject-digest: ${{ steps.publish.outputs.vm_reference }}

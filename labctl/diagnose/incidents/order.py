@@ -58,10 +58,11 @@ def _move_behind_plan(occurrences: list[Occurrence], stops: Sequence[LogRecord])
     tail = [occurrences.pop()]
     while tail[-1] is not stops[0]:
         tail.append(occurrences.pop())
+    tail.reverse()
 
     def is_moved(occurrence: Occurrence) -> bool:
         if isinstance(occurrence, NodeLoss | LoggedPlan) or occurrence.host not in first_stops:
             return False
         return occurrence.position >= first_stops[occurrence.host]
 
-    occurrences += sorted(reversed(tail), key=is_moved)
+    occurrences += sorted(tail, key=is_moved)  # a stable sort

@@ -14,7 +14,7 @@ from labctl.lab.down import labs
 from tests.rig.driver import FAMILY, Begun
 
 SECONDS = 1800
-PREFIX = f"t-suite{os.environ.get('PYTEST_XDIST_WORKER', '')}"
+PREFIX = f"t-suite{os.getpid()}"  # no other test process may take these labs for its leftovers
 # The beginning of a test file, and two tests that notice if they share a lab's state.
 HEAD = """
         import pathlib, time, pytest

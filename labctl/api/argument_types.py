@@ -31,11 +31,11 @@ def require_type(name: str, value: object, annotation: str) -> None:
 
 def checked(function: Function) -> Function:
     """The function, which now checks its arguments against their annotations."""
+    signature = inspect.signature(function)
 
     @functools.wraps(function)
     def call(*args: Any, **kwargs: Any) -> object:
         __tracebackhide__ = True  # pytest then shows the caller's line
-        signature = inspect.signature(function)
         for name, value in signature.bind(*args, **kwargs).arguments.items():
             parameter = signature.parameters[name]
             is_default = value is None and not parameter.default  # None may stand for an empty default

@@ -211,10 +211,14 @@ def by_impact(overview: Overview) -> list[tuple[int, Incident]]:
     return sorted(enumerate(overview.incidents, 1), key=lambda numbered: numbered[1].rank)
 
 
+def has_ended(incident: Incident) -> bool:
+    """Whether all its outages are over."""
+    return all(outage.end for outage in incident.downtime)
+
+
 def is_change(incident: Incident) -> bool:
     """Whether it is no more than a stop, move or shutdown. A lasting outage of unknown cause is more."""
-    has_ended = all(outage.end for outage in incident.downtime)
-    return incident.intended and (has_ended or incident.cause.code != "unknown")
+    return incident.intended and (has_ended(incident) or incident.cause.code != "unknown")
 
 
 def faults_of(overview: Overview) -> list[tuple[int, Incident]]:

@@ -11,6 +11,7 @@ from labctl.api.why_text import (
     TextSection,
     change_lists,
     faults_of,
+    has_ended,
     next_step,
     shown,
     stopped_line,
@@ -88,7 +89,7 @@ def _print_details(text: OverviewText, overview: Overview) -> None:
 def _needs_details(overview: Overview, number: int) -> bool:
     """Whether an incident is shown in full. A change that has ended well needs only its line."""
     incident, count = overview.incidents[number - 1], len(overview.incidents)
-    if incident.intended and all(outage.end for outage in incident.downtime):
+    if incident.intended and has_ended(incident):
         return count == 1 or (bool(overview.lab) and number == count)
     return incident.rank <= MOST_WORST or number > count - MOST_NEWEST
 

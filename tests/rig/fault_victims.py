@@ -16,7 +16,7 @@ VIRTUAL_INTERFACE = f"""
 ip link add t-virtual link eth2 address 00:00:5e:00:01:33 type macvlan mode private
 ip address add {VIRTUAL}/32 dev t-virtual; ip link set t-virtual up
 """
-# Each datagram or line is its sender's clock, so that a late arrival is told from a new one.
+# Each datagram or line holds the time at which it was sent, to distinguish a late arrival from a new one.
 COMMON = """
 import socket, threading, time
 def stamp(): return b"%.6f\\n" % time.time()

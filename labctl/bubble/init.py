@@ -29,7 +29,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.resolver import RESOLVER
 from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
-from labctl.bubble import apparmor, code, kernel
+from labctl.bubble import apparmor, code, kernel, memory_limits
 from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, make_bridge, own_network
 from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
@@ -56,7 +56,7 @@ def main() -> int:
         host_mounts = own_mounts()
         connections = os.open(CONNECTIONS, os.O_RDONLY)
         paths = LabPaths(settings.lab, Path(settings.root))
-        enter_cgroup(paths.cgroup)
+        enter_cgroup(paths.cgroup, limits_memory=bool(settings.memory_limits))
         policy_namespace = apparmor.create_namespace(paths)
         load_configfs()
         filesystems.load()
@@ -102,7 +102,7 @@ def own_mounts() -> int:
     return before
 
 
-def enter_cgroup(name: Path) -> None:
+def enter_cgroup(name: Path, *, limits_memory: bool = False) -> None:
     """Move into the cgroup with this name, and mount a cgroup v2 tree that has it as its root.
 
     The new mount also works on hosts with hybrid cgroups, which have v2, but not at /sys/fs/cgroup. The
@@ -111,6 +111,8 @@ def enter_cgroup(name: Path) -> None:
     run([*REMOUNTED, "true"], timeout=20)
     ours = CGROUP / name
     ours.mkdir(parents=True, exist_ok=True)
+    if limits_memory:
+        memory_limits.delegate(CGROUP, name)
     (ours / "cgroup.procs").write_text("0")
     kernel.unshare(kernel.CLONE_NEWCGROUP)
     # Inside a cgroup namespace, a mount leaves the options of the hierarchy alone.

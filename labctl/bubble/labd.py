@@ -16,7 +16,7 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -24,7 +24,7 @@ from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import python_module
-from labctl.bubble import switch
+from labctl.bubble import memory_limits, switch
 from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.client import KINDS_OF_DAEMON
@@ -38,6 +38,7 @@ from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.host.peers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
+from labctl.nodes.engine.running_container import CGROUPS
 from labctl.nodes.storage.base import LIO
 from labctl.nodes.storage.cut import cut, cut_by_machine
 
@@ -72,7 +73,8 @@ def main() -> int:
     faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
     supply.around_boot = faults.booting
     tracer = ResetTracer(containers, supply, settings.addresses)
-    threading.Thread(target=watch_resets, args=(containers, supply, tracer, stop), daemon=True).start()
+    on_start = partial(_started, containers, tracer, settings.memory_limits or {})
+    threading.Thread(target=watch_resets, args=(containers, supply, on_start, stop), daemon=True).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, supply, stop), daemon=True).start()
     threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
@@ -150,8 +152,19 @@ def serve_bmcs(paths: LabPaths, settings: BubbleSettings, supply: PowerSupply, s
     )
 
 
+def _started(engine: PodmanEngine, tracer: ResetTracer, limits_mib: dict[str, int], name: str) -> None:
+    """Trace a container that has started, and set its memory limit."""
+    tracer.follow(name)
+    root = "/" / CGROUPS
+    try:
+        if memory_limits.is_available(root) and (container := engine.running_container(name)):
+            memory_limits.apply(root, container.cgroup_name, limits_mib.get(name))
+    except (LabError, OSError) as error:
+        log.warning("cannot set the memory limit of %s: %s", name, error)
+
+
 def watch_resets(
-    engine: PodmanEngine, supply: PowerSupply, tracer: ResetTracer, stop: threading.Event
+    engine: PodmanEngine, supply: PowerSupply, on_start: Callable[[str], None], stop: threading.Event
 ) -> None:
     """Restart nodes that have rebooted themselves, as real servers do, and appliances that have failed.
 
@@ -161,7 +174,7 @@ def watch_resets(
     starts: dict[str, list[float]] = {}
     while not stop.is_set():
         try:
-            for name, code in exits(engine, stop, tracer.follow):
+            for name, code in exits(engine, stop, on_start):
                 log.info("%s went down with exit code %d", name, code)
                 if name in engine.appliances():
                     # An appliance that was stopped on purpose exits with 0, and stays off.

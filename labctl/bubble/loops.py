@@ -24,7 +24,7 @@ NOTE = ".loops"
 # closes a disk.
 RULE = """\
 # labctl: these loop devices are the disks of a lab's nodes.
-SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*", \\
+SUBSYSTEM=="block", KERNEL=="loop*", ATTRS{loop/backing_file}=="*/run/labctl-iscsi/*|*/node-disks/*.img", \\
   ENV{UDEV_DISABLE_PERSISTENT_STORAGE_RULES_FLAG}="1", ENV{UDISKS_IGNORE}="1", ENV{SYSTEMD_READY}="0", \\
   OPTIONS:="nowatch"
 """

@@ -52,6 +52,7 @@ class BubbleSettings:
     exports: the command that serves the VMs' disks, if they run on a remote host.
     callers: the UIDs of the host's users who may use the forwarded ports.
     ssh: the listener for each node's ssh server.
+    memory_limits: MiB for each container node that has a limit; None if there is no such node.
     """
 
     lab: str
@@ -74,6 +75,7 @@ class BubbleSettings:
     exports: list[str] = field(default_factory=list)
     callers: list[int] = field(default_factory=lambda: [0])
     ssh: dict[str, BubbleForward] = field(default_factory=dict)
+    memory_limits: dict[str, int] | None = None
 
     @property
     def listeners(self) -> list[BubbleForward]:

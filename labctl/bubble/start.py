@@ -27,6 +27,7 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes, wsl
 from labctl.host.cgroups import cgroup2_mounts, move
 from labctl.host.namespaces import PRIVATE, unshare
+from labctl.nodes.engine import node_disk
 
 MODULE = "labctl.bubble.init"
 
@@ -238,6 +239,7 @@ def callers_of(paths: LabPaths) -> list[int]:
 def stop(paths: LabPaths) -> bool:
     """Kill every process of the lab and remove its cgroups. Returns whether the bubble was running."""
     bubble = find(paths)
+    node_disk.end_stalls(paths.root, bubble.root if bubble else None)
     if bubble is not None:
         for pid in (bubble.init, bubble.outer):
             with contextlib.suppress(ProcessLookupError):
@@ -251,6 +253,7 @@ def stop(paths: LabPaths) -> bool:
         with contextlib.suppress(ChildProcessError):
             os.waitpid(bubble.outer, 0)
     remove_cgroups(paths)
+    node_disk.await_release(paths.root)
     loops.unhide(paths)
     apparmor.remove_namespace(paths)
     return bubble is not None

@@ -162,17 +162,16 @@ class Prover:
 
 
 def _flush_system_disks(env: ExerciseEnv) -> None:
-    """Save the student's latest edits, which a virtual machine would lose if a proof cut its power.
+    """Save the student's latest edits, which a node with its own disk would lose if a proof cut its power.
 
     Other file systems are left alone, because a proof must find the writes that a service loses there.
-    A container's cache is the host's, and survives.
     """
 
     def flush(name: str) -> None:
         with contextlib.suppress(LabError):  # the exercise may leave a node off
             env.node(name).run(["sync", "--file-system", "/etc"], timeout=FLUSH_SECONDS)
 
-    in_parallel(flush, [node.name for node in env.lab.nodes if node.mode == "vm"])
+    in_parallel(flush, [node.name for node in env.lab.nodes if env.engine.has_disk(node.name)])
 
 
 def _prove(

@@ -118,6 +118,8 @@ def prepare(
         subnets=[str(network.subnet) for network in lab.networks],
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
+        memory_limits={node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
+        or None,
         pace=hardware.pace if hardware else timeout_factor,
         **(hypervisor_of(paths).services() if hardware else {}),
     )

@@ -21,7 +21,7 @@ class Component(StrEnum):
     HOSTS = "hosts"
     PASSWORDS = "passwords"
     TIME = "time"
-    DAEMON = "daemon"  # forwarded ports, BMCs
+    DAEMON = "daemon"  # forwarded ports, BMCs, memory limits
     COROSYNC = "corosync"
     CIB = "cib"
     PROPERTIES = "properties"
@@ -39,9 +39,9 @@ OF_CLUSTER: Final = frozenset(
 # that matches no rule requires a new lab.
 _RULES: Final = (
     (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
-    (r"nodes\.[^.]+\.ports", (Component.DAEMON,)),
+    (r"nodes\.[^.]+\.(ports|memory_limit_mib)", (Component.DAEMON,)),
     (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
-    (r"nodes\.[^.]+\.(interfaces|extras)\..*", ()),  # the plan recreates the node
+    (r"nodes\.[^.]+\.((interfaces|extras)\..*|disk_mib)", ()),  # the plan recreates the node
     (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
     (r"credentials\..*", (Component.PASSWORDS,)),
     (r"time\.server", (Component.TIME,)),
@@ -164,6 +164,8 @@ _IN_FILE: Final = {
     **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
     **{key: f"x-lab.{key}" for key in ("groups", "node_id", "node_name", "votes")},
     "memory_mib": "x-lab.memory",
+    "memory_limit_mib": "x-lab.memory",
+    "disk_mib": "x-lab.disk",
 }
 
 

@@ -13,6 +13,7 @@ from labctl.base.text import Joined, Text, printable
 from labctl.image.store import storage_records
 from labctl.lab.snapshots import copying, snapshot
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
+from labctl.nodes.engine import node_disk
 
 LISTED = 6
 SMALLEST = 8 * 1024**2  # bytes; deleting less does not help
@@ -31,7 +32,7 @@ class Consumer(NamedTuple):
 def what_to_delete(paths: LabPaths) -> str:
     """The largest things that a user can delete, one per line; empty if there are none."""
     found: list[Consumer] = []
-    for consumers in (_snapshots, _node_files, _other_labs):
+    for consumers in (_snapshots, _node_files, _node_disks, _other_labs):
         with contextlib.suppress(LabError, OSError):  # the advice must not hide the error
             found.extend(consumer for consumer in consumers(paths) if consumer.size >= SMALLEST)
     lines = [
@@ -66,6 +67,13 @@ def _node_files(paths: LabPaths) -> Iterator[Consumer]:
                     command=f"labctl ssh {node}{lab_flag(paths.lab)}",
                 )
                 yield Consumer(size, advice)
+
+
+def _node_disks(paths: LabPaths) -> Iterator[Consumer]:
+    for image in node_disk.images(paths.root):
+        command = f"labctl ssh {image.stem}{lab_flag(paths.lab)}"
+        advice = Text("the disk of {node}; delete files in `{command}`", node=image.stem, command=command)
+        yield Consumer(image.stat().st_blocks * 512, advice)
 
 
 def _other_labs(paths: LabPaths) -> Iterator[Consumer]:

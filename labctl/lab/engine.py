@@ -8,11 +8,16 @@ from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths
 from labctl.bubble import start
 from labctl.host.limits import container_limits
-from labctl.lab import machines, resolved
+from labctl.lab import defaults, machines, resolved
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.node_disk import DiskSettings
 from labctl.nodes.engine.podman import PodmanEngine
+
+# A student's work is graded as on a laptop, where a power loss discards nothing.
+DISK_IN_CLASS = DiskSettings(size_mib=2048, protected_cache=True)
+DISK_WITHOUT_CLUSTER = DiskSettings(size_mib=16384)  # as a virtual machine's
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
@@ -39,6 +44,7 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         blame=blame,
         timeout_factor=timeout_factor,
         proc=proc,
+        default_disk=_default_disk(paths, known),
     )
     if known is None or known.machines is None:
         return containers
@@ -49,3 +55,10 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     if not known.lab.has_containers:
         return virtual
     return MixedEngine(containers, virtual, machines.names(known.lab))
+
+
+def _default_disk(paths: LabPaths, known: ResolvedLab | None) -> DiskSettings | None:
+    """Return the disk of a new container whose lab file names none (docs/adr/0090-node-disks.md)."""
+    if defaults.exist(paths.lab):
+        return DISK_IN_CLASS
+    return DISK_WITHOUT_CLUSTER if known and not known.lab.cluster.enabled else None

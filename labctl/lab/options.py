@@ -17,7 +17,7 @@ from labctl.base.errors import unknown
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.labfile.family import valid_family
-from labctl.labfile.model import LabSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.sections import Frozen
 
 Mode = Literal["container", "vm"]
@@ -129,11 +129,10 @@ class LabOptions(BasicLabOptions):
         )
         if self.mode:
             described = described.with_mode(self.mode)
-        _name_ignored_sizes(described, say)
         if self.vm_memory:
             nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in described.nodes)
             described = described.model_copy(update={"nodes": nodes})
-        described = _without_extras(described, say)
+        described = _without_unsupported(described, say)
         described = settled(
             described, self.family or described.family, self.storage or described.storage.driver
         )
@@ -174,26 +173,29 @@ class UpKeywords(TypedDict, total=False):
     lock_timeout: float
 
 
-def _name_ignored_sizes(lab: LabSpec, say: ProgressCallback) -> None:
-    """Report memory and CPU settings of container nodes, which apply only to VMs."""
-    for node in lab.nodes:
-        differs = {"x-lab.memory": node.memory_mib != lab.vm.memory, "x-lab.cpus": node.cpus != lab.vm.cpus}
-        if node.mode == "container" and (keys := [key for key in differs if differs[key]]):
-            words = {"node": node.name, "keys": ", ".join(keys)}
-            say(Text("These settings are ignored for {node}, which is a container: {keys}", **words))
-
-
-def _without_extras(lab: LabSpec, say: ProgressCallback) -> LabSpec:
-    """Return the lab without the settings that its VMs do not support, and report those."""
+def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
+    """Return the lab without the settings that its nodes do not support, and report those."""
     nodes = []
     for node in lab.nodes:
-        fit = node.extras.for_machine() if node.mode == "vm" else node.extras
-        lost = [name for name, value in node.extras if value != getattr(fit, name) and name != "context"]
-        if lost:
-            words = {"node": node.name, "keys": ", ".join(lost)}
-            say(Text("These settings are ignored for {node}, which is a virtual machine: {keys}", **words))
-        nodes.append(node.model_copy(update={"extras": fit}))
+        if node.mode == "vm":
+            nodes.append(_as_virtual_machine(node, say))
+            continue
+        if node.cpus != lab.vm.cpus:
+            words = {"node": node.name, "keys": "x-lab.cpus"}
+            say(Text("These settings are ignored for {node}, which is a container: {keys}", **words))
+        nodes.append(node)
     return lab.model_copy(update={"nodes": tuple(nodes)})
+
+
+def _as_virtual_machine(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
+    fit = node.extras.for_machine()
+    ignored = [name for name, value in node.extras if value != getattr(fit, name) and name != "context"]
+    if node.disk_mib is not None:
+        ignored.append("x-lab.disk")
+    if ignored:
+        words = {"node": node.name, "keys": ", ".join(ignored)}
+        say(Text("These settings are ignored for {node}, which is a virtual machine: {keys}", **words))
+    return node.model_copy(update={"extras": fit, "disk_mib": None, "memory_limit_mib": None})
 
 
 def settled(lab: LabSpec, family: str, driver: str) -> LabSpec:

@@ -13,6 +13,8 @@ from labctl.base.paths import LabPaths, lab_paths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.bubble import start as bubble
+from labctl.bubble.faults.operating_system import StallDisk
+from labctl.bubble.faults.record import active
 from labctl.guest import scripts
 from labctl.guest.scripts import volatile_state
 from labctl.lab import lock, resolved
@@ -60,6 +62,10 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
     with closing(engine_of(paths, known)) as engine:
         states = {name: machine.state for name, machine in engine.observe().items()}
         running = [node for node in known.lab.nodes if states.get(node.name) is State.ON]
+        for fault in active(paths):
+            if fault.fault.kind == StallDisk.name:  # it ends with the lab anyway, and would block the saving
+                for name in fault.fault.nodes:
+                    engine.set_disk_stalled(name, stalled=False)
         say(Text("saving what the nodes have in memory"))
         results = in_parallel(lambda node: _save_node(engine, node, warn), running)
         flush_caches(engine, known.lab, say)

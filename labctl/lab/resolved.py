@@ -34,7 +34,7 @@ class ResolvedLab(Frozen):
     changes: the changes that `up` has found in the file. They are not stored.
     """
 
-    format: Literal[2, 3, 4] = 2
+    format: Literal[2, 3, 4, 5] = 2
     version: str = labctl.__version__
     options: LabOptions
     described: LabSpec
@@ -115,6 +115,8 @@ def save(paths: LabPaths, resolved: ResolvedLab) -> None:
 
 def _least_format(lab: LabSpec) -> int:
     """The oldest format that holds this lab, so that older versions can open it."""
+    if any(node.disk_mib is not None or node.memory_limit_mib for node in lab.nodes):
+        return record.FORMAT_WITH_LIMITS
     if any(network.mtu for network in lab.networks) or any(node.groups for node in lab.nodes):
         return record.FORMAT_WITH_MTU_OR_GROUPS
     return record.FORMAT if lab.cluster.enabled else record.FORMAT_WITHOUT_CLUSTER

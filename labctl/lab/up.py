@@ -10,9 +10,9 @@ from pathlib import Path
 
 from labctl.base import crashes
 from labctl.base.errors import LabError
-from labctl.base.paths import LabPaths, image_store, lab_paths
+from labctl.base.paths import LabPaths, image_store, lab_flag, lab_paths
 from labctl.base.text import Text
-from labctl.bubble import daemon
+from labctl.bubble import daemon, freeze, memory_limits
 from labctl.bubble import start as bubble
 from labctl.bubble.faults import client, record
 from labctl.diagnose.checks.result import CheckResult
@@ -166,6 +166,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
             left = amend.amend(changes, context, before.lab, progress.notes.append)
         actions = [*amend.planned(changes, known.until), *actions]
         resolved.save(paths, known.without(before, left))
+    _name_ignored_memory_limits(lab, paths, progress)
     before_up.conclude(paths, earlier_snapshots, progress.notes.append)
     created = {action.node for action in actions if action.do is Do.CREATE_NODE}
     is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
@@ -194,6 +195,22 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         wrong=wrong,
         fencing=all(stonith_enabled) if stonith_enabled else None,
         clusters=tuple(roster.name for roster in clusters),
+    )
+
+
+def _name_ignored_memory_limits(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> None:
+    """Report the containers whose memory limit has no effect, because the lab lacks the controller."""
+    limited = ", ".join(node.name for node in lab.nodes if node.memory_limit_mib)
+    cgroup = freeze.cgroup(paths) if limited else None
+    if cgroup is None or memory_limits.is_available(cgroup):
+        return
+    progress.notes.append(
+        Text(
+            "x-lab.memory is ignored for {nodes}: the lab lacks the memory controller of cgroup v2. If the"
+            " host has it, restart the lab: labctl down --keep{lab} && labctl up{lab}",
+            nodes=limited,
+            lab=lab_flag(paths.lab),
+        )
     )
 
 

@@ -235,6 +235,8 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
                 node_id=service.x_lab.node_id,
                 votes=service.x_lab.votes,
                 groups=service.x_lab.groups,
+                disk_mib=part.disk if service.x_lab.disk is None else service.x_lab.disk,
+                memory_limit_mib=service.x_lab.memory,
             )
         )
     networks = [
@@ -247,5 +249,5 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
         )
         for network, shape in form.networks.items()
     ]
-    sections = dict(part)
+    sections = dict(part) | {"disk": None}
     return LabSpec(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)

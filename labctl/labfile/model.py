@@ -97,6 +97,8 @@ class NodeSpec(Frozen):
     cluster: the cluster of a member or remote node; empty for the main one, x-lab.cluster.
     node_name, node_id: its name and id in the cluster, if they differ from its hostname and its index.
     groups: its groups in the Ansible inventory.
+    disk_mib: the size of a container's disk; 0 for none, and None for the lab's default.
+    memory_limit_mib: the most memory that a container may use. memory_mib and cpus apply only to a VM.
     """
 
     name: NodeName
@@ -117,6 +119,8 @@ class NodeSpec(Frozen):
     node_id: int | None = None
     votes: int = 1
     groups: tuple[str, ...] = Field(default=(), exclude_if=not_)
+    disk_mib: int | None = Field(default=None, exclude_if=lambda size: size is None)
+    memory_limit_mib: int | None = Field(default=None, exclude_if=not_)
 
     @property
     def is_member(self) -> bool:
@@ -168,6 +172,8 @@ class NodeSpec(Frozen):
         }
         if self.extras != Extras():  # labs of earlier releases have none
             facts["extras"] = self.extras.model_dump(mode="json")
+        if self.disk_mib is not None:
+            facts["disk"] = self.disk_mib
         return hashlib.sha256(json.dumps(facts, sort_keys=True).encode()).hexdigest()[:16]
 
 

@@ -22,6 +22,7 @@ from labctl.labfile.values import (
     BmcUser,
     ChapWord,
     DiskName,
+    DiskSize,
     Duration,
     Flag,
     HostPath,
@@ -232,11 +233,13 @@ class LabSections(Section):
 
     packages: additional packages to install on every node.
     isolated: no network has access to the outside.
+    disk: the disk of every container node that sets none. It is stored with the nodes.
     """
 
     family: Family = "auto"
     packages: tuple[PackageName, ...] = ()
     isolated: Flag = False
+    disk: DiskSize | None = Field(default=None, exclude=True)
     cluster: ClusterSpec = Field(default_factory=ClusterSpec)
     credentials: Credentials = Field(default_factory=Credentials)
     fencing: FencingSpec = Field(default_factory=FencingSpec)

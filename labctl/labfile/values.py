@@ -20,6 +20,7 @@ _HOST_LABEL: Final = _LABEL.replace("a-z", "A-Za-z")
 # RFC 3720, section 3.2.6.3.1: iqn.YYYY-MM.reversed-domain[:string], at most 223 bytes.
 _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LABEL})*(?::[a-z0-9.:_-]+)?")
 # Also as Compose's byte values: 512m, 2gb (compose-spec, 11-extension.md).
+ON_HOST = "host"
 _SIZE: Final = re.compile(r"([0-9]{1,9}) ?([MGT])(?:I?B)?", re.IGNORECASE)
 _SIZES: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
 # The dynamic ports of RFC 6335, section 6. They are used if a file publishes a port without choosing one.
@@ -80,6 +81,15 @@ def _size(value: object) -> int:
     size = int(match[1]) * _SIZES[match[2].upper()]
     if size > 64 * 1024 * 1024:
         raise ValueError(Text("must be at most 64 TiB"))
+    return size
+
+
+def _disk_size(value: object) -> int:
+    if isinstance(value, str) and value.lower() == ON_HOST:
+        return 0
+    size = _size(value)
+    if not 1024 <= size <= 1024**2:
+        raise ValueError(Text("must be a size from 1GiB to 1TiB, or host"))
     return size
 
 
@@ -170,6 +180,12 @@ Size = Annotated[
     PlainSerializer(lambda mib: f"{mib}MiB", return_type=str, when_used="json"),
 ]
 """A size in whole MiB. Lab files and stored labs have it as text with a unit, e.g. 512MiB or 2GiB."""
+DiskSize = Annotated[
+    int,
+    BeforeValidator(_disk_size, json_schema_input_type=str),
+    PlainSerializer(lambda mib: f"{mib}MiB" if mib else ON_HOST, return_type=str, when_used="json"),
+]
+"""The Size of a container's disk; 0 for the word ON_HOST, which keeps its files on the host's file system."""
 Iqn = Annotated[str, AfterValidator(_iqn)]
 IqnTemplate = Annotated[str, AfterValidator(_iqn_template)]
 Property = Annotated[str, BeforeValidator(_property, json_schema_input_type=str | int | float | bool)]

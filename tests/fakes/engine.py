@@ -42,6 +42,7 @@ class FakeEngine:
         self.calls: list[Call] = []
         self.failures: dict[str, Exception] = {}
         self.closed = False
+        self.with_disks: set[str] = set()
         self._machines = {name: ObservedMachine(name, State.ON) for name in on}
         self._files: dict[str, dict[str, File]] = {name: {} for name in on}
         self._appliances: set[str] = set()
@@ -128,6 +129,12 @@ class FakeEngine:
 
     def create_ports(self, name: str) -> None:
         self._call("create_ports", name)
+
+    def has_disk(self, name: str) -> bool:
+        return name in self.with_disks
+
+    def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
+        self._call("set_disk_stalled", name, stalled)
 
     def node(self, name: str) -> FakeNode:
         return FakeNode(self, name)

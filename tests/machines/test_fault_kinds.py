@@ -9,7 +9,6 @@ import pytest
 from tests.rig.driver import Driver
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, inject
-from tests.rig.fault_victims import *  # noqa: F403
 from tests.rig.machines import MACHINES, WITHOUT_ACCEPTANCE
 
 pytestmark = pytest.mark.minutes(45)

@@ -345,30 +345,6 @@ def test_a_daemon_hangs(lab: Driver) -> None:
     assert "T" not in lab.on("node2", *state).stdout
 
 
-def test_a_full_disk(lab: Driver) -> None:
-    def shell(script: str, *, check: bool = True) -> RunResult:
-        return lab.on("node2", "sh", "-c", script, check=check)
-
-    shell("echo before | tee /root/kept >/root/grown")
-    shell("mkdir -p /srv/mine /opt/late; mount -t tmpfs mine /srv/mine")
-    name = inject(lab, "full-disk", "node2")
-    paths = ("/root/new", "/root/grown", "/var/lib/pacemaker/cib/new", "/etc/corosync/new", "/home/new")
-    for path in paths:  # more than fits into a block that the file has already
-        said = shell(f"head -c 100000 /dev/zero | tee -a {path} >/dev/null", check=False)
-        assert "No space left" in said.stderr, path
-    assert shell("cat /root/kept").stdout == "before\n"
-    shell("echo mine >/srv/mine/new")
-    shell("mount -t tmpfs late /opt/late")
-    shell("systemd-run --quiet --collect --unit t-user sh -c 'exec sleep 600 >/opt/late/open'")
-    fault(lab, "heal", name)
-    assert shell("echo more >>/root/kept; cat /root/kept /srv/mine/new").stdout == "before\nmore\nmine\n"
-    assert not re.search("labctl-(full|kept)", shell("cat /proc/self/mounts").stdout)
-    # Were it another mount, the cluster could unmount it here, and mount it elsewhere, while it is in use.
-    assert not shell("umount /opt/late", check=False).ok
-    shell("systemctl stop t-user; umount /opt/late /srv/mine; rmdir /opt/late /srv/mine")
-    lab.on("node2", "rm", "-f", "/root/kept", *paths)
-
-
 # -- shared disks ----------------------------------------------------------------------------
 
 

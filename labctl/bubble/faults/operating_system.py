@@ -1,4 +1,4 @@
-"""Faults of a node's operating system: full-disk, clock."""
+"""Faults of a node's operating system: full-disk, stall-disk, clock."""
 
 from __future__ import annotations
 
@@ -11,59 +11,85 @@ from labctl.base.text import Text
 from labctl.bubble.faults import amount
 from labctl.bubble.faults.base import DaemonAccess, FaultType, LabConnection, Unsupported
 from labctl.bubble.faults.record import ActiveFault, Fault
-from labctl.guest import scripts
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
 
 SECONDS = 60.0
-DIRECTORIES = ("/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var")
 FILE = "/var/labctl-full"
-# Fills the disk of a VM with unwritten blocks, which use no space on the host (fallocate(1)).
+# Fills the disk with unwritten blocks, which use no space on the host (fallocate(1)). The sync frees the
+# blocks of deleted files and the reservations for pending writes, which would otherwise make room later.
 FILL = """\
+touch "$1" && sync --file-system "$1" || exit
 at=0
 for step in 1073741824 16777216 262144 4096; do
     while fallocate -o $at -l $step "$1" 2>/dev/null; do at=$((at + step)); done
 done
-[ $at -gt 0 ]
+sync --file-system "$1"
 """
+FREE = 'rm -f "$0" && sync --file-system /var'
 
 
-class FullDisk(FaultType):
+class LocalDiskFault(FaultType):
+    """A fault that needs nodes with disks of their own."""
+
+    def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
+        lacking = [node.name for node in nodes if not connection.engine.has_disk(node.name)]
+        if not lacking:
+            return None
+        return Unsupported(
+            Text("the files of {nodes} are on the host's file system", nodes=", ".join(lacking)),
+            Text(
+                "create a lab whose nodes have disks, with this line in its lab file or an override: {line}",
+                line="x-lab: {disk: 4GiB}",
+            ),
+        )
+
+
+class FullDisk(LocalDiskFault):
     name = "full-disk"
     description = Text("Fill the node's local disk.")
     example = "full-disk node2"
     fails = ("disk.room",)
     drill_target = "node"
 
-    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        return {"machines": [name for name in fault.nodes if connection.lab.node(name).mode == "vm"]}
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:
-        return not fault.plan["machines"]
+    def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
+        """The daemon of an older lab fills a disk in this way only for the nodes that are listed here."""
+        return {"machines": list(fault.nodes)}
 
     def survives_lab_restart(self, fault: ActiveFault) -> bool:
         return bool(fault.plan["machines"])
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for name in fault.fault.nodes:
-            if name in fault.plan["machines"]:
-                program, given = FILL, [FILE]
-            else:
-                program, given = scripts.source("fill_disk.sh"), list(DIRECTORIES)
-            lab.engine.node(name).run(["sh", "-s", "--", *given], stdin=program, timeout=SECONDS)
+        for name in fault.plan["machines"]:
+            lab.engine.node(name).run(["sh", "-s", "--", FILE], stdin=FILL, timeout=SECONDS)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
-        for name in fault.fault.nodes:
-            machine, is_on = name in fault.plan["machines"], lab.is_running(name)
-            if is_on:
-                program = f"rm -f {FILE}" if machine else scripts.source("free_disk.sh")
-                lab.engine.node(name).run(["sh", "-s"], stdin=program, timeout=SECONDS)
-            elif machine and name in lab.engine.observe():
+        for name in fault.plan["machines"]:
+            if lab.is_running(name):
+                lab.engine.node(name).run(["sh", "-c", FREE, FILE], timeout=SECONDS)
+            elif name in lab.engine.observe():
                 raise ActionFailed(
                     Text("The disk of {node} cannot be freed until the node is running.", node=name),
                     code="fault.node_not_running",
                 )
+
+
+class StallDisk(LocalDiskFault):
+    name = "stall-disk"
+    description = Text("Stall the node's local disk, so that fsync hangs.")
+    example = "stall-disk node2"
+
+    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
+        return True
+
+    def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        for name in fault.fault.nodes:
+            lab.engine.set_disk_stalled(name, stalled=True)
+
+    def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
+        for name in fault.fault.nodes:
+            lab.engine.set_disk_stalled(name, stalled=False)
 
 
 class Clock(FaultType):

@@ -193,7 +193,6 @@ def disk_space(node: NodeSpec, facts: NodeFacts) -> CheckResult:
     hint = f"labctl exec {node.name} -- df -h {' '.join(['/', *facts.full])}"
     if facts.disk_free < MIN_FREE_BYTES:
         problems.append(Text("the root file system has only {free} free; 0.5 GiB is required", free=free))
-        hint = "labctl doctor" if node.mode == "container" else hint
     return judged(
         "disk.room",
         node.name,

@@ -11,11 +11,14 @@ import struct
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import BinaryIO
 
 LOOP_MAJOR = 7
 _CONTROL = os.makedev(10, 237)
-_GET_FREE, _CONFIGURE, _CLEAR = 0x4C82, 0x4C0A, 0x4C01
-_AUTOCLEAR, _PARTSCAN, _DIRECT = 4, 8, 16
+_GET_FREE, _CONFIGURE, _CLEAR, _GET_STATUS = 0x4C82, 0x4C0A, 0x4C01, 0x4C05
+_INFO = struct.Struct("=5Q4I64s64s32s2Q")  # struct loop_info64, which begins with its file's device and inode
+DEVICES = Path("/dev")
+AUTOCLEAR, _PARTSCAN, _DIRECT = 4, 8, 16
 _FLUSH = 0x1261  # BLKFLSBUF: write dirty data, drop cached blocks
 _LOOKS, _LOOK_SECONDS = 50, 0.02
 _TRIES = 64  # another node or lab may take the free device first
@@ -37,9 +40,7 @@ class Loop:
         except OSError as error:  # the process that serves the file has ended
             raise NoLoopDevice(f"cannot open {file}: {error.strerror}") from None
         try:
-            self.number, self.fd = _attach(backing, str(file))
-        except OSError as error:
-            raise NoLoopDevice(_reason(error)) from None
+            self.number, self.fd = attach(backing, str(file), AUTOCLEAR | _PARTSCAN | _DIRECT)
         finally:
             os.close(backing)
 
@@ -71,7 +72,7 @@ class Loop:
 
     def in_use(self) -> bool:
         """Whether a mounted file system, LVM or swap holds it."""
-        with _node(stat.S_IFBLK, self.device) as path:
+        with device_node(stat.S_IFBLK, self.device) as path:
             try:
                 os.close(os.open(path, os.O_RDONLY | os.O_EXCL | os.O_CLOEXEC))
             except OSError as error:
@@ -102,16 +103,44 @@ class Loop:
             self.fd = -1
 
 
-def _attach(backing: int, name: str) -> tuple[int, int]:
-    with _node(stat.S_IFCHR, _CONTROL) as path:
+def attach(backing: int, name: str, flags: int, directory: Path = DEVICES) -> tuple[int, int]:
+    """Attach an open file to a free loop device, and return its number and descriptor. Raises NoLoopDevice.
+
+    directory: for temporary device nodes.
+    """
+    try:
+        return _attach(_config(backing, name, flags), directory)
+    except OSError as error:
+        raise NoLoopDevice(_reason(error)) from None
+
+
+def open_attached(file: Path) -> BinaryIO | None:
+    """Open the loop device that this file is attached to. It stays attached while it is open."""
+    wanted = file.stat()
+    for backing_file in Path("/sys/block").glob("loop*/loop/backing_file"):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as stack:  # it may be detached meanwhile
+            if Path(backing_file.read_text().strip()).name != file.name:
+                continue
+            number = int(backing_file.parents[1].name[len("loop") :])
+            with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number)) as path:
+                loop = stack.enter_context(path.open("rb"))
+            device, inode, *_ = _INFO.unpack(fcntl.ioctl(loop, _GET_STATUS, bytes(_INFO.size)))
+            if (device, inode) == (wanted.st_dev, wanted.st_ino):
+                stack.pop_all()
+                return loop
+    return None
+
+
+def _attach(config: bytes, directory: Path) -> tuple[int, int]:
+    with device_node(stat.S_IFCHR, _CONTROL, directory) as path:
         control = os.open(path, os.O_RDWR | os.O_CLOEXEC)
     try:
         for _ in range(_TRIES):
             number = fcntl.ioctl(control, _GET_FREE)
-            with _node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number)) as path:
+            with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number), directory) as path:
                 loop = os.open(path, os.O_RDWR | os.O_CLOEXEC)
             try:
-                fcntl.ioctl(loop, _CONFIGURE, _config(backing, name))
+                fcntl.ioctl(loop, _CONFIGURE, config)
             except OSError as error:
                 os.close(loop)
                 if error.errno not in (errno.EBUSY, errno.ENXIO):
@@ -123,17 +152,16 @@ def _attach(backing: int, name: str) -> tuple[int, int]:
     raise NoLoopDevice(f"{_TRIES} times another process took the free loop device first")
 
 
-def _config(backing: int, name: str) -> bytes:
+def _config(backing: int, name: str, flags: int) -> bytes:
     """struct loop_config: the file, block size (0: 512), struct loop_info64 with flags and name."""
-    flags = _AUTOCLEAR | _PARTSCAN | _DIRECT
-    info = struct.pack("=5Q4I64s64s32s2Q", 0, 0, 0, 0, 0, 0, 0, 0, flags, name.encode()[:63], b"", b"", 0, 0)
+    info = _INFO.pack(0, 0, 0, 0, 0, 0, 0, 0, flags, name.encode()[:63], b"", b"", 0, 0)
     return struct.pack("=II", backing, 0) + info + bytes(64)
 
 
 @contextlib.contextmanager
-def _node(kind: int, number: int) -> Iterator[Path]:
+def device_node(kind: int, number: int, directory: Path = DEVICES) -> Iterator[Path]:
     """A temporary device node, since /dev of a node has none for loop devices."""
-    path = Path(f"/dev/.labctl-{os.getpid()}-{number}")
+    path = directory / f".labctl-{os.getpid()}-{number}"
     path.unlink(missing_ok=True)
     os.mknod(path, kind | 0o600, number)
     try:
@@ -149,7 +177,7 @@ def _reason(error: OSError) -> str:
             "`losetup -a` on the host shows their users, `labctl down` of another lab frees some"
         )
     if error.errno in (errno.EPERM, errno.EACCES):
-        return "this node may not make loop devices (CAP_MKNOD and CAP_SYS_ADMIN are needed)"
+        return "no permission to create loop devices (CAP_MKNOD and CAP_SYS_ADMIN are needed)"
     if error.errno in (errno.ENOENT, errno.ENXIO, errno.ENODEV):
         return "the kernel has no loop devices (CONFIG_BLK_DEV_LOOP, or `modprobe loop` on the host)"
     return f"cannot make a loop device: {error.strerror}"

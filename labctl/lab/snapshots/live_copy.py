@@ -19,6 +19,7 @@ from labctl.lab.snapshots import copying, memory, swap
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, ObservedMachine, State
+from labctl.nodes.engine.node_disk import NodeDisk, images
 from labctl.nodes.facts import NodeFacts
 
 # This much can be copied in 0.1 to 0.2 s, an acceptable time to freeze the lab.
@@ -65,8 +66,11 @@ def copy_lab(
     longest = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=longest) as freezer:
         machines, quorate = _observe(engine, say, fast=fast)
-        if vms := machines_of_lab.names(lab):
+        vms, disks = machines_of_lab.names(lab), _node_disks(paths)
+        if vms:
             _sync_vms(engine, vms, say)
+        if vms or disks:
+            in_parallel(NodeDisk.flush, disks)
             used = copying.usage(paths.root, swap.content(paths))
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("pausing the lab briefly"))
@@ -74,6 +78,7 @@ def copy_lab(
         with memory.saved(engine, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
+                in_parallel(NodeDisk.flush, disks)
                 _copy_rest(paths, tree, since)
             finally:
                 stayed_frozen = freezer.thaw()
@@ -90,6 +95,12 @@ def copy_lab(
         )
     say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen))
     return StateDuringCopy(machines, quorate, frozen)
+
+
+def _node_disks(paths: LabPaths) -> list[NodeDisk]:
+    """Return the disks of a running lab's containers."""
+    running = bubble.find(paths)
+    return [NodeDisk(image, running.root) for image in images(paths.root)] if running else []
 
 
 def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:

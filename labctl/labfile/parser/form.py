@@ -23,6 +23,7 @@ from labctl.labfile.values import (
     Address,
     ClusterName,
     CorosyncName,
+    DiskSize,
     Flag,
     GroupName,
     HostName,
@@ -67,6 +68,7 @@ class NodeForm(Section):
     aliases: tuple[NodeName, ...] = ()
     groups: tuple[GroupName, ...] = ()
     packages: tuple[PackageName, ...] = ()
+    disk: DiskSize | None = None
     memory: Size | None = None
     cpus: Annotated[int, Field(strict=True, ge=1, le=256)] | None = None
 

@@ -214,12 +214,26 @@ class Engine(Protocol):
         """
         ...
 
+    def has_disk(self, name: str) -> bool:
+        """Whether the node has a disk of its own. Otherwise its files are on the host's file system."""
+        ...
+
+    def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
+        """Make writes to the node's disk wait, until it loses power, or let them continue.
+
+        No error when it is off.
+        """
+        ...
+
     def node(self, name: str) -> NodeAccess:
         """The handle to act inside a node."""
         ...
 
     def writable_layer(self, name: str) -> Path | None:
-        """Return the host directory with the files that a container has written, or None. Read it only."""
+        """Return the host directory with the files that a container has written, or None. Read it only.
+
+        The disk of a container that is off is mounted for this.
+        """
         ...
 
     def console(self, name: str) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from labctl.nodes.engine.base import Appliance
@@ -16,14 +17,20 @@ LABEL_SPEC = "labctl.spec"
 LABEL_APPLIANCE = "labctl.appliance"
 # Containers inherit the image's labels, and podman writes them to its event log twice for every command.
 _BLANKED = {"labctl.packages": "", "labctl.empty_cib": ""}
+JOURNAL = "/var/log/journal"
 SIGTERM = 15
 SIGRTMIN_3 = 37  # systemd's orderly halt
 
 Limits = Mapping[str, tuple[int, int]]
 
 
-def of_node(name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits) -> dict[str, Any]:
-    """Describe a node's container. name: the lab's name. limits: see PodmanEngine."""
+def of_node(
+    name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits, *, journal: Path | None = None
+) -> dict[str, Any]:
+    """Describe a node's container. name: the lab's name. limits: see PodmanEngine.
+
+    journal: the directory for the journal, on the node's disk.
+    """
     nics = {
         network_name(interface.network): {
             "static_ips": [str(interface.address)],
@@ -44,13 +51,13 @@ def of_node(name: str, lab: LabSpec, node: NodeSpec, image: str, limits: Limits)
         "env": {**common["env"], **extras.environment},
         "sysctl": dict(extras.sysctls),
         "networks": nics,
-        "mounts": [*_binds(()), *_mounts(extras.volumes)],
+        "mounts": [*_binds([(str(journal), JOURNAL)] if journal else []), *_mounts(extras.volumes)],
         "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
         # In a systemd container podman mounts a tmpfs here unless something else is mounted, but the journal
         # must survive fencing. An anonymous volume is removed with the container.
-        "volumes": [{"Dest": "/var/log/journal"}, *named],
+        "volumes": named if journal else [{"Dest": JOURNAL}, *named],
     }
 
 

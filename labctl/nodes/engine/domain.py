@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
+from labctl.base.deadline import clock_slowdown
 from labctl.base.vm_memory import APPLIANCE_MEMORY_MIB
 from labctl.host.trial_guest import MACHINE_TYPE
 from labctl.nodes.engine.container import bridge_name, mac
@@ -23,6 +24,7 @@ ABOUT = f"metadata/{{{NAMESPACE}}}machine"
 NODE, APPLIANCE = "node", "appliance"
 AGENT = "org.qemu.guest_agent.0"
 FILES_SERIAL = "labctl-files"  # vm-init in images/vm finds the disk by this serial number
+SYSTEM_DISK = "sda"
 SWITCHED_ON = "-- switched on --"  # precedes each boot in the console's log
 APPLIANCE_TARGET = "labctl-appliance.target"
 
@@ -48,6 +50,11 @@ class Hardware:
     source: str = ""
     translations_mib: int = 256  # the default is for labs that an older labctl has created
     cpu_model: str = "Nehalem"  # the emulated CPU, from family.yaml; its default is also for older labs
+
+    @property
+    def is_emulated(self) -> bool:
+        """Whether the VMs are emulated, and not the tests' stand-in for KVM, which has slowed clocks."""
+        return self.kind != "kvm" and clock_slowdown() == 1
 
 
 @dataclass(frozen=True)
@@ -175,7 +182,7 @@ def _disks(devices: ET.Element, machine: DomainSpec) -> None:
     # Flushed writes reach the host's page cache, so they survive a killed machine. Only the appliance, which
     # has the shared disks, also flushes them to the host's disk.
     cache = "writeback" if machine.role == APPLIANCE else "unsafe"
-    disk = _disk(devices, machine.disk, "sda", "scsi", type="qcow2", cache=cache, discard="unmap")
+    disk = _disk(devices, machine.disk, SYSTEM_DISK, "scsi", type="qcow2", cache=cache, discard="unmap")
     _add(disk, "serial", "root")
     files = _disk(devices, machine.files, "vda", "virtio", type="raw")
     _add(files, "readonly")

@@ -87,6 +87,18 @@ ExecStart=-/usr/bin/timeout {seconds} sh -c 'while keys=$$(corosync-cmapctl) && 
 [ $$(echo "$$keys" | grep -c "^runtime.members.*= joined") -lt \
 $$(echo "$$keys" | grep -c "^nodelist.node.*nodeid ") ]; do sleep 0.5; done'
 """
+# At each switch between processes, QEMU discards its caches of addresses and of jumps in translated code.
+# An emulated CPU does little in the default slice of a millisecond, so it would mostly refill them. Corosync
+# and sbd have real-time priority, and are not delayed. The first two files are those of Linux before 6.6
+# (kernel/sched/debug.c). As a generator, this runs before any unit (systemd.generator(7)).
+LONG_TIME_SLICES = """\
+#!/bin/sh
+[ -d /sys/kernel/debug/sched ] || mount -t debugfs debugfs /sys/kernel/debug
+cd /sys/kernel/debug/sched || exit 0
+[ ! -e latency_ns ] || echo 400000000 >latency_ns
+[ ! -e min_granularity_ns ] || echo 100000000 >min_granularity_ns
+[ ! -e base_slice_ns ] || echo 100000000 >base_slice_ns
+"""
 SYSTEMD_SECONDS = 90  # systemd's own default
 IMAGE_SECONDS = 300  # the VM image's, in system.conf.d/vm.conf
 
@@ -121,6 +133,11 @@ def identity_files() -> list[File]:
         public = key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH)
         files += [File(path, secret, mode=0o600), File(f"{path}.pub", public + b"\n")]
     return files
+
+
+def long_time_slices() -> File:
+    """The file that makes an emulated node switch less often between busy processes."""
+    return File("/etc/systemd/system-generators/labctl-time-slices", LONG_TIME_SLICES.encode(), mode=0o755)
 
 
 def peer_files(seconds: int = 20) -> list[File]:

@@ -28,6 +28,7 @@ from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.guest_files import (
     cluster_timeout_files,
     identity_files,
+    long_time_slices,
     network_files,
     peer_files,
     timeout_files,
@@ -85,8 +86,8 @@ class LibvirtEngine(LibvirtConnection):
         tuning = timeout_files(self.timeout_factor)
         if lab.cluster.enabled:
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
-            if self._hardware and preloaded_pcs.is_needed(self._hardware):
-                tuning += preloaded_pcs.files()
+        if self._hardware and self._hardware.is_emulated:
+            tuning += [long_time_slices(), *(preloaded_pcs.files() if lab.cluster.enabled else [])]
         self._create(machine, [*identity_files(), *network_files(lab, node), *tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
@@ -206,6 +207,18 @@ class LibvirtEngine(LibvirtConnection):
 
     def create_ports(self, name: str) -> None:
         """Do nothing: QEMU creates the ports when it starts, seconds before the guest has a network."""
+
+    def has_disk(self, name: str) -> bool:  # noqa: ARG002 (every VM has one)
+        return True
+
+    def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
+        """Limit the writes to one byte per second; 0 is no limit (iotune in libvirt's formatdomain.html)."""
+        found = self._found(name)
+        if found is None or self._state_of(found) is State.OFF:
+            return
+        with self._errors(Text("libvirt failed to throttle the disk of {node}.", node=name)):
+            limits = {"write_bytes_sec": int(stalled)}
+            found.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
 
     def keep_memory(self, name: str, file: Path) -> None:
         """Save a paused machine's memory and device state to a file. It stays paused.

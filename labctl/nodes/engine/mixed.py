@@ -73,6 +73,12 @@ class MixedEngine:
     def create_ports(self, name: str) -> None:
         self._of(name).create_ports(name)
 
+    def has_disk(self, name: str) -> bool:
+        return self._of(name).has_disk(name)
+
+    def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
+        self._of(name).set_disk_stalled(name, stalled=stalled)
+
     def node(self, name: str) -> NodeAccess:
         return self._of(name).node(name)
 

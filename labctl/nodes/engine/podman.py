@@ -18,17 +18,19 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from labctl.base import internal_failures
+from labctl.base.context import current
 from labctl.base.deadline import scaled
-from labctl.base.errors import ActionFailed, LabError
+from labctl.base.errors import ActionFailed, HostLacks, LabError
 from labctl.base.text import Text
 from labctl.base.threads import SharedResults
 from labctl.host.limits import out_of_reach
-from labctl.nodes.engine import container
+from labctl.nodes.engine import container, node_disk
 from labctl.nodes.engine.archive import first_file, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
 from labctl.nodes.engine.handle import EngineNode
+from labctl.nodes.engine.node_disk import INSIDE, DiskSettings, NodeDisk
 from labctl.nodes.engine.podman_api import Api, reason_of, timed_out
 from labctl.nodes.engine.podman_exec import (
     DETACH_KEYS,
@@ -38,7 +40,7 @@ from labctl.nodes.engine.podman_exec import (
     draining_input,
     not_started,
 )
-from labctl.nodes.engine.running_container import INSIDE, RunningContainer
+from labctl.nodes.engine.running_container import RunningContainer
 
 if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
@@ -66,13 +68,17 @@ class PodmanEngine:
         blame: Callable[[], LabError | None] = lambda: None,
         timeout_factor: float = 1.0,
         proc: Callable[[], Path | None] = lambda: None,
+        default_disk: DiskSettings | None = None,
     ) -> None:
         """limits: resource limits of new nodes, (soft, hard) by name (nofile, nproc); -1 is unlimited.
 
         blame: called if podman cannot start a node or a command; returns an error if the host is the cause.
         timeout_factor: multiplies every timeout (labctl.nodes.engine.timeout_factor).
         proc: finds the /proc of podman's PID namespace.
+        default_disk: the disk of a new node whose description names none.
         """
+        self._default_disk = default_disk
+        self._has_warned_of_disks = False
         self._lab = lab
         self._socket = socket
         self._api = Api(lab, socket, timeout_factor)
@@ -116,12 +122,42 @@ class PodmanEngine:
             tuning += cluster_timeout_files(self.timeout_factor)
         if lab.is_large:
             tuning += peer_files(PEER_SECONDS * len(lab.nodes))
-        self._create(container.of_node(self._lab, lab, node, image, self._limits), [*tuning, *files])
+        disk = self._create_disk(node)
+        document = container.of_node(
+            self._lab, lab, node, image, self._limits, journal=disk.journal if disk else None
+        )
+        self._create(document, [*tuning, *files], disk)
+
+    def _create_disk(self, node: NodeSpec) -> NodeDisk | None:
+        """Create the disk of a new node, if it is to have one. A host that cannot mount it gets a warning."""
+        if self._inspect(node.name):
+            raise ActionFailed(
+                Text("A container named {node} already exists.", node=node.name), code="podman.refused"
+            )
+        if left_behind := self._disk(node.name):
+            self.remove(f"{node.name}{MAKING}")
+            left_behind.remove()
+        settings = self._default_disk if node.disk_mib is None else DiskSettings(node.disk_mib)
+        if settings is None or not settings.size_mib:
+            return None
+        disk = NodeDisk(node_disk.image_of(self._socket.parent, node.name), self._root())
+        try:
+            disk.create(settings)
+        except HostLacks as error:
+            if error.code != node_disk.UNAVAILABLE:
+                raise
+            if not self._has_warned_of_disks:
+                self._has_warned_of_disks = True
+                current().warn(node_disk.fallback_warning(error))
+            return None
+        return disk
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
         self._create(container.of_appliance(self._lab, appliance, image, self._limits), files)
 
-    def _create(self, document: Mapping[str, Any], files: Sequence[File]) -> None:
+    def _create(
+        self, document: Mapping[str, Any], files: Sequence[File], disk: NodeDisk | None = None
+    ) -> None:
         """Create the container under a temporary name, so that a kill never leaves one without its files.
 
         Containers are created one at a time. podman 4.3 replaces its table of layers at its first mount, and
@@ -134,14 +170,21 @@ class PodmanEngine:
         with self._creating:
             self.remove(aside)
             self._api.call("POST", "/containers/create", document={**document, "name": aside})
+            if disk:
+                layer = self._layer_directories(aside)
+                disk.take_over(Path(layer["UpperDir"]), Path(layer["WorkDir"]))
             if files:
                 self.put(aside, files)
+            if disk:
+                disk.flush()
             self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
         if self._state(name) == "paused":
             self.thaw(name)
             return
+        if disk := self._provided_disk(name):
+            disk.flush()  # files that were put into it while it was off
         answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
         if answer.status_code == 500:
             raise (
@@ -171,12 +214,47 @@ class PodmanEngine:
         )
 
     def remove(self, name: str) -> None:
+        disk = self._disk(name)
+        if disk:
+            disk.set_stalled(stalled=False)
         self._api.call(
             "DELETE",
             f"/containers/{name}",
             params={"force": "true", "timeout": 0, "volumes": "true"},
             accept=(404,),
         )
+        if disk:
+            disk.remove()
+
+    # -- disks ----------------------------------------------------------------------------
+
+    def has_disk(self, name: str) -> bool:
+        return node_disk.image_of(self._socket.parent, name).exists()
+
+    def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
+        if (disk := self._disk(name)) and (self.is_on(name) or not stalled):
+            disk.set_stalled(stalled=stalled)
+
+    def _disk(self, name: str) -> NodeDisk | None:
+        image = node_disk.image_of(self._socket.parent, name)
+        return NodeDisk(image, self._root()) if image.exists() else None
+
+    def _provided_disk(self, name: str) -> NodeDisk | None:
+        """Return the disk of a node that is off, after mounting it if necessary; otherwise None."""
+        if not self.has_disk(name) or self._state(name) in (*STATES, INITIALIZED):
+            return None
+        disk = self._disk(name)
+        if disk:
+            disk.provide()
+        return disk
+
+    def _root(self) -> Path:
+        """Return the bubble's root directory, as this process sees it. Raises ActionFailed."""
+        if proc := self._proc():
+            return proc.parent
+        if not _is_inside_bubble():
+            raise self._api.unreachable(Text("the lab is not running"))
+        return INSIDE
 
     # -- power ----------------------------------------------------------------------------
 
@@ -192,7 +270,7 @@ class PodmanEngine:
         if document is None or document["State"]["Status"] not in states:
             return None
         proc = self._proc()
-        return RunningContainer.of(document, proc.parent if proc else INSIDE)
+        return RunningContainer.of(document, proc.parent if proc else INSIDE, self._disk(name))
 
     def power_off(self, name: str) -> None:
         running = self.running_container(name)
@@ -215,7 +293,7 @@ class PodmanEngine:
 
     def _kill_frozen(self, name: str, pid: int) -> None:
         """Kill a frozen node's PID 1 without podman. Its process id is valid only inside the bubble."""
-        if MODULE_OF_PID1 not in Path("/proc/1/cmdline").read_text():
+        if not _is_inside_bubble():
             raise ActionFailed(
                 Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
             )
@@ -258,6 +336,7 @@ class PodmanEngine:
         return connected.port(container.bridge_name(network)) if connected else None
 
     def create_ports(self, name: str) -> None:
+        self._provided_disk(name)
         self._api.call("POST", f"/containers/{name}/init", accept=(304,))
 
     # -- inside ---------------------------------------------------------------------------
@@ -273,6 +352,7 @@ class PodmanEngine:
         return proc / f"{pid}/root/run" if (pid := self._pids.get(name)) else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
+        self._provided_disk(name)
         self._api.call(
             "PUT",
             f"/containers/{name}/archive",
@@ -281,6 +361,7 @@ class PodmanEngine:
         )
 
     def get(self, name: str, path: str) -> bytes:
+        self._provided_disk(name)
         answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path}, accept=(404,))
         if answer.status_code == 404 and self._inspect(name) is None:
             raise self._api.refused("GET", f"/containers/{name}/archive", reason_of(answer))
@@ -357,10 +438,14 @@ class PodmanEngine:
         return int(state["ExitCode"]), out, err
 
     def writable_layer(self, name: str) -> Path | None:
-        """Return the UpperDir of podman-container-inspect(1), which only the overlay driver has."""
-        driver = self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]
-        upper = (driver["Data"] or {}).get("UpperDir")
+        if disk := self._provided_disk(name) or self._disk(name):
+            return disk.layer
+        upper = self._layer_directories(name).get("UpperDir")
         return Path(upper) if upper else None
+
+    def _layer_directories(self, name: str) -> Mapping[str, str]:
+        """Return GraphDriver.Data of podman-container-inspect(1), which only the overlay driver has."""
+        return self._api.call("GET", f"/containers/{name}/json").json()["GraphDriver"]["Data"] or {}
 
     def console(self, name: str) -> str:
         answer = self._api.call(
@@ -391,3 +476,7 @@ class PodmanEngine:
     def _state(self, name: str) -> str:
         document = self._inspect(name)
         return str(document["State"]["Status"]) if document else "missing"
+
+
+def _is_inside_bubble() -> bool:
+    return MODULE_OF_PID1 in Path("/proc/1/cmdline").read_text()

@@ -5,10 +5,8 @@ docs/adr/0088-preloaded-pcs.md has the reasons.
 
 from __future__ import annotations
 
-from labctl.base.deadline import clock_slowdown
 from labctl.guest.scripts import source
 from labctl.nodes.engine.base import UNITS, File
-from labctl.nodes.engine.domain import Hardware
 
 DIRECTORY = "/usr/lib/labctl/pcs"
 SERVICE, SOCKET = "labctl-pcs.service", "labctl-pcs.socket"
@@ -38,11 +36,6 @@ ExecStart=-/usr/bin/python3 -Es {DIRECTORY}/server.py /usr/sbin/pcs
 """
 # The import would delay the cluster's start. It follows pcsd's, or the first call if that comes earlier.
 WITH_PCSD = f"[Service]\nExecStartPost=-/usr/bin/systemctl start --no-block {SERVICE}\n"
-
-
-def is_needed(hardware: Hardware) -> bool:
-    """Whether the VMs are emulated. VMs with slowed clocks do not count: tests use them in place of KVM."""
-    return hardware.kind != "kvm" and clock_slowdown() == 1
 
 
 def files() -> list[File]:

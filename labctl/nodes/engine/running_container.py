@@ -16,11 +16,12 @@ from typing import Any, Self
 
 from labctl.base.errors import LabError
 from labctl.base.run import run
+from labctl.nodes.engine.node_disk import INSIDE, NodeDisk
 
 log = logging.getLogger(__name__)
 
 IP_SECONDS = 10.0
-INSIDE = Path("/")
+CGROUPS = Path("sys/fs/cgroup")
 # States of a bridge port: bridge(8). The kernel would enable a disabled port again while it has a carrier.
 PORT_LISTENING, PORT_FORWARDING = 1, 3
 
@@ -32,22 +33,29 @@ class RunningContainer:
     pid: the process id of its init, in the bubble's PID namespace.
     netns: the name of its network namespace, as in ip-netns(8).
     root: the bubble's root directory, as this process sees it.
+    disk: None if its files are on the host's file system.
     """
 
     id: str
     pid: int
     netns: str
     root: Path
+    disk: NodeDisk | None = None
 
     @classmethod
-    def of(cls, inspected: Mapping[str, Any], root: Path) -> Self:
+    def of(cls, inspected: Mapping[str, Any], root: Path, disk: NodeDisk | None = None) -> Self:
         """Create it from the output of podman-container-inspect(1)."""
         netns = Path(inspected["NetworkSettings"]["SandboxKey"]).name
-        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root)
+        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root, disk)
+
+    @property
+    def cgroup_name(self) -> Path:
+        """Its cgroup, relative to the bubble's."""
+        return Path(f"libpod_parent/libpod-{self.id}")
 
     @property
     def _cgroup(self) -> Path:
-        return self.root / f"sys/fs/cgroup/libpod_parent/libpod-{self.id}"
+        return self.root / CGROUPS / self.cgroup_name
 
     def cut_power(self) -> bool:
         """Disconnect the container, then kill all its processes at once. False if they are still alive.
@@ -72,12 +80,14 @@ class RunningContainer:
         return True
 
     def _disconnect(self) -> None:
-        """Take the ports off their bridges, so that set_carrier() cannot bring them up again."""
+        """Disconnect the ports and the disk. Off its bridge, a port cannot be brought up by set_carrier()."""
         try:
             if commands := [f"link set {port} down nomaster\n" for port in self._ports()]:
                 self._ip("-force", "-batch", "-", stdin="".join(commands))
         except LabError as error:  # fencing must succeed all the same
             log.warning("cannot disconnect container %.12s before killing it: %s", self.id, error)
+        if self.disk:
+            self.disk.cut_power()
 
     def port(self, bridge: str) -> str | None:
         return next((port for port, link in self._ports().items() if link["master"] == bridge), None)

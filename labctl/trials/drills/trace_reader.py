@@ -83,6 +83,8 @@ class TraceReader:
         try:
             return self._read(node)
         except LabError:
+            if self._members.engine.has_disk(node):  # it has lost the last lines, which were read before
+                raise
             now = time.time()
             return self._parsed(node, self._members.engine.node(node).get(TRACE_FILE).decode(), now)
 

@@ -17,13 +17,17 @@ from labctl.faults import active
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, heard_by_client, inject, tables
-from tests.rig.fault_victims import *  # noqa: F403
 
 pytestmark = pytest.mark.minutes(11)
 
 
 def test_a_clock_of_its_own_has_only_a_machine(lab: Driver) -> None:
     refused(fault(lab, "inject", "clock", "node1", check=False), HOST_LACKS, "clock", fix="--mode vm")
+
+
+@pytest.mark.parametrize("kind", ["full-disk", "stall-disk"])
+def test_a_node_without_its_own_disk_refuses_the_faults_of_a_disk(lab: Driver, kind: str) -> None:
+    refused(fault(lab, "inject", kind, "node1", check=False), HOST_LACKS, kind, fix="disk: ")
 
 
 @pytest.mark.parametrize("moment", [0.0, 0.02, 0.1, 0.3])

@@ -64,7 +64,7 @@ VALUES = {
     "web_exercise": "10.77.1.5", "storage.driver": "none", "storage.target": "iqn.2020-01.org.example:x",
     "storage.network": "default", "storage.address": "10.1.0.5", "disks": [{"name": "sdb", "size": "1GiB"}],
     "initiator": "iqn.2020-01.org.example:{node}", "chap": {"userid": "me", "password": "twelve-letters"},
-    "address_step": 7, "max": 8,
+    "address_step": 7, "disk": "2GiB", "max": 8,
 }  # fmt: skip
 # These have no other value, or need more of a lab than BASE has.
 REFUSED = {
@@ -110,7 +110,7 @@ def with_key(path, value):
 
 
 def effective(lab):
-    """Without the sizes of containers, which only virtual machines read."""
+    """Without the sizes that only virtual machines read."""
     unread = {"memory_mib": 0, "cpus": 0}
     nodes = [node if node.mode == "vm" else node.model_copy(update=unread) for node in lab.nodes]
     return lab.model_copy(update={"nodes": nodes})

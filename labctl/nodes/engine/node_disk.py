@@ -1,0 +1,261 @@
+"""The disk of a container node: an ext4 image that holds the container's writable layer and its journal.
+
+It is mounted only inside the bubble. The layer's directories `diff` and `work` in podman's storage are links
+to it, so a node cannot start without its disk (docs/adr/0090-node-disks.md).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import fcntl
+import os
+import shutil
+import stat
+import struct
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from labctl.base import files
+from labctl.base.errors import ActionFailed, CommandFailed, HostLacks, is_full, reported_full_disk
+from labctl.base.run import run, succeeds
+from labctl.base.text import Text
+from labctl.guest.initiator import loop_devices
+
+DIRECTORY = "node-disks"  # in the lab's directory
+MOUNTS = Path("/run/labctl-disks")
+INSIDE = Path("/")
+SECONDS = 60.0
+UNAVAILABLE = "node_disk.unavailable"
+# linux/fs.h and linux/ext4.h
+FIFREEZE, FITHAW, EXT4_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
+WITHOUT_LOG_FLUSH = struct.pack("I", 2)
+FEATURES = (
+    "has_journal,ext_attr,dir_index,filetype,extent,flex_bg,sparse_super,large_file,huge_file,dir_nlink,"
+    "extra_isize,metadata_csum"
+)
+# The features are listed, so that they do not depend on the host's mke2fs.conf(5). Inode tables and the
+# journal stay holes of the image. The label has the version of this layout.
+MKE2FS = (
+    "mke2fs", "-q", "-F", "-L", "labctl-node-1", "-b", "4096", "-I", "256", "-m", "0.2", "-J", "size=16",
+    "-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard", "-O", f"none,{FEATURES}",
+)  # fmt: skip
+# The reserved blocks belong to no account, so the node's root cannot fill them. Mounting the overlay needs
+# some, and has CAP_SYS_RESOURCE (ext4(5)); without them a node with a full disk would not boot.
+MOUNT_OPTIONS = "noinit_itable,discard,errors=remount-ro,resuid=65533"
+PROTECTED_CACHE = "protected-cache"  # a file beside the layer
+
+
+@dataclass(frozen=True)
+class DiskSettings:
+    """The settings of a new disk. protected_cache: unsynced writes survive a power loss."""
+
+    size_mib: int
+    protected_cache: bool = False
+
+
+@dataclass(frozen=True)
+class NodeDisk:
+    """The disk of one node. root: the bubble's root directory, as this process sees it."""
+
+    image: Path
+    root: Path
+
+    @property
+    def mount_point(self) -> Path:
+        """Where the bubble sees the file system."""
+        return MOUNTS / self.image.stem
+
+    @property
+    def journal(self) -> Path:
+        """The directory for the node's /var/log/journal, as the bubble sees it."""
+        return self.mount_point / "journal"
+
+    @property
+    def layer(self) -> Path:
+        """The directory of the files that the node has written, as this process sees it."""
+        return self._directory / "diff"
+
+    @property
+    def _directory(self) -> Path:
+        return self.root / self.mount_point.relative_to("/")
+
+    def create(self, settings: DiskSettings) -> None:
+        """Create and mount an empty disk, in place of any earlier one.
+
+        Raises HostLacks with the code UNAVAILABLE if this host cannot, and leaves nothing then.
+        """
+        if shutil.which("mke2fs") is None:
+            raise _unavailable(
+                Text("the program mke2fs is not installed"), Text("install the package e2fsprogs")
+            )
+        self.remove()
+        self.image.parent.mkdir(mode=0o700, exist_ok=True)
+        try:
+            self.image.touch(mode=0o600)
+            os.truncate(self.image, settings.size_mib * 1024**2)
+            run([*MKE2FS, self.image], timeout=SECONDS)
+            self.mount()
+            for name in ("diff", "work", "journal"):
+                (self._directory / name).mkdir()
+            if settings.protected_cache:
+                (self._directory / PROTECTED_CACHE).touch()
+        except (CommandFailed, OSError, loop_devices.NoLoopDevice) as error:
+            self.remove()
+            reason = (
+                error.details.strip().splitlines()[-1] if isinstance(error, CommandFailed) else str(error)
+            )
+            if reported_full_disk(reason) or (isinstance(error, OSError) and is_full(error)):
+                raise
+            raise _unavailable(reason, Text("run {command}", command="modprobe -a loop ext4")) from None
+
+    def take_over(self, upper: Path, work: Path) -> None:
+        """Replace the empty upper and work directories of a new container by links to this disk."""
+        shutil.copymode(upper, self.layer)  # it is the mode of the node's /
+        for directory, name in ((upper, "diff"), (work, "work")):
+            shutil.rmtree(directory)
+            directory.symlink_to(self.mount_point / name)
+
+    def provide(self) -> None:
+        """Make the disk of a node that is off usable. After a power loss, this replays its journal.
+
+        Raises ActionFailed.
+        """
+        try:
+            with files.locked(self.image.parent, Text("the nodes' disks to be mounted"), timeout=SECONDS):
+                if not self._is_writable():
+                    self._unmount()
+                    self.mount()
+        except (CommandFailed, loop_devices.NoLoopDevice) as error:
+            raise ActionFailed(
+                Text("Cannot mount the disk of {node}.", node=self.image.stem),
+                details=error.details if isinstance(error, CommandFailed) else str(error),
+                fix=Text("free up disk space on the host, then run: e2fsck -fy {image}", image=self.image),
+                code="node_disk.mount_failed",
+            ) from None
+
+    def mount(self) -> None:
+        """Mount the image, once no loop device uses it any more.
+
+        The loop device keeps the open file, and with it the lock (flock(2)), until it is detached.
+        """
+        self._directory.mkdir(parents=True, exist_ok=True)
+        with contextlib.ExitStack() as stack:
+            backing = stack.enter_context(_released(self.image))
+            number, loop = loop_devices.attach(
+                backing, str(self.image), loop_devices.AUTOCLEAR, self._directory
+            )
+            stack.callback(os.close, loop)
+            device = os.makedev(loop_devices.LOOP_MAJOR, number)
+            with loop_devices.device_node(stat.S_IFBLK, device, self._directory.parent) as node:
+                self._run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, MOUNTS / node.name, self.mount_point)
+
+    def flush(self) -> None:
+        """Write the cached data to the image (syncfs(2)). A disk that has lost its power has none."""
+        if self._directory.is_mount():
+            succeeds(["sync", "--file-system", self._directory], timeout=SECONDS)
+
+    def set_stalled(self, *, stalled: bool) -> None:
+        """Block all writes, or let them continue (fsfreeze(8)). Raises OSError."""
+        try:
+            self._ioctl(FIFREEZE if stalled else FITHAW)
+        except OSError as error:
+            if error.errno != (errno.EBUSY if stalled else errno.EINVAL):  # it has that state already
+                raise
+
+    def cut_power(self) -> None:
+        """Discard the unsynced writes. Processes that wait for a stalled disk can be killed afterwards."""
+        with contextlib.suppress(OSError):  # it has lost its power already
+            if not (self._directory / PROTECTED_CACHE).exists():
+                self._ioctl(EXT4_IOC_SHUTDOWN, WITHOUT_LOG_FLUSH)
+        with contextlib.suppress(OSError):
+            self.set_stalled(stalled=False)
+
+    def remove(self) -> None:
+        """Delete the disk of a node that is off, or no longer exists."""
+        self.cut_power()
+        self._unmount()
+        self.image.unlink(missing_ok=True)
+
+    def _is_writable(self) -> bool:
+        """Whether the file system is mounted, and has neither lost its power nor met an error."""
+        try:
+            os.utime(self._directory)
+            return self._directory.is_mount()
+        except OSError:
+            return False
+
+    def _unmount(self) -> None:
+        if self._directory.is_mount():
+            self._run("umount", "--lazy", self.mount_point)
+
+    def _ioctl(self, request: int, argument: bytes | int = 0) -> None:
+        # Without the mount, the request would reach the bubble's /run.
+        if not self._directory.is_mount():
+            raise OSError(errno.EINVAL, os.strerror(errno.EINVAL), str(self._directory))
+        directory = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            fcntl.ioctl(directory, request, argument)
+        finally:
+            os.close(directory)
+
+    def _run(self, *argv: str | Path) -> None:
+        enter = [] if self.root == INSIDE else ["nsenter", f"--mount={self.root}/proc/1/ns/mnt", "--"]
+        run([*enter, *argv], timeout=SECONDS)
+
+
+def image_of(lab_directory: Path, node: str) -> Path:
+    """Return the file of a node's disk, which exists only if the node has one."""
+    return lab_directory / DIRECTORY / f"{node}.img"
+
+
+def images(lab_directory: Path) -> list[Path]:
+    return sorted((lab_directory / DIRECTORY).glob("*.img"))
+
+
+def end_stalls(lab_directory: Path, root: Path | None) -> None:
+    """Let the writes to all disks of a lab continue, because a process that waits for one cannot be killed.
+
+    root: as for NodeDisk; None if the lab has no bubble. A killed bubble has lost its mounts, but processes
+    may still wait. Their file system is then mounted once more.
+    """
+    for image in images(lab_directory):
+        if root and (root / "run").exists():
+            NodeDisk(image, root).set_stalled(stalled=False)
+        elif device := loop_devices.open_attached(image):
+            with contextlib.closing(device):
+                thaw = 'mount -t ext4 "$0" "$1" && fsfreeze --unfreeze "$1"'
+                with loop_devices.device_node(stat.S_IFBLK, os.fstat(device.fileno()).st_rdev) as node:
+                    succeeds(["unshare", "--mount", "sh", "-c", thaw, node, image.parent], timeout=SECONDS)
+
+
+def await_release(lab_directory: Path) -> None:
+    """Wait until the kernel has written and detached the disks of a lab that has ended. Raises TimedOut."""
+    for image in images(lab_directory):
+        with _released(image):
+            pass
+
+
+def fallback_warning(error: HostLacks) -> Text:
+    """Say what a lab lacks because NodeDisk.create() has raised this error."""
+    return Text(
+        "The nodes get no disks of their own: {reason}. They write to the host's file system without a limit,"
+        " and the faults full-disk and stall-disk are refused. To fix this, {fix}, and create the lab again.",
+        reason=error.message,
+        fix=error.fix,
+    )
+
+
+@contextlib.contextmanager
+def _released(image: Path) -> Iterator[int]:
+    """Yield the open and locked image. Raises TimedOut, OSError."""
+    image.stat()  # files.locked() would create it
+    with files.locked(
+        image, Text("the disk of {node} to be unmounted", node=image.stem), timeout=SECONDS
+    ) as file:
+        yield file
+
+
+def _unavailable(reason: str, fix: str) -> HostLacks:
+    return HostLacks(reason, fix=fix, code=UNAVAILABLE)

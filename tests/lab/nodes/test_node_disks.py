@@ -1,0 +1,180 @@
+"""The disk of a container node: its size, its faults, and what survives on it."""
+
+import os
+import signal
+from pathlib import Path
+
+import pytest
+
+from labctl import Lab
+from labctl.base.errors import HOST_LACKS
+from labctl.base.wait import wait_until
+from labctl.lab import defaults
+from labctl.lab.options import LabOptions
+from labctl.nodes.engine.base import State
+from tests.rig.driver import TIMEOUT, Driver, refused
+from tests.rig.fault_contract import fault, inject
+
+pytestmark = pytest.mark.minutes(3)
+
+LAB_FILE = """
+services:
+  node1: {x-lab: {disk: 1GiB}}
+  node2: {x-lab: {disk: host}}
+  node3:
+x-lab: {cluster: {enabled: false}, storage: {driver: none}}
+"""
+GIB = 1024**3
+
+
+@pytest.fixture(scope="module")
+def lab_file(tmp_path_factory):
+    file = tmp_path_factory.mktemp("disks") / "lab.yaml"
+    file.write_text(LAB_FILE)
+    return str(file)
+
+
+@pytest.fixture(scope="module")
+def driver(image):
+    made = Driver("t-node-disks")
+    yield made
+    made.down()
+
+
+@pytest.fixture
+def lab(driver, lab_file):
+    driver.disconnect()
+    driver.up("--file", lab_file)
+    return driver
+
+
+def shell(lab, script, node="node1", *, check=True):
+    return lab.on(node, "sh", "-c", script, check=check)
+
+
+def size(lab, node):
+    return int(shell(lab, "df --output=size --block-size=1 /", node).stdout.split()[1])
+
+
+def restart(lab, node="node1"):
+    before = lab.started(node)
+    lab("power", "cycle", node)
+    lab.await_restart(node, before)
+    Lab(lab.name).wait_for_node(node, state="booted")
+
+
+def attached(lab):
+    """The lab's images that a loop device has open."""
+    names = [file.read_text() for file in Path("/sys/block").glob("loop*/loop/backing_file")]
+    return [name for name in names if f"/{lab.name}/" in name]
+
+
+def start_waiting_writer(lab):
+    inject(lab, "stall-disk", "node1")
+    lab.on("node1", "systemd-run", "--quiet", "sh", "-c", "echo late >/root/late; sync /root/late")
+    waiting = ["pgrep", "--runstates=D", "-f", "echo.late"]
+    wait_until("the writer to wait", lambda: lab.on("node1", *waiting, check=False).ok, timeout=TIMEOUT)
+
+
+def test_df_shows_the_size_from_the_lab_file(lab):
+    on_host = os.statvfs(lab.paths.root)
+    assert 0.9 * GIB < size(lab, "node1") <= GIB
+    assert size(lab, "node2") == on_host.f_blocks * on_host.f_frsize
+    assert 15 * GIB < size(lab, "node3") <= 16 * GIB
+    refused(fault(lab, "inject", "full-disk", "node2", check=False), HOST_LACKS, "node2", fix="disk: ")
+
+
+@pytest.mark.parametrize("directory", ["/root", "/var/log/journal"])
+def test_dd_ends_at_the_size_and_deleting_frees_the_hosts_space(lab, directory):
+    def on_host():
+        return (lab.paths.root / "node-disks/node1.img").stat().st_blocks * 512
+
+    assert "No space left" in shell(lab, f"dd if=/dev/zero of={directory}/big bs=1M", check=False).stderr
+    shell(lab, "sync -f /")
+    assert 0.8 * GIB < on_host() <= 1.01 * GIB
+    shell(lab, f"rm {directory}/big; sync -f /")
+    wait_until("the image to shrink", lambda: on_host() < 0.2 * GIB, timeout=TIMEOUT)
+
+
+def test_a_full_disk_survives_a_reboot_and_a_deletion_makes_room(lab):
+    shell(lab, "head -c 20M /dev/zero >/root/old; sync -f /")
+    inject(lab, "full-disk", "node1")
+    write = "head -c 1M /dev/zero | tee /etc/new >/dev/null"
+    assert "No space left" in shell(lab, write, check=False).stderr
+    restart(lab)
+    assert "No space left" in shell(lab, write, check=False).stderr
+    shell(lab, f"rm /root/old; sync -f /; {write}")
+    fault(lab, "heal")
+    shell(lab, "head -c 100M /dev/zero >/etc/new; rm /etc/new")
+
+
+def test_a_power_loss_discards_only_unsynced_writes(lab):
+    shell(
+        lab, "echo kept >/root/synced; sync -f /; logger t-before; journalctl --sync; echo lost >/root/cached"
+    )
+    inject(lab, "power-off", "node1")
+    assert "t-before" in lab("logs", "node1", check=False).stdout
+    fault(lab, "heal")
+    lab.await_state("node1", State.ON)
+    assert shell(lab, "cat /root/synced /root/cached", check=False).stdout == "kept\n"
+
+
+def test_a_snapshot_and_an_orderly_power_off_lose_nothing(lab):
+    shell(lab, "echo first >/root/work")
+    lab.snapshot("create", "running")
+    shell(lab, "echo second >>/root/work")
+    lab("down", "--keep")
+    assert attached(lab) == []
+    lab.snapshot("create", "stopped")
+    for name, content in (("running", "first\n"), ("stopped", "first\nsecond\n")):
+        lab.snapshot("restore", name)
+        assert shell(lab, "cat /root/work").stdout == content
+
+
+def test_a_stalled_node_can_be_switched_off(lab):
+    start_waiting_writer(lab)
+    restart(lab)
+    assert not shell(lab, "cat /root/late", check=False).stdout
+    shell(lab, "touch /root/again; sync /root/again")
+
+
+def test_a_stall_does_not_block_an_orderly_power_off(lab):
+    start_waiting_writer(lab)
+    assert "keeps only its disks" not in lab("down", "--keep").stderr
+    lab.disconnect()
+    lab.up()
+    assert shell(lab, "cat /root/late; rm /root/late").stdout == "late\n"
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_down_removes_a_stalled_lab(lab, is_killed):
+    start_waiting_writer(lab)
+    if is_killed:
+        bubble = lab.bubble()
+        os.kill(bubble.init, signal.SIGKILL)
+        wait_until("its mounts to go", lambda: not (bubble.root / "run").exists(), timeout=TIMEOUT)
+    lab.down()
+    assert attached(lab) == []
+
+
+def test_a_host_that_cannot_create_disks_still_gets_a_lab(driver, lab_file, tmp_path):
+    driver.down()
+    (tmp_path / "mke2fs").write_text("#!/bin/sh\necho 'ext4 is not supported' >&2; exit 1\n")
+    (tmp_path / "mke2fs").chmod(0o755)
+    result = driver.up("--file", lab_file, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    assert result.stderr.count("ext4 is not supported") == 1
+    refused(fault(driver, "inject", "stall-disk", "node1", check=False), HOST_LACKS, "node1")
+    driver.down()
+
+
+def test_a_students_node_has_a_small_disk_that_keeps_unsynced_writes(driver):
+    driver.down()
+    defaults.save(driver.name, LabOptions(nodes=2, storage="none"))
+    try:
+        driver.up("--until", "nodes")
+        assert GIB < size(driver, "node1") <= 2 * GIB
+        shell(driver, "echo kept >/root/cached")
+        restart(driver)
+        assert shell(driver, "cat /root/cached").stdout == "kept\n"
+    finally:
+        defaults.remove(driver.name)

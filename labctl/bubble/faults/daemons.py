@@ -16,6 +16,7 @@ from labctl.nodes.engine.base import NodeAccess
 
 SECONDS = 15.0
 START_SECONDS = 90.0
+UNIT_NOT_FOUND = 5  # the exit code of `systemctl start` (EXIT_NOTINSTALLED in systemd.exec(5))
 # pacemakerd starts the others (https://clusterlabs.org/projects/pacemaker/doc/).
 DAEMONS = (
     "corosync", "pacemakerd", "pacemaker-based", "pacemaker-fenced", "pacemaker-execd", "pacemaker-attrd",
@@ -75,7 +76,10 @@ class KillDaemon(FaultType):
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name, units in fault.plan["units"].items():
             if units and lab.is_running(name):
-                lab.engine.node(name).run(["systemctl", "start", *units], timeout=START_SECONDS)
+                start = ["systemctl", "start", *units]
+                started = lab.engine.node(name).run(start, timeout=START_SECONDS, check=False)
+                if started.rc != UNIT_NOT_FOUND:  # a unit of systemd-run(1) may end with its process
+                    started.required()
 
 
 class HangDaemon(KillDaemon):

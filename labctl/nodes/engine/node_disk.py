@@ -38,13 +38,12 @@ FEATURES = (
 # The features are listed, so that they do not depend on the host's mke2fs.conf(5). Inode tables and the
 # journal stay holes of the image. The label has the version of this layout.
 MKE2FS = (
-    "mke2fs", "-q", "-F", "-L", "labctl-node-1", "-b", "4096", "-I", "256", "-m", "0.2", "-J", "size=16",
+    "mke2fs", "-q", "-F", "-L", "labctl-node-1", "-b", "4096", "-I", "256", "-m", "0", "-J", "size=16",
     "-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard", "-O", f"none,{FEATURES}",
 )  # fmt: skip
-# The reserved blocks belong to no account, so the node's root cannot fill them. Mounting the overlay needs
-# some, and has CAP_SYS_RESOURCE (ext4(5)); without them a node with a full disk would not boot.
-MOUNT_OPTIONS = "noinit_itable,discard,errors=remount-ro,resuid=65533"
-PROTECTED_CACHE = "protected-cache"  # a file beside the layer
+MOUNT_OPTIONS = "noinit_itable,discard,errors=remount-ro"
+PROTECTED_CACHE, RESERVE = "protected-cache", "reserve"  # files beside the layer
+RESERVE_BYTES = 1024**2
 
 
 @dataclass(frozen=True)
@@ -150,6 +149,23 @@ class NodeDisk:
             device = os.makedev(loop_devices.LOOP_MAJOR, number)
             with loop_devices.device_node(stat.S_IFBLK, device, self._directory.parent) as node:
                 self._run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, MOUNTS / node.name, self.mount_point)
+
+    @contextlib.contextmanager
+    def reserve_released(self) -> Iterator[None]:
+        """Free some space for the block, in which the container's overlay is mounted.
+
+        Without space for its work directory, an overlay is read-only (ovl_make_workdir() in Linux), and a
+        node with a full disk would not boot. Files that were put into the node while it was off are synced.
+        """
+        reserve = self._directory / RESERVE
+        reserve.unlink(missing_ok=True)
+        self.flush()
+        try:
+            yield
+        finally:
+            with contextlib.suppress(OSError), reserve.open("wb") as file:  # it takes what is left
+                os.posix_fallocate(file.fileno(), 0, RESERVE_BYTES)
+            self.flush()
 
     def flush(self) -> None:
         """Write the cached data to the image (syncfs(2)). A disk that has lost its power has none."""

@@ -175,8 +175,6 @@ class PodmanEngine:
                 disk.take_over(Path(layer["UpperDir"]), Path(layer["WorkDir"]))
             if files:
                 self.put(aside, files)
-            if disk:
-                disk.flush()
             self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
@@ -184,7 +182,8 @@ class PodmanEngine:
             self.thaw(name)
             return
         if disk := self._provided_disk(name):
-            disk.flush()  # files that were put into it while it was off
+            with disk.reserve_released():  # the start reports a refusal
+                self._api.call("POST", f"/containers/{name}/init", accept=(304, 500))
         answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
         if answer.status_code == 500:
             raise (
@@ -336,8 +335,9 @@ class PodmanEngine:
         return connected.port(container.bridge_name(network)) if connected else None
 
     def create_ports(self, name: str) -> None:
-        self._provided_disk(name)
-        self._api.call("POST", f"/containers/{name}/init", accept=(304,))
+        disk = self._provided_disk(name)
+        with disk.reserve_released() if disk else contextlib.nullcontext():
+            self._api.call("POST", f"/containers/{name}/init", accept=(304,))
 
     # -- inside ---------------------------------------------------------------------------
 

@@ -73,6 +73,8 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
     def install_on(node: str) -> None:
         members.engine.node(node).put(files)
         members.on(node, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}")
+        if members.engine.has_disk(node):  # the first fault may be a power loss
+            members.on(node, "sync", "--file-system", DIRECTORY)
 
     in_parallel(install_on, members.traced)
 

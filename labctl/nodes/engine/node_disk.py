@@ -217,8 +217,9 @@ class NodeDisk:
             os.close(directory)
 
     def _run(self, *argv: str | Path) -> None:
-        enter = [] if self.root == INSIDE else ["nsenter", f"--mount={self.root}/proc/1/ns/mnt", "--"]
-        run([*enter, *argv], timeout=SECONDS)
+        namespaces = self.root / "proc/1/ns"  # umount needs the PID namespace for /proc/self
+        enter = ["nsenter", f"--mount={namespaces}/mnt", f"--pid={namespaces}/pid", "--"]
+        run([*(() if self.root == INSIDE else enter), *argv], timeout=SECONDS)
 
 
 def image_of(lab_directory: Path, node: str) -> Path:

@@ -98,11 +98,11 @@ def test_a_returning_etcd_member_deposes_the_leader(lab):
     lab.wait_for(lambda: etcd_status(leader)["raftTerm"] > term, "an election", timeout=30)
 
 
-def test_a_watch_on_an_isolated_etcd_member_hangs(lab):
-    """etcd-io/etcd#8980: the watch of a client that is cut off with its member neither fails nor ends."""
+def test_the_watch_of_an_isolated_etcd_client_hangs(lab):
+    """etcd-io/etcd#8980: the watch of a client that is cut off from all its endpoints does not fail."""
     start_etcd(lab)
     leader, follower, _ = etcd_roles(lab)
-    in_background(follower, "watch", "exec etcdctl watch key")
+    in_background(follower, "watch", f"exec etcdctl --endpoints={leader.name}:2379 watch key")
     lab.wait_for(
         lambda: leader.run("etcdctl", "put", "key", "before") and "before" in journal(follower, "watch")
     )

@@ -119,6 +119,17 @@ def test_a_power_loss_discards_only_unsynced_writes(lab):
     assert shell(lab, "cat /root/synced /root/cached", check=False).stdout == "kept\n"
 
 
+def test_up_boots_a_node_that_is_off_and_replaces_one_whose_size_has_changed(lab, tmp_path):
+    larger = tmp_path / "larger.yaml"
+    larger.write_text(LAB_FILE.replace("  node3:", "  node3: {x-lab: {disk: 2GiB}}"))
+    shell(lab, "echo kept >/root/synced; sync -f /")
+    lab("power", "off", "node1")
+    lab.up("--file", str(larger))
+    assert shell(lab, "cat /root/synced").stdout == "kept\n"
+    assert GIB < size(lab, "node3") <= 2 * GIB
+    assert len(attached(lab)) == 2
+
+
 def test_a_snapshot_and_an_orderly_power_off_lose_nothing(lab):
     shell(lab, "echo first >/root/work")
     lab.snapshot("create", "running")

@@ -25,6 +25,7 @@ import proof_hosts
 import proof_kernel
 import proof_kvm
 import proof_kvm_life
+import proof_limits
 import proof_night
 import proof_user
 from ground import (
@@ -234,8 +235,8 @@ def step_kill() -> str:
 
 
 MODULES = (
-    proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_kvm_life, proof_night,
-    proof_user,
+    proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_kvm_life, proof_limits,
+    proof_night, proof_user,
 )  # fmt: skip
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
@@ -255,6 +256,7 @@ APPARMOR_PARTS = {
     " fence_without_target second_lab fence_scsi kill",
     "course": f"host nodes:lio {EXERCISES} apache down",
     "kernel": "modules host one_node refusals sysrq down",
+    "limits": "host limits_up limits_crash down",
     "kvm": "host kvm_up kvm_used kvm_fence kvm_snapshot down kvm_released",
     "kvm_life": "host life_up kvm_used life_snapshot life_acceptance life_cycle life_night down kvm_released",
     "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION}",

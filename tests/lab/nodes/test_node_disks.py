@@ -168,6 +168,16 @@ def test_down_removes_a_stalled_lab(lab, is_killed):
     assert attached(lab) == []
 
 
+def test_a_memory_limit_takes_effect_or_is_named(driver, tmp_path):
+    """The part `limits` of the host VM covers a host with the controller."""
+    driver.down()
+    file = tmp_path / "lab.yaml"
+    file.write_text(LAB_FILE.replace("disk: 1GiB", "memory: 200MiB"))
+    notes = driver.up_json("--file", str(file))["notes"]
+    is_killed = not shell(driver, "python3 -c 'b\"x\" * (300 << 20)'", check=False).ok
+    assert is_killed != any("x-lab.memory" in note for note in notes)
+
+
 def test_a_host_that_cannot_create_disks_still_gets_a_lab(driver, lab_file, tmp_path):
     driver.down()
     (tmp_path / "mke2fs").write_text("#!/bin/sh\necho 'ext4 is not supported' >&2; exit 1\n")

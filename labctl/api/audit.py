@@ -80,7 +80,7 @@ def audit(lab: LabHandle, *, cluster: str | None = None, **options: Unpack[Audit
     known = lab.require_cluster()
     lab.require_running()
     source = _read_lab(lab, cluster)
-    sandbox = lab_sandbox(lab.context, known.lab.family, known.image)
+    sandbox = lab_sandbox(lab.context, known.lab.family, "" if known.lab.is_plain else known.image)
     return _audit(lab.context, source, sandbox, known.lab.family, options)
 
 

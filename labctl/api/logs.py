@@ -109,7 +109,7 @@ def _stored_journal(lab: LabHandle, engine: Engine, name: str, journalctl: list[
     The host may have no journalctl, or one that is too old for the files. Raises LabError.
     """
     machine = engine.observe().get(name)
-    if machine is None or lab.description().node(name).mode == "vm":
+    if machine is None or lab.description().node(name).runtime.engine != "podman":
         return ""
     engine.writable_layer(name)  # the journal may be on the node's disk, which this mounts
     options = ["--rm", "--network=none", "--pull=never", f"--volumes-from={name}:ro", "--entrypoint="]

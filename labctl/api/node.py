@@ -135,7 +135,7 @@ class Node:
             if done.timed_out:
                 raise TimedOut(done.stderr)
             return done
-        if stdin and self._spec.mode == "container":
+        if stdin and self._spec.runtime.transport == "podman":
             from labctl.nodes.engine.podman_exec import draining_input
 
             command = draining_input(command)

@@ -186,8 +186,8 @@ def _crmsh_sandbox(context: Context) -> Sandbox:
 def _obtained(context: Context, family: str, store: ImageStore) -> Sandbox:
     # These take long to import, and are rarely needed.
     from labctl.host.needs import require_podman
+    from labctl.lab.node_images import node_image
     from labctl.lab.progress import UpProgress
-    from labctl.lab.resolve import node_image
     from labctl.trials.acceptance.selection import preferred_family
 
     require_podman()

@@ -40,7 +40,7 @@ class NodeShell:
         self._channel = open_channel(transport, self._node, command, size)
         self._exit = contextlib.ExitStack()
         self._cleanup = run.CleanupHandle()
-        if self._node.mode == "container":  # sshd hangs up by itself; podman does not
+        if self._node.runtime.transport == "podman":  # sshd hangs up by itself; podman does not
             killer = run.cleanup_on_exit(transport.command(self._node, kill, stdin=False))
             self._cleanup = self._exit.enter_context(killer)
 

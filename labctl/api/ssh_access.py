@@ -175,8 +175,8 @@ def inventory_groups(description: LabSpec, reachable: Collection[str]) -> dict[s
     nodes = [node for node in description.nodes if node.name in reachable]
     groups = {
         "nodes": [node.name for node in nodes],
-        "containers": [node.name for node in nodes if node.mode == "container"],
-        "machines": [node.name for node in nodes if node.mode == "vm"],
+        "containers": [node.name for node in nodes if node.runtime.engine == "podman"],
+        "machines": [node.name for node in nodes if node.runtime.engine == "libvirt"],
     }
     if not description.is_one_cluster:
         for view in description.clusters:  # Ansible does not allow dashes in group names

@@ -50,7 +50,7 @@ def execute(lab: LabHandle, node: str, argv: Sequence[str]) -> int:
         return _in_container(lab, container, command, kill, terminal=terminal)
     transport = transport_of(lab)
     spec = transport.lab.node(node)
-    if spec.mode == "container":
+    if spec.runtime.transport == "podman":
         return _in_container(lab, spec.name, command, kill, terminal=terminal)
     if not transport.reaches(spec):
         if terminal and not argv:
@@ -244,7 +244,7 @@ def serial_console(lab: LabHandle, node: str) -> int:
     description = lab.description()
     target = is_target(description, node)
     name = TARGET if target else description.node(node).name
-    if not (description.has_machines if target else description.node(node).mode == "vm"):
+    if not (description.has_machines if target else description.node(node).runtime.engine == "libvirt"):
         raise UsageError(
             Text("{node} is a container and has no console.", node=name),
             fix=f"labctl {'logs' if target else 'exec'} {name}{lab.flag}",

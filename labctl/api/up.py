@@ -24,8 +24,9 @@ from labctl.lab.plan import Until
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
 from labctl.lab.up import UpOutcome, carry_out, locked, prepare
-from labctl.labfile.family import load_family
+from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.engine.hypervisors import hypervisor_of
 
 # Front ends import only the API, so they get the models of the options here.
@@ -45,12 +46,14 @@ class Summary(Result):
 
     created: bool
     family: str
+    images: list[str] = Field(default_factory=list)
     nodes: list[str]
     clusters: list[str]
     until: UntilName
     fencing: bool | None
     hacluster_password: str
     pcsd_web_ui: bool
+    has_cluster_software: bool = True
     forwards: list[ForwardedPort]
     exercise: str
     exam: bool
@@ -113,7 +116,7 @@ def up(lab: LabHandle, *, dry_run: bool = False, **keywords: Unpack[UpKeywords])
         raise
     if in_course and not dry_run:
         continue_course(lab)
-    return _result(outcome, progress, until, exercise, in_exam=exam)
+    return _result(outcome, progress, exercise, in_exam=exam)
 
 
 def continue_course(lab: LabHandle) -> None:
@@ -158,7 +161,7 @@ def bring_up(request: UpRequest, progress: UpProgress) -> UpOutcome:
 
 def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
     prepared = prepare(request, progress)
-    if prepared.before is None:
+    if prepared.before is None and not prepared.asked.lab.is_plain:  # plain nodes need no family's test
         from labctl.trials.acceptance.selection import complete, select  # slow to import
 
         lab = prepared.asked.lab
@@ -226,9 +229,7 @@ def _provide_programs(lab: LabHandle, request: UpRequest) -> None:
             raise error
 
 
-def _result(
-    outcome: UpOutcome, progress: UpProgress, until: Until, exercise: str, *, in_exam: bool
-) -> UpResult:
+def _result(outcome: UpOutcome, progress: UpProgress, exercise: str, *, in_exam: bool) -> UpResult:
     lab = outcome.lab
     return UpResult(
         lab=lab.name,
@@ -245,15 +246,23 @@ def _result(
         summary=Summary(
             created=progress.fresh,
             family=lab.family,
+            images=list(dict.fromkeys(lab.image_name(node) for node in lab.nodes)),
             nodes=[node.name for node in lab.nodes],
             clusters=list(outcome.clusters or (view.cluster.name for view in lab.clusters)),
-            until=until.value,
+            until=outcome.until.value,
             fencing=outcome.fencing,
             hacluster_password=lab.credentials.hacluster_password,
-            pcsd_web_ui=lab.family != "auto" and load_family(lab.family).values.get("pcs_web_ui") == "yes",
+            pcsd_web_ui=_has_web_ui(lab),
+            has_cluster_software=not lab.members_without(Service.CLUSTER),
             forwards=[ForwardedPort.of(*forward) for forward in outcome.forwards],
             exercise=exercise,
             exam=in_exam,
             no_disks=storage.why_none(lab) if outcome.disks_refused else None,
         ),
     )
+
+
+def _has_web_ui(lab: LabSpec) -> bool:
+    """Whether the pcsd of a node with forwarded ports has a web interface."""
+    nodes = [node for node in lab.nodes if node.ports and Service.PCSD in node.services]
+    return lab.family != AUTO and any(lab.family_of(node).values.get("pcs_web_ui") == "yes" for node in nodes)

@@ -202,7 +202,7 @@ def _print_summary(result: UpResult) -> None:
             "Lab {lab} is up: {count} nodes ({family}) in {seconds} s.",
             lab=result.lab,
             count=len(lab.nodes),
-            family=lab.family,
+            family=", ".join(lab.images) or lab.family,
             seconds=f"{result.seconds:.1f}",
         )
     )
@@ -211,6 +211,10 @@ def _print_summary(result: UpResult) -> None:
         return
     if not lab.clusters:
         console.line(Text("The nodes are ready for your software. There is no Pacemaker cluster."))
+    elif not lab.has_cluster_software:
+        console.line(
+            Text("The nodes are running. labctl diagnoses a Pacemaker cluster that you install on them.")
+        )
     elif lab.until == "nodes":
         command = f"labctl up --until all{flag}"
         console.line(

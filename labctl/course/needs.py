@@ -21,6 +21,7 @@ from labctl.labfile.family import AUTO, load_family
 from labctl.labfile.kernel_features import NEED_VM
 from labctl.labfile.model import LabSpec
 from labctl.labfile.other_lab import family_with, missing_capabilities, name_next_to, proven_family
+from labctl.labfile.profile import Service
 from labctl.labfile.sections import MIN_NODES
 
 # These need the machines or clusters of the scenario with the same name.
@@ -42,6 +43,8 @@ def unmet(exercise: Exercise, lab: LabSpec) -> str:
     """The capabilities that the lab lacks for this exercise, in words; "" if it has them all."""
     if not lab.cluster.enabled:
         return Text("a Pacemaker cluster")
+    if any(node.family not in ("", lab.family) or node.services != set(Service) for node in lab.nodes):
+        return Text("nodes that all have the same, complete image")
     exercise = sizes.fitted(exercise, lab)
     lacks: list[str] = []
     if (needs := sorted(NEED_VM.intersection(exercise.needs))) and lab.has_containers:

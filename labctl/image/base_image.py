@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import platform
 import sys
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -110,22 +111,28 @@ def local_base(
     return None
 
 
-def pull(store: ImageStore, family: Family, on_line: ProgressCallback) -> tuple[BaseImage | None, str]:
-    """Pull the base image. Returns (image, ""), or (None, the reason in one line) if that fails."""
-    on_line(Text("Pulling {base}.", base=family.base))
+def pull(
+    store: ImageStore, name: str, on_line: ProgressCallback, login: Mapping[str, str] = {}
+) -> tuple[BaseImage | None, str]:
+    """Pull a base image. Returns (image, ""), or (None, the reason in one line) if that fails.
+
+    login: the result of labctl.image.reference.login_environment().
+    """
+    on_line(Text("Pulling {base}.", base=name))
+    options = [f"--authfile={path}" for path in login.values()]
     seconds = ANSWER_SECONDS
     try:
         # First test with a short timeout that the registry answers at all, so that a silent one does not use
         # up the long timeout that a slow download needs.
-        store.podman("manifest", "inspect", family.base, timeout=seconds, check=False)
+        store.podman("manifest", "inspect", name, timeout=seconds, check=False)
         seconds = PULL_SECONDS
-        result = store.podman_stream("pull", family.base, timeout=seconds, on_line=on_line)
+        result = store.podman_stream("pull", *options, name, timeout=seconds, on_line=on_line)
     except watchdog.BuildStalled:
         return None, Text("no response within {seconds:.0f} s", seconds=watchdog.IDLE_SECONDS)
     except TimedOut:
         return None, Text("no response within {seconds:.0f} s", seconds=seconds)
     if result.ok:
-        return BaseImage(family.base, "pulled"), ""
+        return BaseImage(name, "pulled"), ""
     return None, pull_reason(result.stdout)
 
 
@@ -300,9 +307,14 @@ def get_base(
     base = local_base(store, family, fresh=fresh, bare=bare)
     if base is not None:
         return base
-    pulled, why = pull(store, family, on_line)
-    if pulled is not None:
-        return pulled
+    pulled, why = pull(store, family.base, on_line)
+    return pulled or instead_from_packages(store, family, why, on_line, bare=bare)
+
+
+def instead_from_packages(
+    store: ImageStore, family: Family, why: str, on_line: ProgressCallback, *, bare: bool
+) -> BaseImage:
+    """Build the base image that could not be pulled for this reason. Raises HostLacks."""
     missing = HostLacks(
         Text("Cannot pull the base image {base} ({failure}).", base=family.base, failure=why),
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),

@@ -41,6 +41,7 @@ class BuiltImage:
     base: the kind of its base image (pulled, packages or local), followed by that image's reference.
     packages: the version of each package, by name.
     seconds, rebuilt: how long this call took to build the image, and whether it built it at all.
+    suite: for a plain node's image, the code name of its Debian release; "" for another distribution.
     """
 
     tag: str
@@ -53,6 +54,7 @@ class BuiltImage:
     size: int
     seconds: float
     rebuilt: bool
+    suite: str = ""
 
 
 def node_tag(family: str) -> str:
@@ -260,6 +262,7 @@ def image_from_inspect(raw: dict[str, Any], family: str) -> BuiltImage | None:
             size=int(raw.get("Size", 0)),
             seconds=0.0,
             rebuilt=False,
+            suite=labels.get("labctl.suite", ""),
         )
     except (KeyError, ValueError):
         return None

@@ -109,7 +109,7 @@ def payload(source: Path) -> bytes:
         folder = Path(name)
         put((images / "vm/prepare/prepare").read_bytes(), folder / "prepare")
         put(releases().encode(), folder / "releases")
-        for file in ("install", "finish", "container-masks.txt"):
+        for file in ("install", "finish", "layer", "container-masks.txt"):
             put((images / "common" / file).read_bytes(), folder / "common" / file)
         for family in families():
             _family(load_family(family), folder / "families" / family, source)

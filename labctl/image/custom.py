@@ -185,14 +185,27 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
 
     With `make`, an image that only root's podman has is first copied into labctl's store.
     """
+    is_stored = _holds(store.graph_root, name)
+    found = local_image(name, store) if is_stored or make else ""
+    if not found or FAMILY in ((store.inspect(found) or {}).get("Labels") or {}):
+        return found
+    if not is_stored:
+        store.podman("rmi", "--no-prune", found, timeout=60, check=False)
+    return ""
+
+
+def local_image(name: str, store: ImageStore) -> str:
+    """Return the id of an image in the store, to which it is copied from root's podman if necessary.
+
+    Returns "" if neither has it. Raises ActionFailed.
+    """
     if _holds(store.graph_root, name):
-        known = store.inspect(name)
-        return str(known["Id"]) if known and FAMILY in (known.get("Labels") or {}) else ""
-    if not make or not _holds(HOST, name):
+        return str((store.inspect(name) or {}).get("Id", ""))
+    if not _holds(HOST, name):
         return ""
     source = f"containers-storage:[overlay@{HOST}+/run/containers/storage]{name}"
     try:
-        copied = store.copy_in(source, timeout=SECONDS)
+        return store.copy_in(source, timeout=SECONDS)
     except CommandFailed as error:
         raise ActionFailed(
             Text("The image {image} cannot be copied from root's podman.", image=name),
@@ -200,11 +213,6 @@ def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
             fix=Text("correct that cause, then run labctl up"),
             code="image.transfer_failed",
         ) from None
-    known = store.inspect(copied)
-    if known and FAMILY in (known.get("Labels") or {}):
-        return str(known["Id"])
-    store.podman("rmi", "--no-prune", copied, timeout=60, check=False)
-    return ""
 
 
 def _holds(storage: Path, name: str) -> bool:

@@ -33,11 +33,12 @@ def apt_environment() -> dict[str, str]:
     return proxy.environment() if proxy else {}
 
 
-def build_options(directory: Path, suite: str) -> list[str]:
+def build_options(directory: Path, suite: str, *, mirrors: bool = True) -> list[str]:
     """Return the options of `podman build` that mount the host's network settings into the build.
 
     directory: a private directory, to which the settings are written.
     suite: the Debian suite; "" for a family that uses dnf.
+    mirrors: also lend the user's mirrors, which serve only Debian and the families with dnf.
     """
     lent = _lend(directory)
     settings = _trust(lent)
@@ -46,10 +47,10 @@ def build_options(directory: Path, suite: str) -> list[str]:
         settings += [f'Acquire::{scheme}::Proxy "{url}";' for scheme, url in urls.items() if url]
         for host in filter(None, proxy.bypass.split(",")):
             settings += [f'Acquire::{scheme}::Proxy::{host} "DIRECT";' for scheme in urls]
-    if suite and (sources := mirror_sources(suite)):
+    if mirrors and suite and (sources := mirror_sources(suite)):
         files.write(lent / "sources.list", "\n".join(sources) + "\n")
         settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
-    if not suite and (url := enterprise_linux_mirror()):
+    if mirrors and not suite and (url := enterprise_linux_mirror()):
         files.write(lent / "mirror", f"{url}\n")
     options = ["--volume", f"{lent}:{LENT}:ro"] if any(lent.iterdir()) else []
     if suite and settings:

@@ -15,6 +15,7 @@ from labctl.image.build import node_tag
 from labctl.image.bundle import BUNDLES
 from labctl.image.custom import LAB_IMAGES, TOOL_IMAGES
 from labctl.image.identity import FAMILY_LABEL, current_inputs
+from labctl.image.plain import PLAIN_IMAGES
 from labctl.image.store import ImageStore
 from labctl.labfile.family import families
 
@@ -26,6 +27,7 @@ _KINDS: Mapping[str, Kind] = {
     f"{OURS}vm": "vm",
     LAB_IMAGES: "custom",
     TOOL_IMAGES: "custom",
+    PLAIN_IMAGES: "custom",
 }
 
 

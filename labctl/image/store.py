@@ -125,10 +125,12 @@ class ImageStore:
         on_line: ProgressCallback,
         context: Path | None = None,
         suite: str = "",
+        mirrors: bool = True,
     ) -> run.RunResult:
         """Build an image from a Containerfile's text (podman-build(1)); layers are kept for the next time.
 
         context: the directory that COPY takes files from.  suite: the Debian suite, if the image uses apt.
+        mirrors: the user's mirrors have this image's packages.
         The caller must hold the store's lock.
         """
         with self.temporary_directory() as directory:
@@ -138,7 +140,7 @@ class ImageStore:
             arguments = (
                 "build",
                 *fixed,
-                *host_access.build_options(directory, suite),
+                *host_access.build_options(directory, suite, mirrors=mirrors),
                 *options,
                 "--file",
                 str(file),

@@ -13,12 +13,12 @@ from labctl.lab.bubble import prepare
 from labctl.lab.changes import OF_CLUSTER, Component, LabChanges
 from labctl.lab.heal import member, write_fence_devices
 from labctl.lab.plan import Do, PlanAction, Until
-from labctl.labfile.family import load_family
-from labctl.labfile.model import LabSpec
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.cluster.cib import cluster_properties, fence_monitor
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.cluster.files import chrony_conf
-from labctl.nodes.cluster.passwords import set_passwords
+from labctl.nodes.cluster.passwords import passwords_of, set_passwords
 from labctl.nodes.cluster.stubs import agent_files
 from labctl.nodes.engine.base import File, NodeAccess
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
@@ -89,22 +89,21 @@ def _hosts(context: UpContext, _: LabSpec) -> None:
 
 
 def _passwords(context: UpContext, before: LabSpec) -> None:
-    old, new = before.credentials, context.lab.credentials
-    wanted = {
-        "root": new.root_password if new.root_password != old.root_password else "",
-        "hacluster": new.hacluster_password if new.hacluster_password != old.hacluster_password else "",
-    }
-    _everywhere(context, lambda node, _: set_passwords(node, wanted))
+    def change(node: NodeSpec) -> None:
+        old, new = passwords_of(before, node), passwords_of(context.lab, node)
+        changed = {account: password for account, password in new.items() if password != old[account]}
+        set_passwords(context.engine.node(node.name), changed)
+
+    together(context.lab.nodes, change)
 
 
 def _time(context: UpContext, _: LabSpec) -> None:
-    family = load_family(context.lab.family)
+    def follow(node: NodeSpec) -> None:
+        family, access = context.lab.family_of(node), context.engine.node(node.name)
+        access.put([File(family.paths["chrony_conf"], chrony_conf(context.lab, node).encode())])
+        access.run(["systemctl", "restart", family.units["chrony"]], timeout=SECONDS)
 
-    def follow(node: NodeAccess, lab: LabSpec) -> None:
-        node.put([File(family.paths["chrony_conf"], chrony_conf(lab, lab.node(node.name)).encode())])
-        node.run(["systemctl", "restart", family.units["chrony"]], timeout=SECONDS)
-
-    _everywhere(context, follow)
+    together([node for node in context.lab.nodes if Service.TIME in node.services], follow)
 
 
 def _daemon(context: UpContext, _: LabSpec) -> None:
@@ -137,7 +136,7 @@ def _is_removed(node: NodeAccess) -> bool:
 
 def _conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
     """Generate the corosync.conf for this description of the lab."""
-    uuid, log = context.secrets.cluster_uuid, context.family_paths["corosync_log"]
+    uuid, log = context.secrets.cluster_uuid, context.corosync_log
     return corosync_conf(lab, cluster_uuid=uuid, logfile=log, legacy=legacy).encode()
 
 

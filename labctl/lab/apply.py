@@ -12,22 +12,24 @@ from typing import TypeVar
 from labctl.base.context import cancellation, current
 from labctl.base.deadline import Deadline, host_seconds
 from labctl.base.errors import ActionFailed, LabError
-from labctl.base.paths import LabPaths
+from labctl.base.paths import LabPaths, image_store
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import MAX_WORKERS, ThreadPool
 from labctl.bubble import apparmor
 from labctl.bubble import start as bubble
 from labctl.diagnose.checks.roster import rosters_from
-from labctl.image.build import BuiltImage
+from labctl.image.build import BuiltImage, stored_image
+from labctl.image.store import ImageStore
 from labctl.lab import lent_key, prompt_advice, storage
 from labctl.lab.bubble import prepare
 from labctl.lab.host_network import HostNetwork
 from labctl.lab.plan import ClusterSetup, Do, PlanAction, Until
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.cluster.boot_gate import BootGate
-from labctl.nodes.cluster.files import QNETD, SHARED, base_files, cluster_files, other_files
+from labctl.nodes.cluster.files import PCSD_DIRECTORY, QNETD, SHARED, base_files, cluster_files, other_files
+from labctl.nodes.cluster.mixed_versions import older_members_first
 from labctl.nodes.cluster.secrets import Secrets
 from labctl.nodes.engine.base import Engine, File, existing_files
 from labctl.nodes.engine.hypervisors import hypervisor_of
@@ -35,6 +37,7 @@ from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import NodeFacts
 from labctl.nodes.storage import disks
 from labctl.nodes.storage.driver import Driver
+from labctl.pacemaker.cib.elements import feature_set
 
 PER_NODE_SECONDS = 15.0
 SYSTEMCTL_SECONDS = 60.0
@@ -108,10 +111,21 @@ class UpContext:
     def timeout_factor(self) -> float:
         return self.known.timeout_factor
 
-    def image_of(self, mode: str) -> str:
-        """Return the id of the node image or, for mode "vm", of the base disk."""
+    def lab_image(self, *, as_disk: bool) -> str:
+        """Return the id of the image of the lab's family, or that of its base disk for virtual machines."""
         machines = self.known.machines
-        return machines.image if machines and mode == "vm" else self.image.id
+        return machines.image if machines and as_disk else self.image.id
+
+    @cached_property
+    def empty_cibs(self) -> Mapping[str, str]:
+        """The empty CIB of each member's Pacemaker, by the member's name."""
+        by_family = {self.image.family: self.image.empty_cib}
+        for family in self.lab.member_families:
+            recorded = self.known.images.get(family.name, "")
+            if image := stored_image(recorded, family.name, store=ImageStore(image_store())):
+                by_family[family.name] = image.empty_cib
+        names = {node.name: self.lab.family_of(node).name for node in self.lab.members}
+        return {node: by_family.get(family, self.image.empty_cib) for node, family in names.items()}
 
     @property
     def changed(self) -> Mapping[str, tuple[str, ...]]:
@@ -119,8 +133,9 @@ class UpContext:
         return self.known.changes.nodes if self.known.changes else {}
 
     @property
-    def family_paths(self) -> Mapping[str, str]:
-        return load_family(self.lab.family).paths
+    def corosync_log(self) -> str:
+        """The log file in corosync.conf, which is the same on all members."""
+        return self.lab.member_families[0].paths["corosync_log"]
 
     @cached_property
     def host_network(self) -> HostNetwork:
@@ -253,7 +268,8 @@ def _perform(
         node = context.lab.node(name)
         engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.name, {})))
         engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
-        _systemctl_start(context, name, "pcsd", "corosync", "pacemaker")
+        pcsd = ["pcsd"] if Service.PCSD in node.services else []
+        _systemctl_start(context, name, *pcsd, "corosync", "pacemaker")
     elif action.do is Do.START_CLUSTER:
         _await_gate(context, name, peers)
         _systemctl_start(context, name, "corosync", "pacemaker")
@@ -278,8 +294,8 @@ def _on_storage(action: PlanAction, context: UpContext) -> None:
             )
         )
     if action.do is Do.SERVE_DISKS:
-        mode = "container" if driver.disks_on_host else "vm"
-        storage.serve(driver, context.engine, lab, context.paths, context.image_of(mode))
+        image = context.lab_image(as_disk=not driver.disks_on_host)
+        storage.serve(driver, context.engine, lab, context.paths, image)
     elif action.do is Do.UPDATE_TARGET:
         on = [node for node in lab.members if context.engine.is_on(node.name)]
         if notice := storage.log_out_notice(driver, context.engine, lab, context.paths, on):
@@ -304,7 +320,7 @@ def _await_gate(context: UpContext, name: str, peers: Collection[str]) -> None:
         name,
         addresses,
         timeout_factor=context.timeout_factor,
-        is_vm=node.mode == "vm",
+        is_vm=node.runtime.boots_slowly,
         peers=peers,
     )
     while delay := gate.delay():
@@ -318,19 +334,21 @@ def _systemctl_start(context: UpContext, name: str, *units: str) -> None:
 def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> None:
     """Create a node with all its files, powered off."""
     engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
-    files = base_files(lab, node, context.secrets, context.family_paths)
-    files.append(prompt_advice.profile(lab, node))
+    files = base_files(lab, node, context.secrets, lab.family_of(node).paths)
+    if not node.is_plain:
+        files.append(prompt_advice.profile(lab, node))
     files += context.host_network.for_new_node(node)
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
         files += _cluster_files(context, node, setup, living)
-    elif not node.is_member and context.known.with_cluster:
+    elif not node.is_member and context.known.with_cluster and Service.CLUSTER in node.services:
         files += other_files(lab, node, context.secrets)
     if driver:
         files += driver.node_files(lab, node, login=context.until.with_storage)
     for volume in node.extras.volumes:
         if volume.type == "bind" and not Path(volume.source).exists():  # as Compose does
             Path(volume.source).mkdir(parents=True)
-    engine.create(lab, node, node.extras.image or context.image_of(node.mode), files)
+    image = node.extras.image or context.lab_image(as_disk=node.runtime.engine == "libvirt")
+    engine.create(lab, node, image, files)
 
 
 def _start(context: UpContext, node: NodeSpec) -> None:
@@ -341,15 +359,19 @@ def _start(context: UpContext, node: NodeSpec) -> None:
 
 def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
     of_cluster = context.of_cluster(node)
-    return cluster_files(
+    oldest_cib = min(of_cluster.empty_cibs.values(), key=feature_set)
+    files = cluster_files(
         of_cluster.lab,
         of_cluster.secrets,
-        empty_cib=context.image.empty_cib,
-        corosync_log=context.family_paths["corosync_log"],
+        empty_cib=oldest_cib,
+        corosync_log=of_cluster.corosync_log,
         first=setup is ClusterSetup.FIRST,
         living=living,
         whole=context.lab,
     )
+    if Service.PCSD not in node.services:
+        files = [file for file in files if not file.path.startswith(PCSD_DIRECTORY)]
+    return files + older_members_first(of_cluster.empty_cibs[node.name], oldest_cib)
 
 
 def together(items: Collection[T], work: Callable[[T], None]) -> None:

@@ -41,7 +41,10 @@ _RULES: Final = (
     (r"nodes\.[^.]+\.aliases", (Component.HOSTS,)),
     (r"nodes\.[^.]+\.(ports|memory_limit_mib)", (Component.DAEMON,)),
     (r"nodes\.[^.]+\.bmc_port", (Component.DAEMON, Component.DEVICES)),
-    (r"nodes\.[^.]+\.((interfaces|extras)\..*|disk_mib)", ()),  # the plan recreates the node
+    (
+        r"nodes\.[^.]+\.((interfaces|extras)\..*|disk_mib|family|base_image)",
+        (),
+    ),  # the plan recreates the node
     (r"nodes\.[^.]+\.(memory_mib|cpus|groups)", (Component.RECORD,)),
     (r"credentials\..*", (Component.PASSWORDS,)),
     (r"time\.server", (Component.TIME,)),
@@ -162,7 +165,7 @@ _IN_FILE: Final = {
     "interfaces": "networks",
     "context": "build",
     **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
-    **{key: f"x-lab.{key}" for key in ("groups", "node_id", "node_name", "votes")},
+    **{key: f"x-lab.{key}" for key in ("base_image", "family", "groups", "node_id", "node_name", "votes")},
     "memory_mib": "x-lab.memory",
     "memory_limit_mib": "x-lab.memory",
     "disk_mib": "x-lab.disk",

@@ -86,7 +86,7 @@ def open_channel(
     transport: Transport, node: NodeSpec, argv: Sequence[str], size: tuple[int, int] | None = None
 ) -> CommandChannel:
     """Start a command in a node; with a size (columns, rows), on a terminal. Raises LabError."""
-    if node.mode == "container":
+    if node.runtime.transport == "podman":
         paths, environment = transport.paths, TERMINAL_ENVIRONMENT if size else {}
         return ContainerExec(paths.lab, paths.socket, node.name, argv, environment=environment, size=size)
     if size is None:

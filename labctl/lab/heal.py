@@ -24,6 +24,7 @@ from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Do, PlanAction, Until
 from labctl.labfile.model import LabSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_devices
 from labctl.nodes.cluster.files import PCS_FILES, hosts_with, pcs_token_files
@@ -161,11 +162,12 @@ def _authorise_pcs(context: UpContext) -> None:
         for name, node in pcs.wanted_hosts(lab, roster, labs_own=False).items()
     }
 
-    def one(node: NodeAccess) -> None:
+    def authorise(node: NodeAccess) -> None:
         present = existing_files(node, PCS_FILES)  # pcsd writes each at its first use
         node.put(pcs_token_files(lab, context.secrets, names, present))
 
-    together([engine.node(node.name) for node in lab.nodes if engine.is_on(node.name)], one)
+    with_pcs = [node.name for node in lab.nodes if Service.PCSD in node.services]
+    together([engine.node(name) for name in with_pcs if engine.is_on(name)], authorise)
 
 
 def write_fence_devices(context: UpContext) -> None:

@@ -19,7 +19,6 @@ from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import HostProxy, host_proxy
 from labctl.host.search_domains import search_domains
 from labctl.lab.transport import NETWORK_PROFILE
-from labctl.labfile.family import load_family
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import Engine, File
 
@@ -81,13 +80,25 @@ class HostNetwork:
 
     def __init__(self, lab: LabSpec, paths: LabPaths) -> None:
         self._lab, self._paths = lab, paths
-        suite = load_family(lab.family).suite
-        self._trust = DEBIAN if suite else RED_HAT
         self._proxy: HostProxy | None = None if lab.isolated else host_proxy()
         self._authorities: HostAuthorities | None = None if lab.isolated else host_authorities()
         self._domains = [] if lab.isolated else search_domains()
-        self._sources = mirror_sources(suite) if suite and not lab.isolated else []
-        self._dnf_mirror = "" if suite or lab.isolated else enterprise_linux_mirror()
+        self._mirrors = {node.name: {} if lab.isolated else self._mirror_contents(node) for node in lab.nodes}
+
+    def _trust(self, node: NodeSpec) -> TrustStore:
+        return DEBIAN if self._lab.family_of(node).suite else RED_HAT
+
+    def _mirror_contents(self, node: NodeSpec) -> dict[str, str]:
+        """Return the files that make the node use the user's mirror, if that has its distribution."""
+        suite = node.suite if node.is_plain else self._lab.family_of(node).suite
+        if suite and (sources := mirror_sources(suite)):
+            return {
+                "/etc/apt/sources.list": "\n".join(sources) + "\n",
+                "/etc/apt/sources.list.d/debian.sources": "",
+            }
+        if not suite and not node.is_plain and (url := enterprise_linux_mirror()):
+            return {DNF_MIRROR: f"{url}\n"}
+        return {}
 
     def for_new_node(self, node: NodeSpec) -> list[File]:
         """Return the files to create a node with.
@@ -97,8 +108,8 @@ class HostNetwork:
         wanted = self._contents(node)
         wanted.pop(DNF_MIRROR, None)  # left to update()
         self._remember(node, wanted)
-        if self._authorities and not _is_mounted(node, self._trust.bundle):
-            wanted[self._trust.bundle] = self._authorities.bundle
+        if self._authorities and not _is_mounted(node, self._trust(node).bundle):
+            wanted[self._trust(node).bundle] = self._authorities.bundle
         return [_file(path, text) for path, text in wanted.items()]
 
     def update(self, node: NodeSpec, engine: Engine) -> None:
@@ -111,8 +122,8 @@ class HostNetwork:
             return
         access = engine.node(node.name)
         access.put([_file(path, text) for path, text in changed.items()])
-        if self._trust.anchor in changed:
-            access.run([self._trust.update], timeout=120, check=False)
+        if self._trust(node).anchor in changed:
+            access.run([self._trust(node).update], timeout=120, check=False)
         if changed.get(DNF_MIRROR):
             access.run(["sh", "-c", SAVE_DNF_MIRROR], timeout=120)
         self._remember(node, wanted)
@@ -138,12 +149,8 @@ class HostNetwork:
             search = SEARCH.format(domains=" ".join(self._domains))
             contents[NETWORK_PROFILE] = contents.get(NETWORK_PROFILE, "") + search
         if self._authorities:
-            contents[self._trust.anchor] = self._authorities.added
-        if self._sources:
-            contents["/etc/apt/sources.list"] = "\n".join(self._sources) + "\n"
-            contents["/etc/apt/sources.list.d/debian.sources"] = ""
-        if self._dnf_mirror:
-            contents[DNF_MIRROR] = f"{self._dnf_mirror}\n"
+            contents[self._trust(node).anchor] = self._authorities.added
+        contents |= self._mirrors[node.name]
         return {path: text for path, text in contents.items() if not _is_mounted(node, path)}
 
     def _proxy_contents(self, node: NodeSpec) -> dict[str, str]:
@@ -154,7 +161,7 @@ class HostNetwork:
         if self._proxy is None or outward is None or has_own:
             return {}
         url, contents = f"http://{outward.bridge}:{PROXY_PORT}", {}
-        if self._trust is DEBIAN:
+        if self._trust(node) is DEBIAN:
             contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)
         if not self._proxy.only_packages:
             subnets = ",".join(str(network.subnet) for network in self._lab.networks)

@@ -39,7 +39,7 @@ EMULATED_KERNEL_ARGUMENTS = (
 
 def nodes(lab: LabSpec) -> list[NodeSpec]:
     """The nodes that are virtual machines."""
-    return [node for node in lab.nodes if node.mode == "vm"]
+    return [node for node in lab.nodes if node.runtime.engine == "libvirt"]
 
 
 def names(lab: LabSpec) -> list[str]:

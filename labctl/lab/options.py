@@ -18,6 +18,7 @@ from labctl.base.text import ProgressCallback, Text
 from labctl.base.vm_memory import MIN_VM_MIB
 from labctl.labfile.family import valid_family
 from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.labfile.sections import Frozen
 
 Mode = Literal["container", "vm"]
@@ -133,9 +134,10 @@ class LabOptions(BasicLabOptions):
             nodes = tuple(node.model_copy(update={"memory_mib": self.vm_memory}) for node in described.nodes)
             described = described.model_copy(update={"nodes": nodes})
         described = _without_unsupported(described, say)
-        described = settled(
-            described, self.family or described.family, self.storage or described.storage.driver
-        )
+        driver = self.storage or described.storage.driver
+        if driver == "auto" and described.members_without(Service.ISCSI):
+            driver = "none"
+        described = settled(described, self.family or described.family, driver)
         return self.model_copy(update={"variables": variables.used}), described
 
 
@@ -177,9 +179,12 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
     """Return the lab without the settings that its nodes do not support, and report those."""
     nodes = []
     for node in lab.nodes:
-        if node.mode == "vm":
+        if node.runtime.engine == "libvirt":
             nodes.append(_as_virtual_machine(node, say))
             continue
+        if node.is_plain and node.extras.image:
+            words = {"node": node.name, "keys": "image"}
+            say(Text("These settings are ignored for {node}, which is a plain node: {keys}", **words))
         if node.cpus != lab.vm.cpus:
             words = {"node": node.name, "keys": "x-lab.cpus"}
             say(Text("These settings are ignored for {node}, which is a container: {keys}", **words))

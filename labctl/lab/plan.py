@@ -9,6 +9,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from labctl.base.text import Text
+from labctl.labfile.profile import Service
 from labctl.nodes.engine.base import State
 from labctl.nodes.storage.base import TARGET
 
@@ -163,7 +164,7 @@ def _for_cluster(
 def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[PlanAction]:
     """The actions for the other services of a running machine."""
     actions, found = [], observed.members[node.name]
-    if lab.cluster.enabled and not found.has_pcsd:
+    if lab.cluster.enabled and Service.PCSD in node.services and not found.has_pcsd:
         actions.append(PlanAction(Do.START_PCSD, node.name, Text("pcsd is not running")))
     if node.role == "qnetd" and found.booted and not found.runs("corosync-qnetd"):
         actions.append(PlanAction(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))

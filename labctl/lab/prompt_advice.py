@@ -67,7 +67,7 @@ def _message(rule: Rule) -> str:
 
 
 def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
-    family = load_family(lab.family)
+    family = lab.family_of(node)
     yield from prompt_limits.rules(lab, node)
     yield from _missing_programs(family)
     yield from _failing_commands(family)

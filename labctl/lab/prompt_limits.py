@@ -20,7 +20,7 @@ QUERY_SECONDS = 5
 
 
 def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
-    if node.mode == "container":
+    if not node.runtime.own_kernel:
         yield from _kernel_features(lab)
         yield from _shared_kernel(lab)
     yield from _own_fencing(lab, node)
@@ -159,7 +159,7 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         ),
         topic="fencing",
     )
-    insufficient = [*INSUFFICIENT_AGENTS, *(in_kernel if node.mode == "container" else ())]
+    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else in_kernel)]
     script = shlex.join(["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient])
     yield Rule(
         "always",

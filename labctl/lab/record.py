@@ -17,6 +17,7 @@ FORMAT = 2
 FORMAT_WITHOUT_CLUSTER = 3  # as format 2, with cluster.enabled
 FORMAT_WITH_MTU_OR_GROUPS = 4  # as format 3, with a network's mtu or a node's groups
 FORMAT_WITH_LIMITS = 5  # as format 4, with a container's disk or memory limit
+FORMAT_WITH_PROFILES = 6  # as format 5, with a node's family or base image
 
 
 def glance(paths: LabPaths) -> tuple[str, int, str] | None:
@@ -62,7 +63,7 @@ def read(path: Path, lab: str) -> dict[str, Any] | None:
     except (OSError, ValueError) as error:
         raise_if_unreadable(path, error)
         raise damaged(path, lab, error) from None
-    if not isinstance(raw, dict) or raw.get("format") not in range(1, FORMAT_WITH_LIMITS + 1):
+    if not isinstance(raw, dict) or raw.get("format") not in range(1, FORMAT_WITH_PROFILES + 1):
         version = raw.get("version", "?") if isinstance(raw, dict) else "?"
         raise BadFile(
             Text("Lab {lab} was created by labctl {version}.", lab=lab, version=version),

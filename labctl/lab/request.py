@@ -14,6 +14,7 @@ from labctl.lab.changes import LabChanges, compare
 from labctl.lab.options import LabOptions, UpOptions, settled
 from labctl.lab.plan import Until
 from labctl.lab.resolved import ResolvedLab
+from labctl.lab.supported import reachable_stage, require_supported
 from labctl.labfile.model import LabSpec, resized
 from labctl.labfile.other_lab import no_cluster
 from labctl.nodes.engine.hypervisor import Hypervisor
@@ -77,11 +78,13 @@ def asked_for(
     if request.options.until == "cluster" and not described.cluster.enabled:
         raise no_cluster(request.lab, fix=f"labctl up{lab_flag(request.lab)}{options.words()} --until nodes")
     if before is None:
+        require_supported(described)
+        until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
         timeout_factor = configured_timeout_factor()
         # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
         lab = described if described.has_machines else machines.fitted(described, timeout_factor, {})
         return ResolvedLab(
-            options=options, described=described, lab=lab, until=request.until, container_pace=timeout_factor
+            options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
         )
     redescribed = request.options.redescribes
     changes = compare(
@@ -100,7 +103,9 @@ def asked_for(
             )
         )
     lab = _as_made(described, before, count=None if redescribed else len(before.lab.members))
-    new = {"options": options, "described": described, "lab": lab, "until": request.until, "changes": changes}
+    require_supported(lab)
+    until = reachable_stage(lab, request.until, is_explicit=bool(request.options.until))
+    new = {"options": options, "described": described, "lab": lab, "until": until, "changes": changes}
     return before.model_copy(update=new)
 
 

@@ -9,16 +9,15 @@ from labctl.base.advice import or_recreate
 from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths, image_store
 from labctl.base.text import Text
-from labctl.image.build import BuiltImage, build, find_image, stored_image
-from labctl.image.custom import CustomImageSpec, custom_image
-from labctl.image.registry import pull_matching
-from labctl.image.stages import staged
+from labctl.image.build import BuiltImage, stored_image
+from labctl.image.plain import is_plain
 from labctl.image.store import ImageStore
 from labctl.lab import machines, storage
+from labctl.lab.node_images import NodeImages
 from labctl.lab.options import settled
 from labctl.lab.request import UpRequest
 from labctl.lab.resolved import ResolvedLab
-from labctl.labfile.model import LabSpec
+from labctl.labfile.family import AUTO
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.hypervisors import hypervisor_of, new_hypervisor
 
@@ -28,32 +27,6 @@ if TYPE_CHECKING:
 BRING_IMAGE_BACK = Text(
     "if you have saved or pushed that image, get it back with `labctl image load` or `labctl image pull`"
 )
-
-
-def with_own_images(
-    lab: LabSpec, base: BuiltImage, store: ImageStore, progress: UpProgress, *, make: bool = True
-) -> LabSpec:
-    """Return the lab with each node's custom image resolved to an id. make: build missing images."""
-    found: dict[CustomImageSpec, str] = {}
-    nodes = []
-    for node in lab.nodes:
-        extras = node.extras
-        if extras.needs_image:
-            wanted = CustomImageSpec(extras.image, extras.build, extras.context, extras.packages)
-            if wanted not in found:
-                found[wanted] = custom_image(wanted, base, store, progress.say, make=make, for_lab=True)
-                if wanted.image and not found[wanted]:
-                    values = {"image": wanted.image, "base": base.tag}
-                    progress.notes.append(
-                        Text(
-                            "The image {image} is ignored: it does not exist locally, or is not based on"
-                            " {base}",
-                            **values,
-                        )
-                    )
-            extras = extras.model_copy(update={"image": found[wanted]})
-        nodes.append(node.model_copy(update={"extras": extras}))
-    return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
 def hypervisor_for(
@@ -74,6 +47,8 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     its containers need an image that is gone: a new build cannot replace their layers.
     """
     image = stored_image(asked.image, asked.lab.family, store=store)
+    if image and is_plain(image) and not asked.lab.is_plain:  # the lab has got its first node of the family
+        return None
     if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
         raise image_missing(asked.lab.name, asked.image)
     return image
@@ -88,16 +63,6 @@ def image_missing(lab: str, image: str) -> HostLacks:
         fix=or_recreate(BRING_IMAGE_BACK, lab),
         code="lab.image_missing",
     )
-
-
-def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:
-    """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
-    with progress.during(Text("image")), staged(store, progress.say) as say:
-        image = find_image(family, store=store) or pull_matching(family, store, say, progress.notes.append)
-        if image:
-            return image
-        say(Text("building the {family} node image (needed only once)", family=family))
-        return build(family, store=store, on_line=say)
 
 
 def resolve(
@@ -119,11 +84,14 @@ def resolve(
 
                 base = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
                 lab = settled(lab, base.family, lab.storage.driver)
-    image = kept_image(asked, store) or node_image(lab.family, store, progress)
+    images = NodeImages(asked.images, store, progress)
+    image = kept_image(asked, store) or images.of_lab(lab)
+    if lab.family == AUTO:
+        lab = settled(lab, image.family, lab.storage.driver)
     if request.reread:  # otherwise the stored lab has the ids, whatever has become of the build directory
         with progress.during(Text("image")):
-            lab = with_own_images(lab, image, store, progress)
-    lab = storage.resolved(settled(lab, image.family, lab.storage.driver))
+            lab = images.assigned(lab, image)
+    lab = storage.resolved(lab)
     if new_machines:
         with progress.during(Text("machines")):
             lab, hardware = machines.choose(
@@ -131,5 +99,12 @@ def resolve(
             )
         hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
         hypervisor.keep()  # before any VM is created, so that later commands query the right libvirt
-    now = {"version": labctl.__version__, "lab": lab, "image": image.id, "machines": hardware}
+    now: dict[str, object] = {
+        "version": labctl.__version__,
+        "lab": lab,
+        "image": image.id,
+        "machines": hardware,
+    }
+    if request.reread:
+        now["images"] = images.used
     return asked.model_copy(update=now), image

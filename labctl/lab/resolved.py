@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from operator import not_
 from pathlib import Path
 from typing import Any, Literal
 
@@ -30,17 +32,19 @@ class ResolvedLab(Frozen):
     described: the lab as its options and file describe it, for the next `up` to compare.
     lab: the same lab with all values chosen: family, storage driver, and the VMs' sizes and timeouts.
     until: how far `up` went.  image: the id of the node image.  machines: the hardware of the VMs.
+    images: the ids of the nodes' other images, by labctl.lab.node_images.key_of().
     container_pace: LABCTL_TIMEOUT_FACTOR when the lab was created. It is stored only if it is not 1.
     changes: the changes that `up` has found in the file. They are not stored.
     """
 
-    format: Literal[2, 3, 4, 5] = 2
+    format: Literal[2, 3, 4, 5, 6] = 2
     version: str = labctl.__version__
     options: LabOptions
     described: LabSpec
     lab: LabSpec
     until: Until = Until.ALL
     image: str = ""
+    images: Mapping[str, str] = Field(default_factory=dict, exclude_if=not_)
     machines: Hardware | None = None
     container_pace: float = Field(default=1.0, ge=1.0, exclude_if=lambda factor: factor == 1)
     changes: LabChanges | None = Field(default=None, exclude=True, repr=False)
@@ -65,7 +69,7 @@ class ResolvedLab(Frozen):
     @property
     def container_images(self) -> set[str]:
         """The ids of the images that its containers are made from."""
-        containers = [node for node in self.lab.nodes if node.mode == "container"]
+        containers = [node for node in self.lab.nodes if node.runtime.engine == "podman"]
         return {node.extras.image or self.image for node in containers} - {""}
 
     @property
@@ -115,6 +119,8 @@ def save(paths: LabPaths, resolved: ResolvedLab) -> None:
 
 def _least_format(lab: LabSpec) -> int:
     """The oldest format that holds this lab, so that older versions can open it."""
+    if any(node.family or node.base_image for node in lab.nodes):
+        return record.FORMAT_WITH_PROFILES
     if any(node.disk_mib is not None or node.memory_limit_mib for node in lab.nodes):
         return record.FORMAT_WITH_LIMITS
     if any(network.mtu for network in lab.networks) or any(node.groups for node in lab.nodes):

@@ -17,6 +17,8 @@ from labctl.lab.observe import ObservedLab, current_rosters, observe
 from labctl.lab.plan import BOOTING, ClusterSetup, Do, PlanAction, Until, limited_to_boot, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import before_up, memory
+from labctl.labfile.model import LabSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.cluster.pcs import START_SECONDS, await_pcsd
 from labctl.nodes.engine.base import State
 from labctl.nodes.engine.timeout_factor import EMULATED
@@ -80,7 +82,11 @@ def _boot(
 def _start_late_pcsd(context: apply.UpContext) -> None:
     """Start pcsd on slow nodes, which boot without it (labctl.nodes.engine.guest_files)."""
     if context.timeout_factor > EMULATED:
-        apply.apply([PlanAction(Do.START_PCSD, node.name) for node in context.lab.nodes], context, {})
+        apply.apply([PlanAction(Do.START_PCSD, name) for name in _with_pcsd(context.lab)], context, {})
+
+
+def _with_pcsd(lab: LabSpec) -> list[str]:
+    return [node.name for node in lab.nodes if Service.PCSD in node.services]
 
 
 def _run_rounds(
@@ -241,7 +247,8 @@ def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress
 
 def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpProgress) -> None:
     """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
-    pending = [name for name, member in observed.members.items() if not member.runs("pcsd")]
+    answering = [name for name in _with_pcsd(context.lab) if name in observed.members]
+    pending = [name for name in answering if not observed.members[name].runs("pcsd")]
     if not pending or not context.lab.cluster.enabled:
         return
     timeout = START_SECONDS + apply.PER_NODE_SECONDS * len(pending)
@@ -274,7 +281,7 @@ def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
     if not context.known.with_cluster:
         return all(member.booted for member in observed.members.values())
     is_formed = all(
-        waits.is_formed(roster) and all(observed.members[node.name].has_pcsd for node in roster.lab.nodes)
+        waits.is_formed(roster) and all(observed.members[name].has_pcsd for name in _with_pcsd(roster.lab))
         for roster in observed.rosters(context.lab)
         if roster.found
     )

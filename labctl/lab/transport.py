@@ -115,7 +115,7 @@ class Transport:
         self, node: NodeSpec, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
     ) -> list[str]:
         """Return the command that runs argv as root in the node's /root."""
-        if node.mode == "vm":
+        if node.runtime.transport == "ssh":
             options = [*([] if stdin else ["-n"]), "-tt" if terminal else "-T"]
             return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
         return in_container(self.paths, node.name, argv, terminal=terminal, stdin=stdin)
@@ -157,7 +157,7 @@ class Transport:
 
         This is asked beforehand because ssh exits with 255 both for its own errors and for a command's.
         """
-        if node.mode != "vm":
+        if node.runtime.transport != "ssh":
             return True
         ssh, where = self._shared_ssh(), root_at(self.lab, node)
         if run.run([*ssh, "-O", "check", where], timeout=CHECK_SECONDS, check=False).ok:

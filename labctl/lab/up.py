@@ -25,15 +25,17 @@ from labctl.lab.down import end_processes
 from labctl.lab.engine import engine_of
 from labctl.lab.examine import Examined, examine
 from labctl.lab.heal import heal, repairs, unrepaired
+from labctl.lab.node_images import NodeImages
 from labctl.lab.observe import ObservedLab, ObservedStorage, observe
 from labctl.lab.options import settled
 from labctl.lab.plan import Do, PlanAction, Until, limited_to_boot, plan
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, asked_for
-from labctl.lab.resolve import hypervisor_for, kept_image, resolve, with_own_images
+from labctl.lab.resolve import hypervisor_for, kept_image, resolve
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.rounds import converge
 from labctl.lab.snapshots import before_up, capture, undo
+from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import secrets
 from labctl.nodes.engine.hypervisor import Hypervisor
@@ -52,6 +54,7 @@ class UpOutcome:
     wrong: failed checks that were not repaired.
     fencing: whether fencing is enabled; None without a cluster.
     clusters: the names that the clusters themselves use.
+    until: the stage that the lab has reached.
     """
 
     lab: LabSpec
@@ -64,6 +67,7 @@ class UpOutcome:
     wrong: tuple[CheckResult, ...] = ()
     fencing: bool | None = None
     clusters: tuple[str, ...] = ()
+    until: Until = Until.ALL
 
 
 @dataclass(frozen=True)
@@ -132,7 +136,16 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
             actions = limited_to_boot(actions)
         actions = [*amend.planned(asked.changes, asked.until), *actions]
         seconds = time.monotonic() - prepared.began
-        return UpOutcome(lab, seconds, stages={}, actions=tuple(actions), forwards=(), wrong=wrong, held=held)
+        return UpOutcome(
+            lab,
+            seconds,
+            stages={},
+            actions=tuple(actions),
+            forwards=(),
+            wrong=wrong,
+            held=held,
+            until=asked.until,
+        )
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
     context = apply.UpContext(
@@ -195,6 +208,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         wrong=wrong,
         fencing=all(stonith_enabled) if stonith_enabled else None,
         clusters=tuple(roster.name for roster in clusters),
+        until=known.until,
     )
 
 
@@ -232,9 +246,9 @@ def _dry_run(
 
         inspect(request.options.vm_image)
     image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
-    family = image.family if image else asked.lab.family
+    family = image.family if image and asked.lab.family == AUTO else asked.lab.family
     lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
-    lab = with_own_images(lab, image, store, progress, make=False) if image else lab
+    lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image) if image else lab
     image_id, driver = image.id if image else "", storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
     if bubble.find(paths) is None:

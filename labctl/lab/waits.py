@@ -105,7 +105,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
 
 def _require_booting(context: UpContext, node: NodeSpec, member: NodeFacts) -> None:
     """Raise ActionFailed if a VM does not answer, and its console shows that it never will."""
-    if member.failure and node.mode == "vm" and (where := stuck_at(context.engine.console(node.name))):
+    if member.failure and node.runtime.own_kernel and (where := stuck_at(context.engine.console(node.name))):
         message = Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where)
         raise _boot_failure(context, node.name, message, member)
 

@@ -19,6 +19,7 @@ from labctl.base.yamlfile.mistake import KeyPath, Mistake, Where, bad_file
 from labctl.base.yamlfile.read import read_tree
 from labctl.base.yamlfile.tree import Data, Item
 from labctl.base.yamlfile.validate import key_path, validated
+from labctl.labfile.family import AUTO
 from labctl.labfile.model import Interface, LabSpec, Network, NodeSpec, PortForward, resized
 from labctl.labfile.parser.complete import completed
 from labctl.labfile.parser.crosscheck import crosscheck
@@ -234,6 +235,8 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
                 node_name=service.x_lab.node_name,
                 node_id=service.x_lab.node_id,
                 votes=service.x_lab.votes,
+                family="" if service.x_lab.family == AUTO else service.x_lab.family,
+                base_image=service.x_lab.base_image,
                 groups=service.x_lab.groups,
                 disk_mib=part.disk if service.x_lab.disk is None else service.x_lab.disk,
                 memory_limit_mib=service.x_lab.memory,

@@ -17,8 +17,9 @@ from pydantic import Field
 
 from labctl.base.errors import UsageError, unknown
 from labctl.base.text import Text
-from labctl.labfile.family import AUTO
+from labctl.labfile.family import AUTO, Family, load_family
 from labctl.labfile.family import Name as FamilyName
+from labctl.labfile.profile import RUNTIMES, Runtime, Service, services_after
 from labctl.labfile.sections import Frozen, LabSections, Mode, Role, Time
 from labctl.labfile.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
 
@@ -97,6 +98,8 @@ class NodeSpec(Frozen):
     cluster: the cluster of a member or remote node; empty for the main one, x-lab.cluster.
     node_name, node_id: its name and id in the cluster, if they differ from its hostname and its index.
     groups: its groups in the Ansible inventory.
+    family: its family, if that is not the lab's. A plain node gets the one that is closest to its image.
+    base_image: the user's image that a plain node runs.  suite: its code name, if it is a Debian release.
     disk_mib: the size of a container's disk; 0 for none, and None for the lab's default.
     memory_limit_mib: the most memory that a container may use. memory_mib and cpus apply only to a VM.
     """
@@ -119,8 +122,25 @@ class NodeSpec(Frozen):
     node_id: int | None = None
     votes: int = 1
     groups: tuple[str, ...] = Field(default=(), exclude_if=not_)
+    family: str = Field(default="", exclude_if=not_)
+    base_image: str = Field(default="", exclude_if=not_)
+    suite: str = Field(default="", exclude_if=not_)
     disk_mib: int | None = Field(default=None, exclude_if=lambda size: size is None)
     memory_limit_mib: int | None = Field(default=None, exclude_if=not_)
+
+    @property
+    def runtime(self) -> Runtime:
+        return RUNTIMES[self.mode]
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether it runs the user's image, with only labctl's thin layer."""
+        return bool(self.base_image)
+
+    @property
+    def services(self) -> frozenset[Service]:
+        """The services whose software its image has. labctl sets up and requires only these."""
+        return frozenset() if self.is_plain else services_after(self.extras.packages)
 
     @property
     def is_member(self) -> bool:
@@ -156,7 +176,7 @@ class NodeSpec(Frozen):
     def spec_hash(self, lab: LabSpec) -> str:
         """Return a hash of the settings whose change requires recreating the node's machine.
 
-        It includes lab.family as it is, so resolve "auto" before comparing hashes. Names in /etc/hosts,
+        It includes the family as it is, so resolve "auto" before comparing hashes. Names in /etc/hosts,
         passwords, forwarded ports, BMC ports and initiator names are left out, because they can be changed on
         an existing machine.
         """
@@ -165,10 +185,10 @@ class NodeSpec(Frozen):
             "name": self.name,
             "hostname": self.hostname,
             "mode": self.mode,
-            "family": lab.family,
+            "family": self.family or lab.family,
             "interfaces": [nic.model_dump(mode="json") for nic in self.interfaces],
             "networks": [network.model_dump(mode="json") for network in networks],
-            "vm": [self.memory_mib, self.cpus] if self.mode == "vm" else None,
+            "vm": [self.memory_mib, self.cpus] if self.runtime.engine == "libvirt" else None,
         }
         if self.extras != Extras():  # labs of earlier releases have none
             facts["extras"] = self.extras.model_dump(mode="json")
@@ -242,6 +262,29 @@ class LabSpec(LabSections):
         remotes = tuple(node for node in self.remotes if node.cluster == name)
         return self.model_copy(update={"nodes": nodes, "cluster": cluster, "remotes_of_view": remotes})
 
+    def family_of(self, node: NodeSpec) -> Family:
+        """Return the names and paths of the node's distribution. "auto" must have been resolved."""
+        return load_family(node.family or self.family)
+
+    def image_name(self, node: NodeSpec) -> str:
+        """Return what the node runs, as the lab file names it: its base image, or else its family."""
+        return node.base_image or node.family or self.family
+
+    @property
+    def member_families(self) -> tuple[Family, ...]:
+        """The members' families, each once."""
+        by_name = {family.name: family for family in map(self.family_of, self.members)}
+        return tuple(by_name.values())
+
+    def members_without(self, service: Service) -> list[str]:
+        """Return the names of the members that lack the software for this service."""
+        return [node.name for node in self.members if service not in node.services]
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether all nodes are plain, so that the lab needs no image of a family."""
+        return all(node.is_plain for node in self.nodes)
+
     @property
     def bmc_address(self) -> IPv4Address:
         """Where the nodes' BMCs listen."""
@@ -255,12 +298,12 @@ class LabSpec(LabSections):
     @property
     def has_machines(self) -> bool:
         """Whether any node is a virtual machine. The iSCSI target is then a VM, too."""
-        return any(node.mode == "vm" for node in self.nodes)
+        return any(node.runtime.engine == "libvirt" for node in self.nodes)
 
     @property
     def has_containers(self) -> bool:
         """Whether any node is a container. A lab that also has VMs is called mixed."""
-        return any(node.mode == "container" for node in self.nodes)
+        return any(node.runtime.engine == "podman" for node in self.nodes)
 
     def node(self, name: str) -> NodeSpec:
         """Find a node by any name that the lab file gives it. Raises UsageError for an unknown name."""

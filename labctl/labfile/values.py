@@ -165,6 +165,10 @@ GroupName = Annotated[  # Ansible's rule, and its two groups that always exist
         Text("must be a letter followed by letters, digits and underscores, and neither all nor ungrouped"),
     ),
 ]
+ImageName = Annotated[
+    str,
+    _matching(r"[A-Za-z0-9][\w./:@-]{0,400}", Text("must be the name of an image, such as debian:13")),
+]
 NodeName = Annotated[
     str,
     _matching(

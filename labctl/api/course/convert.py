@@ -91,7 +91,7 @@ def assignment(env: ExerciseEnv, exercise: Exercise, node: str | None = None) ->
     if env.is_slow:
         modes.add("slow")
     # A virtual machine without a network has only its console.
-    console = exercise.enter == "exec" and workplace.mode == "vm"
+    console = exercise.enter == "exec" and workplace.runtime.engine == "libvirt"
     return results.Assignment(
         id=exercise.id,
         lab=env.lab.name,

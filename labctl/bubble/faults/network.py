@@ -104,7 +104,9 @@ class Unplug(FrameFilter):
     breaks = "links"
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
-        if connection.paths.libvirt_uri_file.exists() and any(node.mode == "vm" for node in nodes):
+        if connection.paths.libvirt_uri_file.exists() and any(
+            node.runtime.engine == "libvirt" for node in nodes
+        ):
             return connection.needs_vm(Text("the lab uses --libvirt-uri"))
         return None
 
@@ -185,7 +187,7 @@ class Delay(FaultType):
                 return Unsupported(
                     Text("tc is not installed on {node}", node=node.name), f"{install} iproute-tc"
                 )
-            if not done.ok and node.mode == "vm":
+            if not done.ok and node.runtime.own_kernel:
                 return Unsupported(NO_NETEM, f"{install} kernel-modules-extra")
             if not done.ok:
                 return connection.needs_vm(NO_NETEM)

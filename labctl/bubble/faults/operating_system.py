@@ -100,7 +100,7 @@ class Clock(FaultType):
     options = frozenset({"nodes", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
-        if all(node.mode == "vm" for node in nodes):
+        if all(node.runtime.own_kernel for node in nodes):
             return None
         return connection.needs_vm(Text("containers share the host's clock"))
 

@@ -40,6 +40,8 @@ def bmc(lab: LabSpec, facts: Facts, node: NodeSpec) -> CheckResult:
     for asker, asking in askers.items():
         answer = asking.power[node.name]
         values |= {"asker": asker, "answer": answer}
+        if lab.node(asker).is_plain and "No such file" in answer:
+            return skipped(CHECK, node.name, Text("{asker} has no ipmitool to test the BMC with.", **values))
         if answer not in {"on", "off"}:
             found = Text(
                 "{asker} cannot read the power state of {node} from the BMC at {address}: {answer}.", **values

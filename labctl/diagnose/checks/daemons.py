@@ -18,11 +18,12 @@ from labctl.diagnose.checks.result import (
 )
 from labctl.diagnose.checks.roster import Roster
 from labctl.labfile.model import NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.facts import Facts, NodeFacts, Unit
 
 CHECK = "daemons"
 REMOTE = "pacemaker_remote"
-OF_EVERY_NODE = (("sshd", "ssh"), ("chronyd", "chrony"))  # families differ in these names
+SSH, CHRONY = ("sshd", "ssh"), ("chronyd", "chrony")  # families differ in these names
 # Many administrators start these by hand, so that a fenced node stays out until they have looked at it.
 OF_CLUSTER = frozenset({"corosync", "pacemaker", QDEVICE, REMOTE})
 
@@ -39,7 +40,8 @@ def daemons(
         return failed(CHECK, node.name, found, f"labctl logs {node.name}")
     if roster and _is_member(node, roster) and not answer.corosync_conf and answer.corosync is None:
         return failed(CHECK, node.name, _without_conf(node, roster), "labctl up")
-    wanted = [*OF_EVERY_NODE, *((name,) for name in _of_role(node, answer, roster, set_up=set_up))]
+    wanted: list[tuple[str, ...]] = [SSH, CHRONY] if Service.TIME in node.services else [SSH]
+    wanted += [(name,) for name in _of_role(node, answer, roster, set_up=set_up)]
     labs_own = set_up and (roster is None or roster.is_as_described)
     all_stopped = roster is not None and _is_member(node, roster) and _is_stopped(roster, facts)
     problems, starting = [], []
@@ -91,7 +93,7 @@ def _of_role(node: NodeSpec, answer: NodeFacts, roster: Roster | None, *, set_up
         ]
     elif roster or (set_up and node.is_remote):
         wanted.append(REMOTE)
-    return [*wanted, *(["pcsd"] if set_up else [])]
+    return [*wanted, *(["pcsd"] if set_up and Service.PCSD in node.services else [])]
 
 
 def _without_conf(node: NodeSpec, roster: Roster) -> CheckProblem:

@@ -112,7 +112,9 @@ def disks(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """storage.disks: the node has every disk by its name, in its size, and can read it now."""
     problems = []
     right = {disk.name: disk.size * MIB for disk in lab.storage.disks}
-    if node.mode == "vm" and sorted(right.values()) == sorted(seen.size for seen in facts.disks.values()):
+    if node.runtime.own_kernel and sorted(right.values()) == sorted(
+        seen.size for seen in facts.disks.values()
+    ):
         right = {name: seen.size for name, seen in facts.disks.items()}  # its kernel chose the names
     for disk in lab.storage.disks:
         seen = facts.disks.get(disk.name)
@@ -158,7 +160,7 @@ def same(lab: LabSpec, facts: Facts) -> CheckResult:
         {disk.wwn for found in seen.values() for owner, disk in found if owner == node} for node in nodes
     ]
     same_disks = all(wwns == disks_of[0] for wwns in disks_of)
-    containers = {node.name for node in lab.members if node.mode == "container"}
+    containers = {node.name for node in lab.members if not node.runtime.own_kernel}
     problems: list[str] = []
     otherwise: list[str] = []
     for name, found in seen.items():

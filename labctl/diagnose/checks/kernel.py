@@ -47,7 +47,7 @@ class KernelLimit:
 def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
     """facts: of the cluster's reference node."""
     view, lab = facts.cluster, roster.lab
-    containers = {roster.name_of(node.name) for node in lab.nodes if node.mode == "container"}
+    containers = {roster.name_of(node.name) for node in lab.nodes if not node.runtime.own_kernel}
     if view is None or not containers:
         return []
     mounts = facts.configuration.mounts if facts.configuration else {}

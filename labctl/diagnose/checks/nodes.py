@@ -8,6 +8,7 @@ from labctl.base.text import Text
 from labctl.diagnose.checks.causes import of_machine, of_unit
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, Fix, failed, judged, passed, skipped
 from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.facts import Facts, NodeFacts, ProbeFailure
 
 QDEVICE = "corosync-qdevice"  # of members whose cluster has a quorum device
@@ -125,6 +126,11 @@ def time_source(lab: LabSpec, node: NodeSpec, facts: NodeFacts) -> CheckResult:
     """time.source: the time server uses its local clock, and every other node synchronises with it."""
     check, hint = "time.source", f"labctl exec {node.name} -- chronyc sources"
     daemon, server = facts.unit("chronyd", "chrony"), lab.node(lab.time.server)
+    for machine in (node, server):
+        if Service.TIME not in machine.services:
+            return skipped(
+                check, node.name, Text("labctl sets up no time service on {node}.", node=machine.name)
+            )
     stopped = "units" not in facts.silent and (daemon is None or daemon.active != "active")
     if stopped or facts.stratum is None:
         clock_parts = of_machine(node.name, "time")

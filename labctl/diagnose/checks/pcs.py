@@ -7,6 +7,7 @@ from labctl.diagnose.checks.causes import of_machine, of_machines, of_name, of_u
 from labctl.diagnose.checks.result import CheckProblem, CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
 from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.facts import Facts, NodeFacts
 
 
@@ -20,11 +21,14 @@ def wanted_hosts(lab: LabSpec, roster: Roster | None, *, labs_own: bool) -> dict
         for member in (roster.members if roster else ())
         if member.machine
     }
-    return {**({node.hostname: node for node in lab.nodes} if labs_own else {}), **members}
+    wanted = {**({node.hostname: node for node in lab.nodes} if labs_own else {}), **members}
+    return {name: node for name, node in wanted.items() if Service.PCSD in node.services or not labs_own}
 
 
 def hosts(lab: LabSpec, node: NodeSpec, answer: NodeFacts, wanted: dict[str, NodeSpec]) -> CheckResult:
     """pcs.hosts: the node's pcs has a token for every wanted host."""
+    if Service.PCSD not in node.services and not answer.pcs_hosts:
+        return skipped("pcs.hosts", node.name, Text("pcs is not set up on {node}.", node=node.name))
     missing = ", ".join(name for name in wanted if name not in (answer.pcs_hosts or ()))
     # pcs passes new tokens on to the other members, so one command repairs all that lack the same.
     shared = of_name("token", missing) if answer.corosync_conf else frozenset()

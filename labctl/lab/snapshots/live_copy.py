@@ -75,7 +75,7 @@ def copy_lab(
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("pausing the lab briefly"))
         began = time.monotonic()
-        with memory.saved(engine, paths, tree.parent / memory.MEMORY, say):
+        with memory.saved(engine, lab, paths, tree.parent / memory.MEMORY, say):
             freezer.freeze()
             try:
                 in_parallel(NodeDisk.flush, disks)

@@ -21,6 +21,7 @@ from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
+from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.libvirt import LibvirtEngine
 
@@ -29,13 +30,16 @@ CLOCK_SECONDS = 20.0
 
 
 @contextlib.contextmanager
-def saved(engine: Engine, paths: LabPaths, folder: Path, say: ProgressCallback) -> Iterator[None]:
+def saved(
+    engine: Engine, lab: LabSpec, paths: LabPaths, folder: Path, say: ProgressCallback
+) -> Iterator[None]:
     """Keep the VMs paused during the block, and save their memory to the directory.
 
     Their clocks are paused too, so the cluster notices nothing. If the memory cannot be saved, the directory
     is removed and the snapshot has only the disks.
     """
-    if not isinstance(engine, LibvirtEngine):
+    is_supported = all(node.runtime.memory_snapshots for node in lab.nodes)
+    if not is_supported or not isinstance(engine, LibvirtEngine):
         yield
         return
     states = {**engine.observe(), **engine.appliances()}

@@ -136,7 +136,7 @@ class Feed:
         return code
 
     def _read(self, channel: CommandChannel, cancel: Cancellation) -> None:
-        frames = Frames() if self._node.mode == "container" else None
+        frames = Frames() if self._node.runtime.transport == "podman" else None
         unfinished, heartbeat = b"", Deadline.fixed(0)
         poller = select.poll()
         poller.register(channel, select.POLLIN)

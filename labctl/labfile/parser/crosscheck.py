@@ -12,6 +12,7 @@ from labctl.base.errors import did_you_mean
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.base.yamlfile.tree import Data, keys_at
+from labctl.labfile.family import AUTO
 from labctl.labfile.parser.form import ComposePart
 from labctl.labfile.parser.own_cib import identity_problems
 from labctl.labfile.parser.ports import PortForm
@@ -43,6 +44,7 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     yield from _clusters(form, nodes) if has_cluster else _without_cluster(form)
     yield from _extensions(data, nodes)
     yield from _names(form)
+    yield from _base_images(form)
     yield from identity_problems(form)
     yield from _interfaces_of(form, networks)
     yield from _bridges(networks)
@@ -119,6 +121,16 @@ def _without_cluster(form: ComposePart) -> Iterator[Problem]:
             yield ("services", name, "x-lab", "role"), "no-cluster", found
         if service.x_lab.cluster:
             yield ("services", name, "x-lab", "cluster"), "no-cluster", found
+
+
+def _base_images(form: ComposePart) -> Iterator[Problem]:
+    """Report the keys that choose another image for a plain node."""
+    for name, service in form.services.items():
+        others = {"x-lab.family": service.x_lab.family != AUTO, "build": service.build is not None}
+        for key, is_set in others.items():
+            if service.x_lab.base_image and is_set:
+                found = Text("cannot be combined with {key}", key=key)
+                yield ("services", name, "x-lab", "base_image"), "two-images", found
 
 
 def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:

@@ -16,7 +16,7 @@ from labctl.base.text import Text
 from labctl.labfile.parser.compose_section import ANY_VALUE, ComposeSection, words
 from labctl.labfile.parser.mounts import EnvFiles, Environment, Sysctls, Volumes
 from labctl.labfile.parser.ports import Published
-from labctl.labfile.sections import LabSections, Mode, Role, Section, left_open
+from labctl.labfile.sections import Family, LabSections, Mode, Role, Section, left_open
 from labctl.labfile.values import (
     OPEN_ADDRESS,
     OPEN_SUBNET,
@@ -28,6 +28,7 @@ from labctl.labfile.values import (
     GroupName,
     HostName,
     HostPath,
+    ImageName,
     InterfaceName,
     NetworkName,
     NodeId,
@@ -65,6 +66,8 @@ class NodeForm(Section):
     node_id: NodeId | None = None
     votes: Votes = 1
     mode: Mode = "container"
+    family: Family = "auto"
+    base_image: ImageName = left_open("")
     aliases: tuple[NodeName, ...] = ()
     groups: tuple[GroupName, ...] = ()
     packages: tuple[PackageName, ...] = ()

@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import Any
 
 from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.cluster import passwords, pcs, remote
 from labctl.nodes.cluster.cib import first_cib
 from labctl.nodes.cluster.corosync import corosync_conf
@@ -26,6 +27,7 @@ from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 HACLUSTER = 189
 HACLIENT = 189
 CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
+PCSD_DIRECTORY = "/var/lib/pcsd"
 KNOWN_HOSTS, PCS_USERS = PCS_FILES = ("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf")
 SHARED = (COROSYNC_CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")  # identical on all members
 QNETD = "corosync-qnetd.service"
@@ -42,25 +44,31 @@ NO_IPV6 = "w /proc/sys/net/ipv6/conf/all/disable_ipv6 - - - - 1\n"
 
 
 def base_files(lab: LabSpec, node: NodeSpec, secrets: Secrets, paths: Mapping[str, str]) -> list[File]:
-    """Return the files of every node: hostnames, time service, SSH key, and pcsd's certificate.
+    """Return a node's host names and SSH key, and the settings of its services.
 
     paths: the file locations of the node's family, of which chrony_conf is used.
     """
-    return [
+    files = [
         _text("/etc/hosts", lab.hosts_table()),
         _text("/etc/hostname", node.hostname + "\n"),
-        _text(paths["chrony_conf"], chrony_conf(lab, node)),
         File("/root/.ssh", b"", mode=0o700, directory=True),
         _text("/root/.ssh/authorized_keys", secrets.ssh_public, mode=0o600),
-        _text("/var/lib/pcsd/pcsd.crt", secrets.pcsd_certificate, mode=0o600),
-        _text("/var/lib/pcsd/pcsd.key", secrets.pcsd_key, mode=0o600),
-        _text("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={node.initiator}\n", mode=0o600),
-        *passwords.first_boot_files(lab),
-        *(pcs.unit_files() if lab.cluster.enabled else pcsd_not_at_boot()),
+        *passwords.first_boot_files(lab, node),
         *_settings(node),
         *agent_files(lab),
         *([_text("/etc/tmpfiles.d/booth.conf", NO_IPV6)] if lab.has_arbitrator else []),
     ]
+    if Service.TIME in node.services:
+        files.append(_text(paths["chrony_conf"], chrony_conf(lab, node)))
+    if Service.ISCSI in node.services:
+        files.append(_text("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={node.initiator}\n", mode=0o600))
+    if Service.PCSD in node.services:
+        files += [
+            _text(f"{PCSD_DIRECTORY}/pcsd.crt", secrets.pcsd_certificate, mode=0o600),
+            _text(f"{PCSD_DIRECTORY}/pcsd.key", secrets.pcsd_key, mode=0o600),
+            *(pcs.unit_files() if lab.cluster.enabled else pcsd_not_at_boot()),
+        ]
+    return files
 
 
 def _settings(node: NodeSpec) -> list[File]:

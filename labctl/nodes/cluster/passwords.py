@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from labctl.labfile.model import LabSpec
+from labctl.labfile.model import LabSpec, NodeSpec
+from labctl.labfile.profile import Service
 from labctl.nodes.engine.base import UNITS, File, NodeAccess, at_boot
 
 IMAGE_PASSWORD = "centos"  # noqa: S105 (the course's, set in images/common/finish; docs/reference/lab-file.md)
@@ -22,9 +23,17 @@ ExecStart=/bin/sh -c 'chpasswd <{PENDING} && rm {PENDING}'
 """
 
 
-def first_boot_files(lab: LabSpec) -> list[File]:
+def passwords_of(lab: LabSpec, node: NodeSpec) -> dict[str, str]:
+    """Return the passwords of the accounts that the node's image has."""
+    passwords = {"root": lab.credentials.root_password}
+    if Service.CLUSTER in node.services:
+        passwords["hacluster"] = lab.credentials.hacluster_password
+    return passwords
+
+
+def first_boot_files(lab: LabSpec, node: NodeSpec) -> list[File]:
     """Let the node set its passwords before it accepts logins, so that an interrupted `up` cannot skip it."""
-    wanted = {"root": lab.credentials.root_password, "hacluster": lab.credentials.hacluster_password}
+    wanted = passwords_of(lab, node)
     if set(wanted.values()) <= {IMAGE_PASSWORD, ""}:
         return []
     return [

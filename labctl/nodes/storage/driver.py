@@ -15,7 +15,7 @@ from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.guest import scripts
 from labctl.guest.initiator.records import record_path, record_text
-from labctl.labfile.family import load_family
+from labctl.labfile.family import Family
 from labctl.nodes.engine.base import Appliance, Engine, File, NodeAccess
 from labctl.nodes.facts import TargetFacts
 from labctl.nodes.storage.base import CONFIG, CONFIG_INSIDE, DISKS_INSIDE, PORT, PROGRAM, TARGET, NodeDisks
@@ -125,14 +125,20 @@ class Driver(ABC):
         )
 
 
-def login_unit(lab: LabSpec) -> str:
+def login_unit(family: Family) -> str:
     """The unit that logs a node in at boot."""
-    return load_family(lab.family).units["iscsi_login"]
+    return family.units["iscsi_login"]
 
 
-def record_file(lab: LabSpec) -> str:
-    """Return the path of the iSCSI node record for the lab's target in a node."""
-    return record_path(lab.storage.target, _portal(lab), root=load_family(lab.family).paths["iscsi_records"])
+def record_file(lab: LabSpec, family: Family) -> str:
+    """Return the path of the iSCSI node record for the lab's target in a node of this family."""
+    return record_path(lab.storage.target, _portal(lab), root=family.paths["iscsi_records"])
+
+
+def has_record(lab: LabSpec) -> str:
+    """Return a shell condition that is true in any member that has its record."""
+    tests = (f"[ -e '{record_file(lab, family)}' ]" for family in lab.member_families)
+    return f"{{ {' || '.join(tests)}; }}"
 
 
 def login_record(lab: LabSpec) -> str:

@@ -17,6 +17,7 @@ from labctl.nodes.storage.driver import Driver
 
 if TYPE_CHECKING:
     from labctl.base.paths import LabPaths
+    from labctl.labfile.family import Family
     from labctl.labfile.model import LabSpec, NodeSpec
 
 OWN_DISKS = "--own-disks"
@@ -37,8 +38,8 @@ class VmLio(Driver):
         program = "#!/usr/bin/python3\n" + scripts.source("lio_target.py")
         return [File(PROGRAM, program.encode(), mode=0o755), _config(paths)]
 
-    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
-        return _login_files(lab) if login else []
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
+        return _login_files(lab, lab.family_of(node)) if login else []
 
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002
         machine = engine.node(TARGET)
@@ -46,20 +47,20 @@ class VmLio(Driver):
         machine.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
 
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
-        machine = engine.node(node.name)
-        driver.log_in(machine, lab, _login_files(lab))
-        machine.run(["systemctl", "reset-failed", driver.login_unit(lab)], timeout=30, check=False)
+        machine, family = engine.node(node.name), lab.family_of(node)
+        driver.log_in(machine, lab, _login_files(lab, family))
+        machine.run(["systemctl", "reset-failed", driver.login_unit(family)], timeout=30, check=False)
 
     def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
 
     def question(self, lab: LabSpec) -> str:
         """A failed login at boot counts as not configured, so that `up` retries it."""
-        units, record = self.login_units(lab), driver.record_file(lab)
+        units = self.login_units(lab)
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
-        status = f"systemctl show -P ExecMainStatus {driver.login_unit(lab)}"
+        status = f"systemctl show -P ExecMainStatus {_login_units(lab)}"
         conditions = (
-            f"[ -e '{record}' ]",
+            driver.has_record(lab),
             f"! systemctl -q is-failed {units}",
             f"{status} | grep -qxE '0|{driver.SESSION_EXISTS}|{driver.NO_OBJECTS}'",
         )
@@ -71,20 +72,24 @@ class VmLio(Driver):
 
     def login_units(self, lab: LabSpec) -> str:
         """Return the systemd units that log in at boot, as shell words."""
-        return driver.login_unit(lab)
+        return _login_units(lab)
+
+
+def _login_units(lab: LabSpec) -> str:
+    return " ".join(dict.fromkeys(map(driver.login_unit, lab.member_families)))
 
 
 def _config(paths: LabPaths) -> File:
     return File(CONFIG, (paths.target / CONFIG_NAME).read_bytes(), mode=0o600)
 
 
-def _login_files(lab: LabSpec) -> list[File]:
+def _login_files(lab: LabSpec, family: Family) -> list[File]:
     text, chap = driver.login_record(lab), lab.storage.chap
     if chap and chap.mutual_userid and chap.mutual_password:
         mutual = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}
         lines = "".join(f"node.session.auth.{key} = {value}\n" for key, value in mutual.items())
         text = text.replace("# END RECORD", f"{lines}# END RECORD")
     return [
-        File(driver.record_file(lab), text.encode(), mode=0o600),
-        at_boot(driver.login_unit(lab)),
+        File(driver.record_file(lab, family), text.encode(), mode=0o600),
+        at_boot(driver.login_unit(family)),
     ]

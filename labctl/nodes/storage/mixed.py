@@ -21,7 +21,7 @@ class Mixed(VmLio):
         self._machines = VmLio()
 
     def _driver_for(self, node: NodeSpec) -> Driver:
-        return self._containers if node.mode == "container" else self._machines
+        return self._machines if node.runtime.own_kernel else self._containers
 
     def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         return self._driver_for(node).node_files(lab, node, login=login)

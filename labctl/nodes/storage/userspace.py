@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from labctl import guest
 from labctl.guest.initiator.records import ROOT_SETTING
-from labctl.labfile.family import load_family
+from labctl.labfile.family import Family
 from labctl.nodes.engine.base import UNITS, VENDOR_UNITS, Engine, File, at_boot
 from labctl.nodes.storage import driver
 from labctl.nodes.storage.base import CONFIG, TARGET, USERSPACE
@@ -50,24 +50,25 @@ class Userspace(Driver):
     def appliance_files(self, paths: LabPaths) -> list[File]:  # noqa: ARG002 (they are mounted)
         return [*_library(), _program("labctl-target")]
 
-    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:  # noqa: ARG002 (all alike)
-        files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(lab), _login_at_boot(lab)]
-        files.append(File(ROOT_SETTING, load_family(lab.family).paths["iscsi_records"].encode()))
-        return files + ([_record(lab)] if login else [])
+    def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
+        family = lab.family_of(node)
+        files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(family), _login_at_boot(family)]
+        files.append(File(ROOT_SETTING, family.paths["iscsi_records"].encode()))
+        return files + ([_record(lab, family)] if login else [])
 
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
 
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
-        driver.log_in(engine.node(node.name), lab, [_record(lab), _login_at_boot(lab)])
+        family = lab.family_of(node)
+        driver.log_in(engine.node(node.name), lab, [_record(lab, family), _login_at_boot(family)])
 
     def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "labctl-iscsi-session@*")
 
     def question(self, lab: LabSpec) -> str:
-        path = driver.record_file(lab)
         return (
-            f"[ -e '{path}' ] && echo 'storage configured'\n"
+            f"{driver.has_record(lab)} && echo 'storage configured'\n"
             f"for file in {SESSIONS}/*.json; do\n"
             f'  grep -q \'"{lab.storage.target}"\' "$file" 2>/dev/null || continue\n'
             '  for disk in $(grep -o \'"name": *"sd[a-z]*"\' "$file" | cut -d\\" -f4); do\n'
@@ -93,12 +94,12 @@ def _program(name: str) -> File:
     return File(f"/usr/local/sbin/{name}", text.encode(), mode=0o755)
 
 
-def _units(lab: LabSpec) -> list[File]:
+def _units(family: Family) -> list[File]:
     """Return labctl's replacements for the distribution's iSCSI units, and their aliases."""
     files = []
     for path in sorted(GUEST.glob("units/*.service")):
         key = next((key for key, names in UNIT_NAMES.items() if path.name in names), "")
-        unit = load_family(lab.family).units[key] if key else path.name
+        unit = family.units[key] if key else path.name
         files.append(File(f"{UNITS}/{unit}", path.read_bytes()))
         # The aliases are in the vendor directory, from which `systemctl disable` does not remove them.
         files += [
@@ -109,10 +110,10 @@ def _units(lab: LabSpec) -> list[File]:
     return files
 
 
-def _login_at_boot(lab: LabSpec) -> File:
+def _login_at_boot(family: Family) -> File:
     """Enable the unit that logs in to all targets with node.startup = automatic, as the packages do."""
-    return at_boot(driver.login_unit(lab), UNITS)
+    return at_boot(driver.login_unit(family), UNITS)
 
 
-def _record(lab: LabSpec) -> File:
-    return File(driver.record_file(lab), driver.login_record(lab).encode(), mode=0o600)
+def _record(lab: LabSpec, family: Family) -> File:
+    return File(driver.record_file(lab, family), driver.login_record(lab).encode(), mode=0o600)

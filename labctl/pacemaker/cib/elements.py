@@ -106,3 +106,10 @@ def xml_or_none(text: str) -> ET.Element | None:
         return parse_xml(text)
     except ActionFailed:
         return None
+
+
+def feature_set(cib: str) -> tuple[int, ...]:
+    """Return the CRM feature set of the Pacemaker that wrote a CIB, as numbers; empty if it names none."""
+    root = xml_or_none(cib)
+    version = "" if root is None else root.get("crm_feature_set", "")
+    return tuple(int(part) for part in version.split(".") if part.isdigit())

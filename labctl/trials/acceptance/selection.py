@@ -17,10 +17,10 @@ from labctl.image.custom import required_family
 from labctl.image.store import ImageStore
 from labctl.image.vm import find_vm_image, has_layer
 from labctl.lab import machines, storage, verdicts
+from labctl.lab.node_images import node_image
 from labctl.lab.options import LabOptions, settled
 from labctl.lab.progress import UpProgress
 from labctl.lab.request import UpRequest, mode_of
-from labctl.lab.resolve import node_image
 from labctl.lab.verdicts import AcceptanceVerdict, Combination
 from labctl.labfile.family import AUTO, load_family, ranked_families
 from labctl.labfile.model import LabSpec

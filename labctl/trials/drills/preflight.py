@@ -37,7 +37,7 @@ def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressC
 def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
     """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
-    if record.until is Until.NODES:
+    if record.until is Until.NODES and not members.roster.found:
         raise ActionFailed(
             Text("Lab {lab} has no cluster because it was started with --until nodes.", lab=paths.lab),
             fix=f"labctl up{flag}",

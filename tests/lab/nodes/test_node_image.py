@@ -63,9 +63,14 @@ def test_a_confined_pam_helper_accepts_the_password_also_after_accounts_change(l
 def test_a_failed_login_is_seen_if_the_unit_ignores_exit_codes(lab, code, configured):
     """As EL's iscsi.service does. `up` then logs the node in instead of waiting for it."""
     described = lab.description()
-    unit = driver.login_unit(described)
+    [family_of_nodes] = described.member_families
+    unit = driver.login_unit(family_of_nodes)
     text = f"[Service]\nType=oneshot\nRemainAfterExit=true\nExecStart=-/bin/sh -c 'exit {code}'"
     sh(lab, "node1", f'echo "{text}" > /etc/systemd/system/{unit}; systemctl daemon-reload')
-    sh(lab, "node1", f"systemctl restart {unit}; install -D /dev/null {driver.record_file(described)}")
+    sh(
+        lab,
+        "node1",
+        f"systemctl restart {unit}; install -D /dev/null {driver.record_file(described, family_of_nodes)}",
+    )
     answer = lab.node("node1").run("sh", "-c", VmLio().question(described), check=False)
     assert VmLio().answered(answer.stdout.splitlines()).configured == configured

@@ -16,8 +16,8 @@ from labctl.image.custom import CustomImageSpec, custom_image
 from labctl.image.inventory import removable, stored_images
 from labctl.image.store import ImageStore
 from labctl.lab.down import take_down
+from labctl.lab.node_images import NodeImages
 from labctl.lab.progress import UpProgress
-from labctl.lab.resolve import with_own_images
 from labctl.labfile.load import load_lab
 from tests.rig.errors import raises_code
 from tests.rig.markers import needs_root
@@ -130,7 +130,7 @@ def test_down_removes_only_unused_images_of_labs_and_none_during_a_build(request
     store, lab = ImageStore(image_store()), load_lab("x", environment={})
     extras = lab.nodes[0].extras.model_copy(update={"packages": ("curl",)})
     lab = lab.model_copy(update={"nodes": (lab.nodes[0].model_copy(update={"extras": extras}),)})
-    lab = with_own_images(lab, BASE, store, UpProgress(print))
+    lab = NodeImages({}, store, UpProgress(print)).assigned(lab, BASE)
     of_lab = lab.nodes[0].extras.image
     of_conversion = custom_image(CustomImageSpec(packages=("crmsh",)), BASE, store, print)
     (labs_root() / "x").mkdir(parents=True)

@@ -64,7 +64,7 @@ VALUES = {
     "web_exercise": "10.77.1.5", "storage.driver": "none", "storage.target": "iqn.2020-01.org.example:x",
     "storage.network": "default", "storage.address": "10.1.0.5", "disks": [{"name": "sdb", "size": "1GiB"}],
     "initiator": "iqn.2020-01.org.example:{node}", "chap": {"userid": "me", "password": "twelve-letters"},
-    "address_step": 7, "disk": "2GiB", "max": 8,
+    "address_step": 7, "disk": "2GiB", "b.x-lab.base_image": "debian:13", "max": 8,
 }  # fmt: skip
 # These have no other value, or need more of a lab than BASE has.
 REFUSED = {

@@ -2,7 +2,7 @@
 """Refuses `import rtslib_fb` in a container node, where it would configure the host kernel's targets.
 
 The distribution's targetcli and targetctl import it first of all; lio-tool then runs in their place.
-A .pth file imports this module (images/common/finish). No package owns either file, so both outlast updates.
+A .pth file imports this module (images/common/layer). No package owns either file, so both outlast updates.
 """
 
 import os

@@ -1,0 +1,3 @@
+- name: Reload corosync
+  ansible.builtin.command: corosync-cfgtool -R
+  run_once: true

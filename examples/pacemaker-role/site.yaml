@@ -1,0 +1,9 @@
+- name: Build a Pacemaker cluster
+  hosts: nodes
+  gather_facts: false
+  roles:
+    - role: pacemaker
+      # On real servers, these come from your own inventory.
+      pacemaker_node_name: "{{ labctl_hostname }}"
+      pacemaker_address: "{{ labctl_cluster_addresses[0] }}"
+      pacemaker_bmc: "{{ labctl_bmc }}"

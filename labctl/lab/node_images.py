@@ -1,0 +1,113 @@
+"""Chooses the image of each node: its family's, a custom one on top of that, or a plain one."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
+
+from labctl.base.text import Text
+from labctl.image.build import BuiltImage, build, find_image, stored_image
+from labctl.image.custom import CustomImageSpec, custom_image
+from labctl.image.plain import plain_image, stored_plain_image
+from labctl.image.registry import pull_matching
+from labctl.image.stages import staged
+from labctl.image.store import ImageStore
+from labctl.labfile.model import LabSpec, NodeSpec
+
+if TYPE_CHECKING:
+    from labctl.lab.progress import UpProgress
+
+
+def node_image(family: str, store: ImageStore, progress: UpProgress) -> BuiltImage:
+    """The family's image: from the store, else pulled, else built. Raises HostLacks, ActionFailed."""
+    with progress.during(Text("image")), staged(store, progress.say) as say:
+        image = find_image(family, store=store) or pull_matching(family, store, say, progress.notes.append)
+        if image:
+            return image
+        say(Text("building the {family} node image (needed only once)", family=family))
+        return build(family, store=store, on_line=say)
+
+
+def key_of(node: NodeSpec) -> str:
+    """Return the name under which a lab records the image that this node starts from."""
+    return " ".join(["plain", node.base_image, *node.extras.packages]) if node.is_plain else node.family
+
+
+class NodeImages:
+    """Finds or builds the nodes' images. used: the ids of those with a key_of(), for the lab's record."""
+
+    def __init__(
+        self, recorded: Mapping[str, str], store: ImageStore, progress: UpProgress, *, make: bool = True
+    ) -> None:
+        """recorded: the images that the lab has used so far. It keeps them, because a newer one would
+        recreate its nodes.  make: build the images that are missing.
+        """
+        self._recorded, self._store, self._progress, self._make = recorded, store, progress, make
+        self._bases: dict[str, BuiltImage | None] = {}
+        self._custom: dict[tuple[str, CustomImageSpec], str] = {}
+
+    @property
+    def used(self) -> dict[str, str]:
+        return {key: image.id for key, image in self._bases.items() if image}
+
+    def of_lab(self, lab: LabSpec) -> BuiltImage:
+        """Return the image of the lab's family. A lab of plain nodes gets its first node's instead."""
+        with self._progress.during(Text("image")):
+            first = self._base(lab.nodes[0]) if lab.is_plain else None
+        return first or node_image(lab.family, self._store, self._progress)
+
+    def assigned(self, lab: LabSpec, of_lab: BuiltImage) -> LabSpec:
+        """Return the lab with the id of each node's image, unless that is of_lab itself."""
+        nodes = tuple(self._assigned(node, of_lab) for node in lab.nodes)
+        return lab.model_copy(update={"nodes": nodes})
+
+    def _assigned(self, node: NodeSpec, of_lab: BuiltImage) -> NodeSpec:
+        has_own_base = node.is_plain or node.family not in ("", of_lab.family)
+        base = self._base(node) if has_own_base else of_lab
+        if base is None:  # in a dry run
+            return node
+        if node.is_plain:
+            extras = node.extras.model_copy(update={"image": base.id})
+            return node.model_copy(update={"extras": extras, "family": base.family, "suite": base.suite})
+        image = self._customized(node, base) or (base.id if has_own_base else "")
+        return node.model_copy(update={"extras": node.extras.model_copy(update={"image": image})})
+
+    def _base(self, node: NodeSpec) -> BuiltImage | None:
+        key = key_of(node)
+        if key not in self._bases:
+            self._bases[key] = self._plain(node) if node.is_plain else self._of_family(node.family)
+        return self._bases[key]
+
+    def _plain(self, node: NodeSpec) -> BuiltImage | None:
+        recorded = self._recorded.get(key_of(node))
+        kept = stored_plain_image(recorded, self._store) if recorded else None
+        if kept or not self._make:
+            return kept
+        return plain_image(node.base_image, node.extras.packages, self._store, self._progress.say)
+
+    def _of_family(self, family: str) -> BuiltImage | None:
+        if kept := stored_image(self._recorded.get(family, ""), family, store=self._store):
+            return kept
+        if self._make:
+            return node_image(family, self._store, self._progress)
+        return find_image(family, store=self._store)
+
+    def _customized(self, node: NodeSpec, base: BuiltImage) -> str:
+        """Return the id of the node's custom image on top of `base`; "" if it has none."""
+        extras = node.extras
+        if not extras.needs_image:
+            return ""
+        wanted = CustomImageSpec(extras.image, extras.build, extras.context, extras.packages)
+        if (base.id, wanted) not in self._custom:
+            found = custom_image(wanted, base, self._store, self._progress.say, make=self._make, for_lab=True)
+            self._custom[base.id, wanted] = found
+            if wanted.image and not found:
+                self._progress.notes.append(
+                    Text(
+                        "The image {image} is ignored: it does not exist locally, or is not based on {base}."
+                        " To run it as a plain node, name it with x-lab.base_image.",
+                        image=wanted.image,
+                        base=base.tag,
+                    )
+                )
+        return self._custom[base.id, wanted]

@@ -68,6 +68,10 @@ class Logins:
             if not error:
                 results[check] = passed(check, node.name, Text("{login} works.", login=LOGINS[check]))
                 continue
+            if node.is_plain and "'sshpass'" in error:
+                text = Text("{node} has no sshpass to test the login with.", node=node.name)
+                results[check] = skipped(check, node.name, text)
+                continue
             if error == REJECTED and self._has_other_password(node, check):
                 text = Text(
                     "The password of {user} was changed on this node, so the login was not tested.",

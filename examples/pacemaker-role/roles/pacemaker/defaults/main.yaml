@@ -1,2 +1,2 @@
 pacemaker_cluster_name: shop
-pacemaker_packages: [corosync, pacemaker, pacemaker-cli-utils, resource-agents-base, fence-agents-ipmilan, ipmitool]
+pacemaker_packages: [corosync, pacemaker, pacemaker-cli-utils, resource-agents, fence-agents-ipmilan, ipmitool]

@@ -27,7 +27,6 @@ from labctl.bubble.settings import BubbleSettings
 from labctl.host import processes, wsl
 from labctl.host.cgroups import cgroup2_mounts, move
 from labctl.host.namespaces import PRIVATE, unshare
-from labctl.nodes.engine import node_disk
 
 MODULE = "labctl.bubble.init"
 
@@ -238,6 +237,8 @@ def callers_of(paths: LabPaths) -> list[int]:
 
 def stop(paths: LabPaths) -> bool:
     """Kill every process of the lab and remove its cgroups. Returns whether the bubble was running."""
+    from labctl.nodes.engine import node_disk  # `exec` imports this module, and must start fast
+
     bubble = find(paths)
     node_disk.end_stalls(paths.root, bubble.root if bubble else None)
     if bubble is not None:

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from pydantic import ValidationError
 
@@ -252,5 +252,5 @@ def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec
         )
         for network, shape in form.networks.items()
     ]
-    sections = dict(part) | {"disk": None}
+    sections: dict[str, Any] = dict(part) | {"disk": None}
     return LabSpec(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)

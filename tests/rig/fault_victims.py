@@ -68,7 +68,7 @@ start(send, lambda data: out.sendto(data, (GROUP, 7002)))
 start(record, "listening", join(udp(b"eth2", ("", 7001)), "{VICTIM}").recv)
 local = os.open("/var/t-victim", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 start(repeat, "local-file", lambda: (os.write(local, bytes(16384)), os.fsync(local)))
-shared, page = os.open("/dev/sdb", os.O_RDONLY | os.O_DIRECT), mmap.mmap(-1, 4096)
+shared, page = os.open(SHARED_DISK, os.O_RDONLY | os.O_DIRECT), mmap.mmap(-1, 4096)
 start(repeat, "shared-disk", lambda: 1 / os.preadv(shared, [page], 0))
 send(socket.create_connection(("{PEER}", 7000)).sendall)
 """
@@ -129,7 +129,9 @@ def victims(lab):
     lab.on("node2", "sh", "-ec", VIRTUAL_INTERFACE)
     start("node1", ON_PEER)
     wait_until("the peer", lambda: lab.on("node1", "ss", "-Hltn", "sport = 7000").stdout, timeout=lab.timeout)
-    start("node2", ON_VICTIM)
+    # A VM's kernel names the disks in any order.
+    first_disk = f"/dev/disk/by-id/{lab.json('status')['storage']['disks'][0]['wwn']}"
+    start("node2", f"SHARED_DISK = {first_disk!r}{ON_VICTIM}")
     await_work(lab, PLACES)
     yield
     fault(lab, "heal")

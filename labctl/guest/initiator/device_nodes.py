@@ -21,7 +21,7 @@ DISK_GROUP = 6  # "disk" of Debian and of CentOS
 NOWHERE = os.makedev(0, 1)
 
 
-class NodeDisk:
+class SharedDisk:
     """One LUN as the node sees it. name: sdb, sdc, …"""
 
     def __init__(self, lun: DiscoveredLun, name: str, target: str, portal: str, loop: Loop) -> None:

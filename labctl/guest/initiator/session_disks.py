@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from labctl.guest.initiator import inventory, state
-from labctl.guest.initiator.device_nodes import NodeDisk
+from labctl.guest.initiator.device_nodes import SharedDisk
 from labctl.guest.initiator.events import Closings, Flusher
 from labctl.guest.initiator.loop_devices import Loop
 from labctl.guest.initiator.qemu import QemuError, StorageDaemon
@@ -27,7 +27,7 @@ class SessionDisks:
             self._chap = (record["node.session.auth.username"], record["node.session.auth.password"])
         self._flusher = Flusher()
         self._daemon: StorageDaemon | None = None
-        self._disks: dict[int, NodeDisk] = {}
+        self._disks: dict[int, SharedDisk] = {}
         self.closings = Closings()
 
     @property
@@ -75,7 +75,7 @@ class SessionDisks:
         disk = self._disks.get(lun.number)
         if disk is None:
             name = state.name_for(f"{self._target} {inventory.wwid(lun.identity) or f'lun {lun.number}'}")
-            disk = self._disks[lun.number] = NodeDisk(lun, name, self._target, self._portal, loop)
+            disk = self._disks[lun.number] = SharedDisk(lun, name, self._target, self._portal, loop)
         disk.loop = loop
         disk.make()
         self.closings.watch(disk.path)

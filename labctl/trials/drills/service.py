@@ -134,7 +134,7 @@ def _answers(members: Members, address: IPv4Address) -> bool:
 
 
 @dataclass(frozen=True)
-class Service:
+class BuiltInService:
     """The built-in service. disk: "" if the lab has no blank disk; lost writes are then not detected."""
 
     drill: str
@@ -142,7 +142,7 @@ class Service:
     disk: str
 
 
-def create(members: Members, service: Service) -> None:
+def create(members: Members, service: BuiltInService) -> None:
     """Add the service to the cluster."""
     subnet = members.lab.network(members.lab.cluster.links[0]).subnet
     added = ET.Element("configuration")
@@ -201,7 +201,7 @@ def configuration(members: Members) -> str:
     return members.run("cibadmin", "--query", "--scope=configuration").stdout
 
 
-def written(members: Members, service: Service) -> list[Run]:
+def written(members: Members, service: BuiltInService) -> list[Run]:
     """Read the service's records from the shared disk through any node."""
     argv = ["python3", "-IS", f"{DIRECTORY}/drill_log.py", "read", service.drill, service.disk]
     for node in _with_disks(members):

@@ -19,7 +19,7 @@ from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.cleanup import CleanupRecord
 from labctl.trials.drills.evidence import evidence
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.service import LOG, PORT, Service
+from labctl.trials.drills.service import LOG, PORT, BuiltInService
 from labctl.trials.drills.trace_reader import TraceReader
 from labctl.trials.drills.verdict import DrillOutcome
 from labctl.trials.drills.watchlist import Watchlist, resource_of, watchlist_of
@@ -40,7 +40,7 @@ class Testbed:
 
     actions: ClusterActions
     running: tuple[str, ...]
-    service: Service | None
+    service: BuiltInService | None
     workload: Workload | None
 
     @property
@@ -102,7 +102,7 @@ def prepared(
         stack.callback(reader.close)
         created = workload = None
         if address:
-            created = Service(record.drill, address, service.free_disk(members))
+            created = BuiltInService(record.drill, address, service.free_disk(members))
             replace(record, disk=created.disk).save(paths)
             if not created.disk:
                 say(Text("no blank shared disk is available, so this drill cannot detect lost writes"))

@@ -82,7 +82,7 @@ def x_lab_keys(model, place):
 
 KEYS = [
     *(f"{place}.{key}".lstrip(".") for place, keys in COMPOSE_KEYS.items() for key in keys.split()),
-    *x_lab_keys(NodeForm, "services.a.x-lab"),
+    *x_lab_keys(NodeForm, "services.b.x-lab"),
     *x_lab_keys(LabSections, "x-lab"),
 ]
 

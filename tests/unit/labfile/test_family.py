@@ -137,12 +137,13 @@ def test_a_lab_file_needs_a_known_family_but_a_stored_lab_does_not(define, tmp_p
 
 
 def test_no_module_knows_a_family_by_name():
-    """Except as the course's user and password, as a distribution of the host, and as that of the slides."""
+    """Except as the course's user and password, as the distribution of a host, an image or the slides."""
     other_meanings = {
         "labfile/sections.py",
         "nodes/cluster/passwords.py",
         "host/packages.py",
         "image/base_image.py",
+        "image/plain.py",
         "lab/prompt_advice.py",
     }
     package, names = sources() / "labctl", families()

@@ -40,7 +40,7 @@ def test_no_group_has_a_possessive_quantifier():
     possessive = re.compile(r"(?<![\\(])\)(?:[*+?]|\{[\d,]+\})\+")
     assert [
         f"{path.relative_to(ROOT)}:{number}"
-        for folder in ("labctl", "ci", "tests")
+        for folder in ("labctl", "launcher", "ci", "tests")
         for path in (ROOT / folder).rglob("*.py")
         for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
         if possessive.search(line)

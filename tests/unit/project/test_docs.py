@@ -65,7 +65,7 @@ def variables() -> Iterator[str]:
     """Every variable of labctl's that the launcher or the program names."""
     name = re.compile(r"\bLABCTL_[A-Z_]+")
     yield from name.findall((ROOT / "lab").read_text(encoding="utf-8"))
-    for path in (ROOT / "labctl").rglob("*.py"):
+    for path in [*(ROOT / "launcher").glob("*.py"), *(ROOT / "labctl").rglob("*.py")]:
         source = path.read_text(encoding="utf-8")
         for node in ast.walk(ast.parse(source)) if name.search(source) else ():
             if isinstance(node, ast.Constant) and isinstance(node.value, str):

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
+import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -21,16 +22,18 @@ from labctl.host.packages import MORE_PATH
 ROOT = Path(__file__).parents[3]
 # What the launcher itself needs; everything else on PATH is a stand-in.
 TOOLS = (
-    "sh", "env", "sed", "readlink", "dirname", "cksum", "cat", "tail", "mkdir", "rm", "find", "ls", "tr",
+    "sh", "env", "sed", "readlink", "dirname", "cat", "tail", "mkdir", "rm", "ls", "tr",
     "sort", "flock", "cp", "chmod", "basename", "mv", "touch", "mktemp", "sleep",
 )  # fmt: skip
 
 # python -c …: fits or not; -m venv -- DIR: copies itself; -m pip install: makes bin/labctl.
+# It passes the scripts of launcher/ to a real Python.
 # With STANDIN_PIP its own pip installs into other environments, too.
 PYTHON = r"""#!/bin/sh
 log() { printf '%s\n' "$*" >>"$STANDIN_LOG"; }
 [ "$1" != -P ] || shift
 case "$*" in
+    -*/launcher/*.py*) exec "$STANDIN_REAL_PYTHON" "$@" ;;
     *"-m pip --version") exit 0 ;;
     "-m pip --python"*)
         [ -n "$STANDIN_PIP" ] || exit 1
@@ -53,6 +56,7 @@ case "$*" in
         log "pip $*"
         echo "constraints: $PIP_CONSTRAINT $PIP_BUILD_CONSTRAINT"
         rm -f "${0%/*}/labctl"
+        eval "${STANDIN_DURING_PIP-}"
         [ "$STANDIN_PIP_FAILS" != killed ] || kill -9 "$(cat "$STANDIN_LOG.pid")"
         [ -z "$STANDIN_PIP_FAILS" ] || { echo "no matching distribution" >&2; exit 1; }
         printf '#!/bin/sh\nprintf "labctl[%%s]" "$@"\nexit "${STANDIN_LABCTL_RC:-0}"\n' >"${0%/*}/labctl"
@@ -93,6 +97,7 @@ class Clone:
             "STANDIN_LOG": str(self.base / "log"),
             "STANDIN_PIP_FAILS": "",
             "STANDIN_PIP": "",
+            "STANDIN_REAL_PYTHON": sys.executable,
         }
         return run(
             [path or self.root / "lab", *words],
@@ -114,6 +119,7 @@ def clone(tmp_path: Path) -> Clone:
     made.bin.mkdir()
     for name in ("lab", "pyproject.toml", "constraints.txt"):
         shutil.copy2(ROOT / name, made.root / name)
+    shutil.copytree(ROOT / "launcher", made.root / "launcher", ignore=shutil.ignore_patterns("__pycache__"))
     for tool in TOOLS:
         found = shutil.which(tool)
         assert found, tool
@@ -146,8 +152,10 @@ def test_alone_shows_the_help(clone: Clone) -> None:
 @pytest.mark.parametrize("option", ["-h", "--help"])
 def test_the_help_of_test_needs_no_root_and_installs_nothing(clone: Clone, option, language, usage) -> None:
     clone.put("id", "echo 1000")
+    clone.put("python3", "exit 1")
     result = clone.lab("test", option, LABCTL_LANG=language)
-    assert (result.rc, result.stdout.split()[0], clone.log()) == (0, usage, [])
+    assert (result.rc, clone.log()) == (0, [])
+    assert shlex.split(result.stdout)[:3] == [usage, f"{clone.root}/lab", "test"]
 
 
 def test_the_exit_code_is_labctls(clone: Clone) -> None:
@@ -280,8 +288,9 @@ def test_the_python_named_is_taken(clone: Clone) -> None:
     assert clone.lab("ls", LABCTL_PYTHON=str(clone.bin / "my-python")).stdout == "labctl[ls]"
 
 
-def test_an_incomplete_clone_is_69(clone: Clone) -> None:
-    (clone.root / "pyproject.toml").unlink()
+@pytest.mark.parametrize("name", ["pyproject.toml", "launcher/main.py"])
+def test_an_incomplete_clone_is_69(clone: Clone, name: str) -> None:
+    (clone.root / name).unlink()
     assert (clone.lab("ls").rc, clone.log()) == (69, [])
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 
 import pytest
@@ -64,3 +65,16 @@ def test_every_message_has_korean() -> None:
     messages = re.findall(r'\b(?:say|die \d+) "(?!\$\*|\$command|LABCTL_).*', script)
     assert messages
     assert [message for message in messages if not HANGUL.search(message)] == []
+
+
+def test_every_message_of_the_python_scripts_has_korean() -> None:
+    """Except for commands, which are the same in both languages."""
+    messages = []
+    for path in (ROOT / "launcher").glob("*.py"):
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+            if isinstance(node, ast.Call) and getattr(node.func, "attr", "") in ("say", "fix"):
+                english, korean = map(ast.unparse, node.args)
+                if not isinstance(node.args[0], ast.Name):
+                    messages.append((english, korean))
+    assert messages
+    assert [english for english, korean in messages if not HANGUL.search(korean)] == []

@@ -23,7 +23,7 @@ from labctl.nodes.cluster.stubs import agent_files
 from labctl.nodes.engine.base import File, NodeAccess
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF
 
-SECONDS: Final = 60.0
+COMMAND_SECONDS: Final = 60.0
 
 
 def planned(changes: LabChanges | None, until: Until) -> list[PlanAction]:
@@ -44,51 +44,55 @@ def amend(changes: LabChanges, context: UpContext, before: LabSpec, note: Progre
 
     before: the lab before the change. Raises LabError; the next `up` then retries.
     """
-    left: set[str] = set()
+    unapplied: set[str] = set()
     for part, keys in changes.parts.items():
         if part is Component.RECORD or (context.until is Until.NODES and part in OF_CLUSTER):
             continue
         context.say(Text("applying changes to these settings: {keys}", keys=", ".join(keys)))
-        clusters = _of_clusters(context, before) if part in OF_CLUSTER else []
-        if part is Component.COROSYNC and any(_is_edited(new, old) for new, old in clusters):
-            values = {"keys": ", ".join(keys)}
+        clusters = _existing_clusters(context, before) if part in OF_CLUSTER else []
+        if part is Component.COROSYNC and any(_is_corosync_conf_edited(new, old) for new, old in clusters):
             note(
                 Text(
                     "corosync.conf was edited manually, so labctl leaves it unchanged and does not apply"
                     " these settings: {keys}",
-                    **values,
+                    keys=", ".join(keys),
                 )
             )
-            left |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
-            left |= {f"cluster.totem.{name}" for lab in (before, context.lab) for name in lab.cluster.totem}
+            unapplied |= {"cluster.links", "cluster.token_ms", "cluster.token_coefficient_ms"}
+            totem_options = {*before.cluster.totem, *context.lab.cluster.totem}
+            unapplied |= {f"cluster.totem.{name}" for name in totem_options}
         elif part is Component.CIB:
             own_cib.reload(context)
         elif part in OF_CLUSTER:
             for cluster_context, old_cluster in clusters:
-                _DO[part](cluster_context, old_cluster)
+                _UPDATERS[part](cluster_context, old_cluster)
         else:
-            _DO[part](context, before)
-    return left
+            _UPDATERS[part](context, before)
+    return unapplied
 
 
-def _of_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
-    """Each cluster that existed before the change, paired with its previous description."""
-    old = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
-    found = [(new, old.get(new.lab.nodes[0].cluster)) for new in context.clusters]
-    return [(new, cluster) for new, cluster in found if cluster]
+def _existing_clusters(context: UpContext, before: LabSpec) -> list[tuple[UpContext, LabSpec]]:
+    """Return each cluster that existed before the change, paired with its previous description."""
+    old_by_name = {cluster.nodes[0].cluster: cluster for cluster in before.clusters}
+    pairs = []
+    for cluster_context in context.clusters:
+        old_cluster = old_by_name.get(cluster_context.lab.nodes[0].cluster)
+        if old_cluster:
+            pairs.append((cluster_context, old_cluster))
+    return pairs
 
 
-def _everywhere(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:
+def _on_all_nodes(context: UpContext, work: Callable[[NodeAccess, LabSpec], None]) -> None:
     """Run `work` on all nodes in parallel."""
     together(context.lab.nodes, lambda node: work(context.engine.node(node.name), context.lab))
 
 
-def _hosts(context: UpContext, _: LabSpec) -> None:
+def _update_hosts_file(context: UpContext, _: LabSpec) -> None:
     table = File("/etc/hosts", context.lab.hosts_table().encode())
-    _everywhere(context, lambda node, _: node.put([table]))
+    _on_all_nodes(context, lambda node, _: node.put([table]))
 
 
-def _passwords(context: UpContext, before: LabSpec) -> None:
+def _update_passwords(context: UpContext, before: LabSpec) -> None:
     def change(node: NodeSpec) -> None:
         old, new = passwords_of(before, node), passwords_of(context.lab, node)
         changed = {account: password for account, password in new.items() if password != old[account]}
@@ -97,85 +101,92 @@ def _passwords(context: UpContext, before: LabSpec) -> None:
     together(context.lab.nodes, change)
 
 
-def _time(context: UpContext, _: LabSpec) -> None:
-    def follow(node: NodeSpec) -> None:
+def _update_time_server(context: UpContext, _: LabSpec) -> None:
+    def reconfigure_chrony(node: NodeSpec) -> None:
         family, access = context.lab.family_of(node), context.engine.node(node.name)
         access.put([File(family.paths["chrony_conf"], chrony_conf(context.lab, node).encode())])
-        access.run(["systemctl", "restart", family.units["chrony"]], timeout=SECONDS)
+        access.run(["systemctl", "restart", family.units["chrony"]], timeout=COMMAND_SECONDS)
 
-    together([node for node in context.lab.nodes if Service.TIME in node.services], follow)
+    together([node for node in context.lab.nodes if Service.TIME in node.services], reconfigure_chrony)
 
 
-def _daemon(context: UpContext, _: LabSpec) -> None:
+def _update_daemon(context: UpContext, _: LabSpec) -> None:
     """Give the lab's daemon its new forwarded ports and BMCs."""
     hardware = context.known.machines
     settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
     daemon.renew(context.paths, settings)
     if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
-        _everywhere(context, lambda node, _: node.put(files))
+        _on_all_nodes(context, lambda node, _: node.put(files))
 
 
-def _corosync(context: UpContext, _: LabSpec) -> None:
+def _update_corosync(context: UpContext, _: LabSpec) -> None:
     """Write the new corosync.conf to all nodes, and make corosync reload it (corosync.conf(5))."""
-    new = File(COROSYNC_CONF, _conf(context, context.lab))
-    _everywhere(context, lambda node, _: node.put([new]))
-    member(context).run(["corosync-cfgtool", "-R"], timeout=SECONDS)
+    new = File(COROSYNC_CONF, _generated_conf(context, context.lab))
+    _on_all_nodes(context, lambda node, _: node.put([new]))
+    member(context).run(["corosync-cfgtool", "-R"], timeout=COMMAND_SECONDS)
 
 
-def _is_edited(context: UpContext, before: LabSpec) -> bool:
+def _is_corosync_conf_edited(context: UpContext, before: LabSpec) -> bool:
     """Whether a node's corosync.conf differs from both the old and the new generated file."""
-    ours = {_conf(context, lab, legacy=legacy) for lab in (before, context.lab) for legacy in (False, True)}
+    generated = set()
+    for lab in (before, context.lab):
+        generated.add(_generated_conf(context, lab))
+        generated.add(_generated_conf(context, lab, legacy=True))
     nodes = [context.engine.node(node.name) for node in context.lab.nodes]
-    return any(_is_removed(node) or node.get(COROSYNC_CONF) not in ours for node in nodes)
+    return any(_lacks_corosync_conf(node) or node.get(COROSYNC_CONF) not in generated for node in nodes)
 
 
-def _is_removed(node: NodeAccess) -> bool:
+def _lacks_corosync_conf(node: NodeAccess) -> bool:
     """Whether the node lacks corosync.conf, as it does after `pcs cluster node remove`."""
-    return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=SECONDS, check=False).ok
+    return not node.run(["sh", "-c", f"test -e {COROSYNC_CONF}"], timeout=COMMAND_SECONDS, check=False).ok
 
 
-def _conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
+def _generated_conf(context: UpContext, lab: LabSpec, *, legacy: bool = False) -> bytes:
     """Generate the corosync.conf for this description of the lab."""
     uuid, log = context.secrets.cluster_uuid, context.corosync_log
     return corosync_conf(lab, cluster_uuid=uuid, logfile=log, legacy=legacy).encode()
 
 
-def _properties(context: UpContext, before: LabSpec) -> None:
-    _set(context, "crm_config", cluster_properties(before), cluster_properties(context.lab))
+def _update_properties(context: UpContext, before: LabSpec) -> None:
+    _update_attributes(context, "crm_config", cluster_properties(before), cluster_properties(context.lab))
 
 
-def _defaults(context: UpContext, before: LabSpec) -> None:
+def _update_operation_defaults(context: UpContext, before: LabSpec) -> None:
     old, new = before.cluster.op_timeout, context.lab.cluster.op_timeout
-    _set(context, "op_defaults", {"timeout": old} if old else {}, {"timeout": new} if new else {})
+    _update_attributes(
+        context, "op_defaults", {"timeout": old} if old else {}, {"timeout": new} if new else {}
+    )
 
 
-def _set(context: UpContext, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
+def _update_attributes(context: UpContext, kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> None:
     """Update only the attributes that changed in the file; users may have set others manually."""
     for name in sorted({**old, **new}):
         if old.get(name) != new.get(name):
             value = ["--update", new[name]] if name in new else ["--delete"]
             argv = ["crm_attribute", "--type", kind, "--name", name, *value]
-            member(context).run(argv, timeout=SECONDS)
+            member(context).run(argv, timeout=COMMAND_SECONDS)
 
 
-def _devices(context: UpContext, before: LabSpec) -> None:
+def _update_fence_devices(context: UpContext, before: LabSpec) -> None:
     """Update the fence devices from the lab file. If fencing is disabled, they are left in place."""
     lab = context.lab
     if not lab.fencing.enabled or lab.cib_text:
         return
-    for node in (*lab.nodes, *lab.remotes) if before.fencing.monitor != lab.fencing.monitor else ():
-        late = f"//op[@id='{fence_monitor(before, node)}']"
-        member(context).run(["cibadmin", "--delete", "--xpath", late], timeout=SECONDS, check=False)
+    if before.fencing.monitor != lab.fencing.monitor:
+        for node in (*lab.nodes, *lab.remotes):
+            old_monitor = f"//op[@id='{fence_monitor(before, node)}']"
+            argv = ["cibadmin", "--delete", "--xpath", old_monitor]
+            member(context).run(argv, timeout=COMMAND_SECONDS, check=False)
     write_fence_devices(context)
 
 
-_DO: Final[Mapping[Component, Callable[[UpContext, LabSpec], None]]] = {
-    Component.HOSTS: _hosts,
-    Component.PASSWORDS: _passwords,
-    Component.TIME: _time,
-    Component.DAEMON: _daemon,
-    Component.COROSYNC: _corosync,
-    Component.PROPERTIES: _properties,
-    Component.DEFAULTS: _defaults,
-    Component.DEVICES: _devices,
+_UPDATERS: Final[Mapping[Component, Callable[[UpContext, LabSpec], None]]] = {
+    Component.HOSTS: _update_hosts_file,
+    Component.PASSWORDS: _update_passwords,
+    Component.TIME: _update_time_server,
+    Component.DAEMON: _update_daemon,
+    Component.COROSYNC: _update_corosync,
+    Component.PROPERTIES: _update_properties,
+    Component.DEFAULTS: _update_operation_defaults,
+    Component.DEVICES: _update_fence_devices,
 }

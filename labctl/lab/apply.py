@@ -48,7 +48,7 @@ START_QNETD = (
 )
 
 BUILDING = frozenset({Do.REMOVE_NODE, Do.CREATE_NODE})
-DOING = {
+PROGRESS_MESSAGES = {
     Do.REMOVE_NODE: Text("removing the node"),
     Do.CREATE_NODE: Text("creating the node"),
     Do.START_NODE: Text("starting the node"),
@@ -91,13 +91,13 @@ class UpContext:
     @property
     def clusters(self) -> tuple[UpContext, ...]:
         """One context per cluster, each limited to that cluster's nodes."""
-        return tuple(self._of(cluster) for cluster in self.lab.clusters)
+        return tuple(self._limited_to(cluster) for cluster in self.lab.clusters)
 
     def of_cluster(self, node: NodeSpec) -> UpContext:
         """The context limited to this member's cluster."""
-        return self._of(self.lab.cluster_of(node))
+        return self._limited_to(self.lab.cluster_of(node))
 
-    def _of(self, cluster: LabSpec) -> UpContext:
+    def _limited_to(self, cluster: LabSpec) -> UpContext:
         if cluster is self.lab:
             return self
         known = self.known.model_copy(update={"lab": cluster})
@@ -112,24 +112,24 @@ class UpContext:
         return self.known.timeout_factor
 
     def lab_image(self, *, as_disk: bool) -> str:
-        """Return the id of the image of the lab's family, or that of its base disk for virtual machines."""
-        machines = self.known.machines
-        return machines.image if machines and as_disk else self.image.id
+        """Return the id of the lab's node image or, with as_disk, of the base disk of its VMs."""
+        hardware = self.known.machines
+        return hardware.image if hardware and as_disk else self.image.id
 
     @cached_property
     def empty_cibs(self) -> Mapping[str, str]:
-        """The empty CIB of each member's Pacemaker, by the member's name."""
+        """The empty CIB that each member's version of Pacemaker creates, by the member's name."""
         by_family = {self.image.family: self.image.empty_cib}
         for family in self.lab.member_families:
             recorded = self.known.images.get(family.name, "")
             if image := stored_image(recorded, family.name, store=ImageStore(image_store())):
                 by_family[family.name] = image.empty_cib
-        names = {node.name: self.lab.family_of(node).name for node in self.lab.members}
-        return {node: by_family.get(family, self.image.empty_cib) for node, family in names.items()}
+        family_by_node = {node.name: self.lab.family_of(node).name for node in self.lab.members}
+        return {node: by_family.get(family, self.image.empty_cib) for node, family in family_by_node.items()}
 
     @property
     def changed(self) -> Mapping[str, tuple[str, ...]]:
-        """The keys of the file that have changed since the last call, by node."""
+        """The keys of the lab file that have changed since the last `up`, by node."""
         return self.known.changes.nodes if self.known.changes else {}
 
     @property
@@ -158,42 +158,45 @@ def apply(actions: Sequence[PlanAction], context: UpContext, members: Mapping[st
     """
     wanted = {action.do for action in actions}
     if Do.START_BUBBLE in wanted:
-        context.say(Text("starting the lab's namespaces and services"))
-        hypervisor = hypervisor_of(context.paths)
-        hypervisor.end()  # VMs may have outlived the previous bubble
-        hardware = context.known.machines
-        settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
-        bubble.start(context.paths, settings)
-        if apparmor.confines_nodes(context.paths):
-            current().warn(
-                Text(
-                    "The host's AppArmor profiles also apply in the nodes, so lsblk may omit the shared"
-                    " disks, and services such as chronyd may not stop. Log: {path}",
-                    path=context.paths.logs / "bubble.log",
-                )
-            )
-        for user in settings.callers:
-            lent_key.lend(context.paths, user)
-        hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
-    living = _cluster_configuration(
-        [action.node for action in actions if action.setup is ClusterSetup.JOIN], context, members
-    )
+        _start_bubble(context)
+    joining = [action.node for action in actions if action.setup is ClusterSetup.JOIN]
+    join_files = _cluster_configuration(joining, context, members)
+
     # Create all nodes before starting any. A booting cluster takes CPU time from podman, and each node that
     # joins late makes corosync form a new ring.
-    _by_node(
-        [action for action in actions if action.do in BUILDING],
-        lambda action: _build(action, context, living),
-    )
-    # Updating the target disconnects its initiators, so the logins must come afterwards.
-    late = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
+    building = [action for action in actions if action.do in BUILDING]
+    _perform_by_node(building, lambda action: _build(action, context, join_files))
+
     # Nodes that start together must not wait for each other: the early ones would fence the late ones.
     peers = {name for name, member in members.items() if member.runs("corosync") or member.failure}
-    rest = [action for action in actions if action.do is not Do.REMOVE_NODE]
-    for stage in (
-        [action for action in rest if action.do not in late],
-        [action for action in rest if action.do in late],
-    ):
-        _by_node(stage, lambda action: _perform(action, context, living, peers))
+    # Updating the target disconnects its initiators, so the logins must come afterwards.
+    deferred = {Do.LOG_IN} if Do.UPDATE_TARGET in wanted else set()
+    remaining = [action for action in actions if action.do is not Do.REMOVE_NODE]
+    first_stage = [action for action in remaining if action.do not in deferred]
+    second_stage = [action for action in remaining if action.do in deferred]
+    for stage in (first_stage, second_stage):
+        _perform_by_node(stage, lambda action: _perform(action, context, join_files, peers))
+
+
+def _start_bubble(context: UpContext) -> None:
+    """Start the lab's namespaces and services, and define its VMs in libvirt."""
+    context.say(Text("starting the lab's namespaces and services"))
+    hypervisor = hypervisor_of(context.paths)
+    hypervisor.end()  # VMs may have outlived the previous bubble
+    hardware = context.known.machines
+    settings = prepare(context.lab, context.paths, context.images, hardware, context.timeout_factor)
+    bubble.start(context.paths, settings)
+    if apparmor.confines_nodes(context.paths):
+        current().warn(
+            Text(
+                "The host's AppArmor profiles also apply in the nodes, so lsblk may omit the shared"
+                " disks, and services such as chronyd may not stop. Log: {path}",
+                path=context.paths.logs / "bubble.log",
+            )
+        )
+    for user in settings.callers:
+        lent_key.lend(context.paths, user)
+    hypervisor.define_all([hardware.kernel, hardware.initramfs] if hardware else [])
 
 
 def _cluster_configuration(
@@ -203,10 +206,10 @@ def _cluster_configuration(
 
     They are copied from an existing member, because a cluster that a user has built has its own.
     """
-    found: dict[str, Contents] = {}
+    files_by_node: dict[str, Contents] = {}
     memberships = {name: member.membership for name, member in members.items()}
     if not joining:
-        return found
+        return files_by_node
     for roster in rosters_from(context.lab, memberships):
         observed = [node.name for node in roster.lab.nodes if node.name in memberships]
         configured = [name for name in observed if memberships[name].conf]
@@ -218,11 +221,11 @@ def _cluster_configuration(
         conf_path, *key_paths = SHARED
         files = {conf_path: members[source].conf.encode()}
         files |= existing_files(context.engine.node(source), key_paths)  # a cluster need not have keys
-        found |= dict.fromkeys(roster.machines, files)
-    return found
+        files_by_node |= dict.fromkeys(roster.machines, files)
+    return files_by_node
 
 
-def _by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None]) -> None:
+def _perform_by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None]) -> None:
     """Perform each node's actions in order, and all nodes concurrently."""
 
     def on_node(name: str) -> None:
@@ -233,57 +236,57 @@ def _by_node(actions: Sequence[PlanAction], perform: Callable[[PlanAction], None
     together(dict.fromkeys(action.node for action in actions if action.node), on_node)
 
 
-def _build(action: PlanAction, context: UpContext, living: Mapping[str, Contents]) -> None:
-    """Remove a node, or create it powered off. living: the result of _cluster_configuration()."""
-    context.announce(action, DOING[action.do])
+def _build(action: PlanAction, context: UpContext, join_files: Mapping[str, Contents]) -> None:
+    """Remove a node, or create it powered off. join_files: the result of _cluster_configuration()."""
+    context.announce(action, PROGRESS_MESSAGES[action.do])
     if action.do is Do.REMOVE_NODE:
         context.engine.remove(action.node)
     else:
         node = context.lab.node(action.node)
-        _create(context, node, action.setup, living.get(node.name, {}))
+        _create(context, node, action.setup, join_files.get(node.name, {}))
 
 
 def _perform(
-    action: PlanAction, context: UpContext, living: Mapping[str, Contents], peers: Collection[str]
+    action: PlanAction, context: UpContext, join_files: Mapping[str, Contents], peers: Collection[str]
 ) -> None:
     """Perform one action on its node. A node to create already exists by now, and is only started.
 
-    living: the result of _cluster_configuration().  peers: see _await_gate().
+    join_files: the result of _cluster_configuration().  peers: see _await_rejoin_allowed().
     """
     engine, name = context.engine, action.node
-    if action.do in DOING and action.do not in BUILDING:
-        context.announce(action, DOING[action.do])
+    if action.do in PROGRESS_MESSAGES and action.do not in BUILDING:
+        context.announce(action, PROGRESS_MESSAGES[action.do])
     if action.do is Do.CREATE_NODE:
         if action.setup is ClusterSetup.JOIN:
-            _await_gate(context, name, peers)
+            _await_rejoin_allowed(context, name, peers)
         _start(context, context.lab.node(name))
     elif action.do is Do.START_NODE:
         if engine.is_on(name):
             engine.power_off(name)
-        _await_gate(context, name, peers)
+        _await_rejoin_allowed(context, name, peers)
         _start(context, context.lab.node(name))
     elif action.do is Do.THAW_NODE:
         engine.thaw(name)
     elif action.do is Do.JOIN_CLUSTER:
         node = context.lab.node(name)
-        engine.node(name).put(_cluster_files(context, node, action.setup, living.get(node.name, {})))
+        engine.node(name).put(_cluster_files(context, node, action.setup, join_files.get(node.name, {})))
         engine.node(name).run(["systemctl", "daemon-reload"], timeout=SYSTEMCTL_SECONDS)
         pcsd = ["pcsd"] if Service.PCSD in node.services else []
         _systemctl_start(context, name, *pcsd, "corosync", "pacemaker")
     elif action.do is Do.START_CLUSTER:
-        _await_gate(context, name, peers)
+        _await_rejoin_allowed(context, name, peers)
         _systemctl_start(context, name, "corosync", "pacemaker")
     elif action.do is Do.START_QNETD:
         engine.node(name).run(["sh", "-c", START_QNETD], timeout=SYSTEMCTL_SECONDS)
     elif action.do is Do.START_PCSD:
         # On an emulated VM, pcsd takes a minute or more to start, and no action here needs it.
-        later = ["--no-block"] if context.timeout_factor > EMULATED else []
-        _systemctl_start(context, name, *later, "pcsd")
+        options = ["--no-block"] if context.timeout_factor > EMULATED else []
+        _systemctl_start(context, name, *options, "pcsd")
     else:
-        _on_storage(action, context)
+        _perform_on_storage(action, context)
 
 
-def _on_storage(action: PlanAction, context: UpContext) -> None:
+def _perform_on_storage(action: PlanAction, context: UpContext) -> None:
     """Perform an action on the shared disks. The plan has such actions only if there is a driver."""
     driver, lab = context.driver, context.lab
     if driver is None:
@@ -297,18 +300,18 @@ def _on_storage(action: PlanAction, context: UpContext) -> None:
         image = context.lab_image(as_disk=not driver.disks_on_host)
         storage.serve(driver, context.engine, lab, context.paths, image)
     elif action.do is Do.UPDATE_TARGET:
-        on = [node for node in lab.members if context.engine.is_on(node.name)]
-        if notice := storage.log_out_notice(driver, context.engine, lab, context.paths, on):
+        powered_on = [node for node in lab.members if context.engine.is_on(node.name)]
+        if notice := storage.log_out_notice(driver, context.engine, lab, context.paths, powered_on):
             context.say(notice)
-            together(on, lambda node: driver.log_out(context.engine, lab, node))
+            together(powered_on, lambda node: driver.log_out(context.engine, lab, node))
         with disks.changing(lab, context.paths, on_host=driver.disks_on_host):
             driver.update(context.engine, lab, context.paths)
-        together(on, lambda node: driver.log_in(context.engine, lab, node))
+        together(powered_on, lambda node: driver.log_in(context.engine, lab, node))
     elif action.do is Do.LOG_IN:
         driver.log_in(context.engine, lab, lab.node(action.node))
 
 
-def _await_gate(context: UpContext, name: str, peers: Collection[str]) -> None:
+def _await_rejoin_allowed(context: UpContext, name: str, peers: Collection[str]) -> None:
     """Wait until a node whose corosync has stopped may rejoin its cluster (see BootGate).
 
     peers: the only nodes to ask about it.
@@ -331,15 +334,16 @@ def _systemctl_start(context: UpContext, name: str, *units: str) -> None:
     context.engine.node(name).run(["systemctl", "start", *units], timeout=SYSTEMCTL_SECONDS)
 
 
-def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> None:
-    """Create a node with all its files, powered off."""
-    engine, lab, driver = context.engine, context.lab, context.driver if node.is_member else None
+def _create(context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files: Contents) -> None:
+    """Create a node with all its files, powered off. join_files: see _cluster_files()."""
+    engine, lab = context.engine, context.lab
+    driver = context.driver if node.is_member else None  # only members use the shared disks
     files = base_files(lab, node, context.secrets, lab.family_of(node).paths)
     if not node.is_plain:
         files.append(prompt_advice.profile(lab, node))
     files += context.host_network.for_new_node(node)
     if setup in (ClusterSetup.FIRST, ClusterSetup.JOIN):
-        files += _cluster_files(context, node, setup, living)
+        files += _cluster_files(context, node, setup, join_files)
     elif not node.is_member and context.known.with_cluster and Service.CLUSTER in node.services:
         files += other_files(lab, node, context.secrets)
     if driver:
@@ -357,7 +361,13 @@ def _start(context: UpContext, node: NodeSpec) -> None:
         context.driver.started(context.engine, context.lab, node)
 
 
-def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, living: Contents) -> list[File]:
+def _cluster_files(
+    context: UpContext, node: NodeSpec, setup: ClusterSetup, join_files: Contents
+) -> list[File]:
+    """Return the files that make a node a member of its cluster.
+
+    join_files: the corosync.conf and keys of an existing cluster; empty if the node forms a new one.
+    """
     of_cluster = context.of_cluster(node)
     oldest_cib = min(of_cluster.empty_cibs.values(), key=feature_set)
     files = cluster_files(
@@ -366,7 +376,7 @@ def _cluster_files(context: UpContext, node: NodeSpec, setup: ClusterSetup, livi
         empty_cib=oldest_cib,
         corosync_log=of_cluster.corosync_log,
         first=setup is ClusterSetup.FIRST,
-        living=living,
+        living=join_files,
         whole=context.lab,
     )
     if Service.PCSD not in node.services:
@@ -382,7 +392,7 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
     errors = [error for future in futures if (error := future.exception())]
     if not errors:
         return
-    known = [error for error in errors if isinstance(error, LabError)]
+    lab_errors = [error for error in errors if isinstance(error, LabError)]
     unexpected = [error for error in errors if not isinstance(error, LabError)]
     if unexpected:
         raise unexpected[0]
@@ -390,7 +400,7 @@ def together(items: Collection[T], work: Callable[[T], None]) -> None:
         raise errors[0]
     raise ActionFailed(
         Text("The operation failed on {count} nodes.", count=len(errors)),
-        details=Joined("\n", [error.text for error in known]),
-        fix=next((error.fix for error in known if error.fix), ""),
+        details=Joined("\n", [error.text for error in lab_errors]),
+        fix=next((error.fix for error in lab_errors if error.fix), ""),
         code="lab.nodes_failed",
     )

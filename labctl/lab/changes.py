@@ -60,7 +60,7 @@ _RULES: Final = (
 )
 # The keys that define networks and addresses. Either all of their changes are applied or none, because
 # addresses must fit their networks.
-_PLACES: Final = re.compile(
+_ADDRESS_KEYS: Final = re.compile(
     r"networks\..*|nodes\.[^.]+\.(hostname|index|bmc_port|interfaces\..*)|vips\..*|cluster\.links|fencing\.network"
     r"|storage\.(address|network)"
 )
@@ -91,16 +91,16 @@ def compare(
     whole: nodes may also be added and removed.
     is_bare: the lab has only its nodes, as after --until nodes, so its cluster can still be disabled.
     """
-    found = differences(before, now)
+    changed_keys = differences(before, now)
     added_or_removed = _names(before) ^ _names(now)
-    held = {key for key in found if not _can_change(key, before, now, made=made, whole=whole)}
+    held = {key for key in changed_keys if not _can_change(key, before, now, made=made, whole=whole)}
     disables_unbuilt_cluster = is_bare and not now.cluster.enabled
-    if "cluster.enabled" in found and not disables_unbuilt_cluster:
+    if "cluster.enabled" in changed_keys and not disables_unbuilt_cluster:
         # Added and removed nodes are held back too, because the number and roles of the nodes must fit the
         # old value of cluster.enabled.
-        held |= {"cluster.enabled", *(key for key in found if _node_of(key) in added_or_removed)}
-    if any(_PLACES.fullmatch(key) for key in held):
-        held |= {key for key in found if _PLACES.fullmatch(key)}
+        held |= {"cluster.enabled", *(key for key in changed_keys if _node_of(key) in added_or_removed)}
+    if any(_ADDRESS_KEYS.fullmatch(key) for key in held):
+        held |= {key for key in changed_keys if _ADDRESS_KEYS.fullmatch(key)}
 
     def reported_key(key: str) -> str:
         name = _node_of(key)
@@ -108,11 +108,11 @@ def compare(
 
     parts: dict[Component, tuple[str, ...]] = {}
     nodes: dict[str, tuple[str, ...]] = {}
-    for key in found:
+    for key in changed_keys:
         if key in held:
             continue
         reported = reported_key(key)
-        for part in _parts(key) or ():
+        for part in _components_of(key) or ():
             parts[part] = _with_key(parts.get(part, ()), reported)
         if key.startswith("nodes."):
             name = _node_of(key)
@@ -127,25 +127,27 @@ def _with_key(keys: tuple[str, ...], key: str) -> tuple[str, ...]:
     return keys if key in keys else (*keys, key)
 
 
-def _parts(key: str) -> tuple[Component, ...] | None:
+def _components_of(key: str) -> tuple[Component, ...] | None:
     """Return the components that depend on a key; None if changing it requires a new lab."""
     return next((parts for pattern, parts in _RULES if re.fullmatch(pattern, key)), None)
 
 
 def _can_change(key: str, before: LabSpec, now: LabSpec, *, made: LabSpec, whole: bool) -> bool:
     """Whether the change of this key can be applied to the existing lab. See compare() for the arguments."""
-    if _node_of(key) in _names(before) ^ _names(now):
+    added_or_removed = _names(before) ^ _names(now)
+    if _node_of(key) in added_or_removed:
         return whole
-    if key in ("family", "storage.driver"):
+    if key in ("family", "storage.driver"):  # the file may only confirm the choice made at the creation
         return _value(now, key) in ("auto", _value(made, key))
     if ".interfaces." in key:  # the other members know a node by its addresses in the cluster's links
         segments = key.split(".")  # nodes.NODE.interfaces.INTERFACE.FIELD
-        nics = [*before.node(segments[1]).interfaces, *now.node(segments[1]).interfaces]
-        networks = {nic.network for nic in nics if nic.name == segments[3]}
+        node, interface = segments[1], segments[3]
+        nics = [*before.node(node).interfaces, *now.node(node).interfaces]
+        networks = {nic.network for nic in nics if nic.name == interface}
         return networks.isdisjoint([*before.cluster.links, *now.cluster.links])
     if key == "cluster.links":  # host names resolve to the addresses on the first link
         return before.cluster.links[0] == now.cluster.links[0]
-    return _parts(key) is not None
+    return _components_of(key) is not None
 
 
 def _node_of(key: str) -> str:
@@ -161,7 +163,7 @@ def _value(lab: LabSpec, key: str) -> str:
     return lab.family if key == "family" else lab.storage.driver
 
 
-_IN_FILE: Final = {
+_NODE_KEYS_IN_FILE: Final = {
     "interfaces": "networks",
     "context": "build",
     **{key: f"x-lab.{key}" for key in ("aliases", "cluster", "cpus", "mode", "packages", "role")},
@@ -179,7 +181,7 @@ def file_key(key: str) -> str:
         name, _, rest = rest.partition(".")
         rest = rest.removeprefix("extras.")
         first = rest.partition(".")[0]
-        return f"services.{name}.{_IN_FILE.get(first, first)}"
+        return f"services.{name}.{_NODE_KEYS_IN_FILE.get(first, first)}"
     if top == "networks":
         return ".".join(key.split(".")[:2])
     return "x-lab.cluster.cib" if key == "cib_text" else f"x-lab.{key}"
@@ -197,7 +199,8 @@ def differences(before: LabSpec, now: LabSpec) -> dict[str, tuple[Any, Any]]:
 
     A value is None if that description lacks the key.
     """
-    old, new = (dict(_leaves(_tree(lab))) for lab in (before, now))
+    old = dict(_leaves(_tree(before)))
+    new = dict(_leaves(_tree(now)))
     return {key: (old.get(key), new.get(key)) for key in {**old, **new} if old.get(key) != new.get(key)}
 
 
@@ -209,8 +212,10 @@ def merged(before: LabSpec, now: LabSpec, held: set[str]) -> LabSpec:
         path = key.split(".")
         # If a node or network was added or removed, revert all of it. Its keys with the value None are not
         # among the differences.
-        whole = len({_get(tree, path[:2]) is _ABSENT for tree in (old, new)}) > 1
-        paths.add(tuple(path[:2] if whole else path))
+        entry = path[:2]  # e.g. nodes.node2
+        was_absent = _get(old, entry) is _ABSENT
+        is_absent = _get(new, entry) is _ABSENT
+        paths.add(tuple(entry if was_absent != is_absent else path))
     for changed in paths:
         _put(new, changed, _get(old, changed))
     plain = _plain(new)
@@ -225,7 +230,7 @@ def _tree(lab: LabSpec) -> Any:
 def _by_name(value: Any) -> Any:
     """Convert each list of named entries to a _Named, recursively."""
     if isinstance(value, list) and value and all(isinstance(item, dict) and "name" in item for item in value):
-        # A dot would end the name in a key; interfaces may have one.
+        # Dots separate the segments of a key, so replace those in names, such as that of a VLAN interface.
         return _Named({item["name"].replace(".", "_"): _by_name(item) for item in value})
     return {key: _by_name(item) for key, item in value.items()} if isinstance(value, dict) else value
 
@@ -250,6 +255,7 @@ _ABSENT: Final = object()
 
 
 def _get(tree: Any, path: Sequence[str]) -> Any:
+    """Return the value at a path in the tree, or _ABSENT."""
     for part in path:
         if not isinstance(tree, dict) or part not in tree:
             return _ABSENT

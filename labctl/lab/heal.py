@@ -23,7 +23,7 @@ from labctl.lab.apply import UpContext, together
 from labctl.lab.examine import Examined, examine
 from labctl.lab.observe import current_rosters
 from labctl.lab.plan import Do, PlanAction, Until
-from labctl.labfile.model import LabSpec
+from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.labfile.profile import Service
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.cib import fence_devices
@@ -36,14 +36,14 @@ ROUNDS = 3  # a repair can reveal another problem
 COMMAND_SECONDS = 60.0
 SETTLE_SECONDS = 30
 # Checks whose repair takes more than one command.
-RESTORED = {
+MULTI_STEP_REPAIRS = {
     "names.resolve": Do.RESTORE_NAMES,
     "pcs.hosts": Do.AUTHORISE_PCS,
     "pcs.reach": Do.AUTHORISE_PCS,
     "fencing.devices": Do.RESTORE_FENCING,
     "fencing.running": Do.RESTORE_FENCING,
 }
-DOING = {
+PROGRESS_MESSAGES = {
     Do.REPAIR: Text("repairing"),
     Do.RESTORE_NAMES: Text("restoring the node names in /etc/hosts"),
     Do.AUTHORISE_PCS: Text("restoring the pcs authentication tokens"),
@@ -60,13 +60,16 @@ def repairs(wrong: Iterable[CheckResult], until: Until = Until.ALL) -> list[Plan
     for result in wrong:
         if until is Until.NODES and result.id not in OF_MACHINE:
             continue
-        found = []
-        if result.restorable and (do := RESTORED.get(result.id)):
-            node = (result.node or "") if do is Do.RESTORE_NAMES else ""
-            found.append(PlanAction(do, node, result.message))
+        result_repairs = []
+        if result.restorable and (do := MULTI_STEP_REPAIRS.get(result.id)):
+            is_per_node = do is Do.RESTORE_NAMES  # the other repairs apply to the whole lab
+            node = result.node if is_per_node and result.node else ""
+            result_repairs.append(PlanAction(do, node, result.message))
         if result.fix:
-            found.append(PlanAction(Do.REPAIR, result.fix.node, result.message, argv=result.fix.argv))
-        for action in found:
+            result_repairs.append(
+                PlanAction(Do.REPAIR, result.fix.node, result.message, argv=result.fix.argv)
+            )
+        for action in result_repairs:
             actions.setdefault(_key(action), action)
     return list(actions.values())
 
@@ -115,26 +118,28 @@ def _key(action: PlanAction) -> tuple[Do, str, tuple[str, ...]]:
 
 
 def perform(actions: Sequence[PlanAction], context: UpContext) -> None:
-    """Run the repairs. One that fails is reported, and its check fails again."""
+    """Run the repairs. A repair that fails is only reported, because its check will fail again."""
     for action in actions:
-        context.announce(action, DOING[action.do])
+        context.announce(action, PROGRESS_MESSAGES[action.do])
         try:
             _perform(action, context)
         except LabError as error:
             context.say(error.message)
-    if any(action.do is Do.RESTORE_FENCING or "pcs " in " ".join(action.argv) for action in actions):
+    restored_fencing = any(action.do is Do.RESTORE_FENCING for action in actions)
+    ran_pcs = any("pcs " in " ".join(action.argv) for action in actions)
+    if restored_fencing or ran_pcs:
         _await_idle(context)
 
 
 def _await_idle(context: UpContext) -> None:
     what = Text("the cluster to become idle")
-    for _, node in _responding(context):
+    for _, node in _responding_clusters(context):
         deadline = Deadline(SETTLE_SECONDS, context)
         with contextlib.suppress(LabError):  # the next checks report a cluster that stays busy
             wait_until(what, partial(is_idle, node), timeout=deadline, every=0.5, at_most=2.0)
 
 
-def _responding(context: UpContext) -> list[tuple[Roster, NodeAccess]]:
+def _responding_clusters(context: UpContext) -> list[tuple[Roster, NodeAccess]]:
     """Return each cluster that responds, with a node on which to run its commands."""
     found = current_rosters(context.engine, context.lab)
     return [(roster, context.engine.node(roster.reference)) for roster in found if roster.reference]
@@ -154,16 +159,14 @@ def _perform(action: PlanAction, context: UpContext) -> None:
 
 
 def _authorise_pcs(context: UpContext) -> None:
-    """Give every machine the lab's token for the others, also by their names in their clusters."""
+    """Give every running machine the pcs tokens for the others, under their lab and cluster names."""
     lab, engine = context.lab, context.engine
-    names = {
-        name: node
-        for roster in current_rosters(engine, lab)
-        for name, node in pcs.wanted_hosts(lab, roster, labs_own=False).items()
-    }
+    names: dict[str, NodeSpec] = {}
+    for roster in current_rosters(engine, lab):
+        names.update(pcs.wanted_hosts(lab, roster, labs_own=False))
 
     def authorise(node: NodeAccess) -> None:
-        present = existing_files(node, PCS_FILES)  # pcsd writes each at its first use
+        present = existing_files(node, PCS_FILES)  # pcsd creates each file only when it first needs it
         node.put(pcs_token_files(lab, context.secrets, names, present))
 
     with_pcs = [node.name for node in lab.nodes if Service.PCSD in node.services]
@@ -174,18 +177,20 @@ def write_fence_devices(context: UpContext) -> None:
     """Write the lab's fence devices into each CIB, except for nodes that a user's own devices fence."""
     if context.lab.cib_text:  # all devices of a lab with its own CIB are the user's
         return
-    words = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
-    for roster, node in _responding(context):
-        cib = parse_cib(
-            node.run(["cibadmin", "--query", "--scope=configuration"], timeout=COMMAND_SECONDS).stdout
-        )
+    query = ["cibadmin", "--query", "--scope=configuration"]
+    modify = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
+    for roster, node in _responding_clusters(context):
+        cib = parse_cib(node.run(query, timeout=COMMAND_SECONDS).stdout)
         if cib and (names := fencing.to_write(roster, cib)):
-            ordered = frozenset(entry.name for entry in roster.entries if fencing.has_own_order(entry, cib))
-            devices = fence_devices(_named(context.lab, roster, names), without_level=ordered)
-            node.run(words, stdin=devices, timeout=COMMAND_SECONDS)
+            with_user_levels = frozenset(
+                entry.name for entry in roster.entries if fencing.has_own_order(entry, cib)
+            )
+            cluster = _with_node_names(context.lab, roster, names)
+            devices = fence_devices(cluster, without_level=with_user_levels)
+            node.run(modify, stdin=devices, timeout=COMMAND_SECONDS)
 
 
-def _named(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
+def _with_node_names(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
     """Return the cluster's view of the lab, limited to the machines in `names`.
 
     names: each machine's node name in the cluster.
@@ -200,4 +205,7 @@ def _named(lab: LabSpec, roster: Roster, names: Mapping[str, str]) -> LabSpec:
 def member(context: UpContext) -> NodeAccess:
     """Return a node whose Pacemaker answers; failing that, one that is on, or else the first node."""
     engine, names = context.engine, [node.name for node in context.lab.nodes]
-    return engine.node(state.responsive_node(engine, names) or next(filter(engine.is_on, names), names[0]))
+    name = state.responsive_node(engine, names)
+    if not name:
+        name = next(filter(engine.is_on, names), names[0])
+    return engine.node(name)

@@ -73,9 +73,13 @@ class ObservedLab:
 def current_rosters(engine: Engine, lab: LabSpec) -> tuple[Roster, ...]:
     """The lab's clusters, according to each machine that is on. Raises LabError."""
     machines = engine.observe()
-    on = [node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON]
-    answers = in_parallel(lambda name: state.membership(engine.node(name)), on)
-    return rosters_from(lab, {name: known for name, known in zip(on, answers, strict=True) if known})
+    powered_on = [
+        node.name for node in lab.nodes if node.name in machines and machines[node.name].state is State.ON
+    ]
+    answers = in_parallel(lambda name: state.membership(engine.node(name)), powered_on)
+    return rosters_from(
+        lab, {name: membership for name, membership in zip(powered_on, answers, strict=True) if membership}
+    )
 
 
 def observe(
@@ -94,37 +98,39 @@ def observe(
     Raises ActionFailed if a disk file is damaged, or if replacing the target would destroy the disks.
     """
     machines = engine.observe()
-    on = [name for name, machine in machines.items() if machine.state is State.ON]
-    more = driver.question(lab) if driver else ""
+    powered_on = [name for name, machine in machines.items() if machine.state is State.ON]
+    storage_question = driver.question(lab) if driver else ""
 
-    def member(name: str) -> NodeFacts:
+    def node_facts(name: str) -> NodeFacts:
         answer = (facts or {}).get(name)
         if isinstance(answer, NodeFacts) and "units" not in answer.silent:
             return answer
         # A node that was too busy for the probe may answer a short query. If it fails both, it is broken.
-        return state.ask(engine.node(name), more)
+        return state.ask(engine.node(name), storage_question)
 
-    members = dict(zip(on, in_parallel(member, on), strict=True))
-    storage = ObservedStorage()
-    if driver:
-        machine = engine.appliances().get(TARGET)
-        current = machine is None or machine.spec_hash == driver.appliance(lab, paths).spec_hash(
-            machine.image
-        )
-        if not current and not driver.disks_on_host:
-            raise ActionFailed(
-                Text(
-                    "The iSCSI target's configuration changed. Recreating its VM would destroy"
-                    " the shared disks."
-                ),
-                fix=or_recreate(Text("undo the change"), lab.name),
-                code="storage.target_changed",
-            )
-        storage = ObservedStorage(
-            wanted=True,
-            target=machine.state if machine else State.MISSING,
-            machine_current=current,
-            config_current=disks.current(lab, paths, on_host=driver.disks_on_host),
-            nodes={name: driver.answered(member.answers) for name, member in members.items()},
-        )
+    members = dict(zip(powered_on, in_parallel(node_facts, powered_on), strict=True))
+    storage = _observe_storage(engine, lab, paths, driver, members) if driver else ObservedStorage()
     return ObservedLab(image=image, bubble=True, machines=machines, members=members, storage=storage)
+
+
+def _observe_storage(
+    engine: Engine, lab: LabSpec, paths: LabPaths, driver: Driver, members: Mapping[str, NodeFacts]
+) -> ObservedStorage:
+    """Compare the iSCSI target with the lab's description, and read each node's disks from its facts."""
+    target = engine.appliances().get(TARGET)
+    is_current = target is None or target.spec_hash == driver.appliance(lab, paths).spec_hash(target.image)
+    if not is_current and not driver.disks_on_host:
+        raise ActionFailed(
+            Text(
+                "The iSCSI target's configuration changed. Recreating its VM would destroy the shared disks."
+            ),
+            fix=or_recreate(Text("undo the change"), lab.name),
+            code="storage.target_changed",
+        )
+    return ObservedStorage(
+        wanted=True,
+        target=target.state if target else State.MISSING,
+        machine_current=is_current,
+        config_current=disks.current(lab, paths, on_host=driver.disks_on_host),
+        nodes={name: driver.answered(member.answers) for name, member in members.items()},
+    )

@@ -27,7 +27,7 @@ from labctl.pacemaker.idle import dc_stays_idle
 SECONDS = 120.0
 # This script marks resources as running, so that the stub agent's first probe finds them active
 # (guest/scripts/stub_agent.sh).
-PLACE = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
+MARK_RUNNING = """mkdir -p /run/labctl-stub && cd /run/labctl-stub &&
 while read -r role name; do
   case $name in */*) ;; *) [ -e "./$name" ] || echo "$role" >"./$name" ;; esac
 done"""
@@ -39,8 +39,9 @@ def is_pending(context: UpContext) -> bool:
         return False
     argv = ["cibadmin", "--query", "--scope=configuration"]
     live = member(context.clusters[0]).run(argv, timeout=SECONDS, check=False)
-    emptied = "<primitive " in context.lab.cib_text and "<primitive " not in live.stdout
-    return live.ok and (f'id="{AWAITING}"' in live.stdout or emptied)
+    is_new = f'id="{AWAITING}"' in live.stdout
+    has_lost_resources = "<primitive " in context.lab.cib_text and "<primitive " not in live.stdout
+    return live.ok and (is_new or has_lost_resources)
 
 
 def settle(context: UpContext) -> None:
@@ -50,7 +51,7 @@ def settle(context: UpContext) -> None:
     node = member(context.clusters[0])
     if is_pending(context):
         context.say(Text("loading {path}", path=context.lab.cluster.cib))
-        cib = _parsed(context)
+        cib = _parse_file(context)
         configuration = _configuration(context, node, cib)
         _add_quorum_device(context, node)
         _restore_state(context, node, cib)
@@ -64,7 +65,7 @@ def settle(context: UpContext) -> None:
 def reload(context: UpContext) -> None:
     """Replace the cluster's configuration with the changed file. Resources keep running."""
     node = member(context.clusters[0])
-    configuration = _configuration(context, node, _parsed(context))
+    configuration = _configuration(context, node, _parse_file(context))
     before_up.save(context.paths, Text("the cluster's configuration will be replaced"), context.say)
     files = agent_files(context.lab)
     together(context.lab.nodes, lambda machine: context.engine.node(machine.name).put(files))
@@ -72,15 +73,15 @@ def reload(context: UpContext) -> None:
     _await_idle(context, node)
 
 
-def _parsed(context: UpContext) -> ET.Element:
+def _parse_file(context: UpContext) -> ET.Element:
     return parse_xml(context.lab.cib_text)
 
 
 def _configuration(context: UpContext, node: NodeAccess, cib: ET.Element) -> ET.Element:
-    """The file's configuration in the schema of the nodes' Pacemaker. Raises BadFile."""
-    name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
-    accepted = schema.accepted(node, element, cib.get("validate-with", ""), name)
-    element, _ = schema.upgraded(node, element, accepted, name)
+    """Return the CIB file's configuration, adapted to the lab and its Pacemaker's schema. Raises BadFile."""
+    file_name, element = context.lab.cluster.cib, next(cib.iter("configuration"))
+    accepted = schema.accepted(node, element, cib.get("validate-with", ""), file_name)
+    element, _ = schema.upgraded(node, element, accepted, file_name)
     live = node.run(["cibadmin", "--query", "--scope=configuration"], timeout=SECONDS).stdout
     properties = CibConfiguration(parse_xml(live)).properties()
     return own_cib.for_lab(element, context.lab, properties)
@@ -95,9 +96,12 @@ def _add_quorum_device(context: UpContext, node: NodeAccess) -> None:
         return
     for machine in context.lab.nodes:
         await_pcsd(context.engine.node(machine.name))
-    host = next(machine.hostname for machine in context.lab.others if machine.role == "qnetd")
+    qnetd_hostname = next(machine.hostname for machine in context.lab.others if machine.role == "qnetd")
     options = [f"{name}={value}" for name, value in device]
-    node.run(["pcs", "quorum", "device", "add", "model", "net", f"host={host}", *options], timeout=SECONDS)
+    node.run(
+        ["pcs", "quorum", "device", "add", "model", "net", f"host={qnetd_hostname}", *options],
+        timeout=SECONDS,
+    )
 
 
 def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> None:
@@ -107,8 +111,10 @@ def _restore_state(context: UpContext, node: NodeAccess, cib: ET.Element) -> Non
     def restore(machine: NodeSpec) -> None:
         state = states.get(machine.member_name.lower(), own_cib.NodeState({}, {}))
         if lines := "".join(f"{role} {name}\n" for name, role in state.roles.items()):
-            context.engine.node(machine.name).run(["sh", "-c", PLACE], stdin=lines, timeout=SECONDS)
-        for name, value in state.attributes.items() if machine.is_member else ():
+            context.engine.node(machine.name).run(["sh", "-c", MARK_RUNNING], stdin=lines, timeout=SECONDS)
+        if not machine.is_member:
+            return
+        for name, value in state.attributes.items():
             argv = ["attrd_updater", f"--name={name}", f"--update={value}"]
             context.engine.node(machine.name).run(argv, timeout=SECONDS)
 
@@ -127,12 +133,13 @@ def _await_idle(context: UpContext, node: NodeAccess) -> None:
 
     This does not use is_idle(), which simulates each action and is too slow for the start of a large CIB.
     """
-    delay = own_cib.transition_delay(_parsed(context))
+    delay = own_cib.transition_delay(_parse_file(context))
+    resource_count = context.lab.cib_text.count("<primitive ")
     try:
         wait_until(
             Text("the cluster to become idle"),
             lambda: dc_stays_idle(node, delay, timeout=SECONDS),
-            timeout=context.deadline(SECONDS + context.lab.cib_text.count("<primitive ")),
+            timeout=context.deadline(SECONDS + resource_count),  # one more second for each resource
         )
     except TimedOut:
         context.say(Text("the cluster is still starting or stopping resources"))

@@ -97,7 +97,7 @@ def plan(
 ) -> list[PlanAction]:
     """Return the actions that take the lab from its observed state to its description; none if they match.
 
-    changed: the keys of the file that have changed, by node, for the reasons.
+    changed: the changed keys of the lab file, by node. They are only quoted in the actions' reasons.
     keep_nodes: use the existing nodes as they are, even if they differ from the description.
     """
     actions: list[PlanAction] = []
@@ -115,15 +115,18 @@ def plan(
     ]
     if observed.storage.wanted:
         actions += _for_target(observed.storage)
-    clusters = {node.name: roster for roster in observed.rosters(lab) for node in roster.lab.nodes}
+    roster_by_node: dict[str, Roster] = {}
+    for cluster in observed.rosters(lab):
+        for node in cluster.lab.nodes:
+            roster_by_node[node.name] = cluster
     outdated = {node.name for node in lab.nodes if not keep_nodes and _is_outdated(lab, node, observed)}
     for node in lab.nodes:
-        roster = clusters.get(node.name)
+        roster = roster_by_node.get(node.name)
         setup = _cluster_setup(node, roster, observed, until, outdated)
         if node.name in outdated:
             actions += _recreation(node, changed.get(node.name, ()), setup)
-        elif machine := _for_machine(node, observed, setup):
-            actions += machine
+        elif machine_actions := _for_machine(node, observed, setup):
+            actions += machine_actions
         elif until is not Until.NODES:
             actions += _for_cluster(node, observed.members[node.name], roster, setup)
             actions += _for_services(lab, node, observed)
@@ -131,7 +134,7 @@ def plan(
 
 
 def limited_to_boot(actions: list[PlanAction]) -> list[PlanAction]:
-    """The actions that power machines on; all actions if a machine must be created or changed."""
+    """Return only the actions that power machines on, or all of them if a machine is created or changed."""
     if any(action.do in CHANGING_MACHINES for action in actions):
         return actions
     return [action for action in actions if action.do in BOOTING]
@@ -152,7 +155,10 @@ def _for_target(storage: ObservedStorage) -> list[PlanAction]:
 def _for_cluster(
     node: NodeSpec, member: NodeFacts, roster: Roster | None, setup: ClusterSetup
 ) -> list[PlanAction]:
-    """The actions that make a running machine take part in the cluster that lists it, if one does."""
+    """Return the actions that make a running node join its cluster, or start its cluster services.
+
+    roster: the cluster that lists the node; None if no cluster does.
+    """
     if not member.conf and setup is not ClusterSetup.NONE:
         return [PlanAction(Do.JOIN_CLUSTER, node.name, Text("the node is not in a cluster"), setup)]
     if roster and member.conf and not (member.runs("corosync") and member.runs("pacemaker")):
@@ -162,14 +168,14 @@ def _for_cluster(
 
 
 def _for_services(lab: LabSpec, node: NodeSpec, observed: ObservedLab) -> list[PlanAction]:
-    """The actions for the other services of a running machine."""
-    actions, found = [], observed.members[node.name]
-    if lab.cluster.enabled and Service.PCSD in node.services and not found.has_pcsd:
+    """Return the actions that start pcsd and corosync-qnetd on a running node, and attach its disks."""
+    actions, facts = [], observed.members[node.name]
+    if lab.cluster.enabled and Service.PCSD in node.services and not facts.has_pcsd:
         actions.append(PlanAction(Do.START_PCSD, node.name, Text("pcsd is not running")))
-    if node.role == "qnetd" and found.booted and not found.runs("corosync-qnetd"):
+    if node.role == "qnetd" and facts.booted and not facts.runs("corosync-qnetd"):
         actions.append(PlanAction(Do.START_QNETD, node.name, Text("corosync-qnetd is not running")))
-    served = node.is_member and observed.storage.wanted and observed.storage.target is State.ON
-    if served and found.booted and (lacking := observed.storage.lacking(lab, node.name)):
+    can_log_in = node.is_member and observed.storage.wanted and observed.storage.target is State.ON
+    if can_log_in and facts.booted and (lacking := observed.storage.lacking(lab, node.name)):
         actions.append(
             PlanAction(Do.LOG_IN, node.name, Text("missing disks: {disks}", disks=", ".join(lacking)))
         )
@@ -192,7 +198,7 @@ def _recreation(node: NodeSpec, changed: tuple[str, ...], setup: ClusterSetup) -
 
 
 def _for_machine(node: NodeSpec, observed: ObservedLab, setup: ClusterSetup) -> list[PlanAction]:
-    """The actions that make the node exist, run and respond; empty if it does."""
+    """Return the actions that create, start or resume the node's machine; none if it runs and responds."""
     machine = observed.machines.get(node.name)
     if machine is None:
         return [PlanAction(Do.CREATE_NODE, node.name, Text("the node does not exist"), setup)]
@@ -228,7 +234,7 @@ def _cluster_setup(
     if roster.found and remaining:
         return ClusterSetup.JOIN
     others = remaining - {node.name}
-    # Machines that are off may hold a configuration that we cannot see; they come up first.
+    # Do not form a new cluster if another machine has a corosync.conf, or is off and may have one.
     if any(observed.state(name) is not State.ON or observed.members[name].conf for name in others):
         return ClusterSetup.NONE
     return ClusterSetup.FIRST

@@ -29,7 +29,9 @@ from labctl.pacemaker.status import ClusterView
 
 CONNECT_SECONDS = 90.0
 POLL_SECONDS = 0.5
-IDLE_POLLS = 4  # the controller is also idle for a moment between a change and its transition
+# The cluster counts as settled after this many idle polls in a row: the controller is also idle for a moment
+# between a change and its transition.
+IDLE_POLLS = 4
 
 
 @dataclass(frozen=True)
@@ -53,17 +55,21 @@ class Remote:
 
 
 def find(engine: Engine, lab: LabSpec, observed: ObservedLab) -> Iterator[Remote]:
-    """The remote nodes whose cluster is running. A machine that a user has made a member is left alone."""
+    """Yield the remote nodes whose cluster is running, except those that a user has made full members."""
     clusters = observed.rosters(lab)
     for node in lab.remotes:
+        # Use the cluster that lists the node, or else that of the members with which the lab file groups it.
         candidates = (roster_of(clusters, spec.name) for spec in (node, *lab.cluster_of(node).nodes))
         roster = next(filter(None, candidates), None)
-        if roster and roster.reference and all(member.machine != node.name for member in roster.members):
+        if not (roster and roster.reference):
+            continue
+        is_full_member = any(member.machine == node.name for member in roster.members)
+        if not is_full_member:
             key = remote.ask(engine.node(roster.reference), engine.timeout_factor).key
-            yield Remote(node, roster, roster.reference, key, _daemon(engine, node))
+            yield Remote(node, roster, roster.reference, key, _daemon_state(engine, node))
 
 
-def _daemon(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
+def _daemon_state(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
     with contextlib.suppress(LabError):
         return remote.ask(engine.node(node.name), engine.timeout_factor)
     return None
@@ -71,7 +77,8 @@ def _daemon(engine: Engine, node: NodeSpec) -> RemoteDaemonState | None:
 
 def plan(remote: Remote) -> list[PlanAction]:
     """Return the actions that a remote node needs in order to be connected. Pure: no I/O."""
-    actions, machine, daemon, view = [], remote.node.name, remote.daemon, remote.roster.view
+    actions = []
+    machine, daemon, view = remote.node.name, remote.daemon, remote.roster.view
     if daemon and not (daemon.key and daemon.key == remote.key):
         actions.append(PlanAction(Do.START_REMOTE, machine, Text("the node does not have its cluster's key")))
     elif daemon and not (daemon.running and daemon.enabled):
@@ -122,9 +129,9 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
         for action in actions:
             context.announce(action, Text("connecting the remote node"))
             if action.do is Do.START_REMOTE:
-                _start(context, remote_node)
+                _start_daemon(context, remote_node)
             elif action.do is Do.ADD_REMOTE:
-                _add(context, remote_node)
+                _add_to_cib(context, remote_node)
         done += actions
         is_online = view and remote_node.name in view.healthy and daemon and daemon.connected
         is_connection_disabled = view and _is_disabled(view, remote_node.name)
@@ -132,11 +139,11 @@ def _connect(context: UpContext, observed: ObservedLab, *, configure: bool) -> l
             awaited.append(remote_node)
     if awaited:
         context.say(Text("waiting for the remote nodes"))
-        together(awaited, lambda remote_node: _await(context, remote_node))
+        together(awaited, lambda remote_node: _await_online(context, remote_node))
     return done
 
 
-def _start(context: UpContext, remote_node: Remote) -> None:
+def _start_daemon(context: UpContext, remote_node: Remote) -> None:
     """Give the machine its cluster's key, and start the daemon. A cluster without a key gets the lab's."""
     engine, machine = context.engine, context.engine.node(remote_node.node.name)
     daemon = remote_node.daemon
@@ -164,12 +171,13 @@ def _start(context: UpContext, remote_node: Remote) -> None:
         machine.run(["systemctl", verb, remote.UNIT], timeout=SYSTEMCTL_SECONDS)
 
 
-def _add(context: UpContext, remote_node: Remote) -> None:
+def _add_to_cib(context: UpContext, remote_node: Remote) -> None:
     """Add the remote node to its cluster's CIB. Raises ActionFailed if its name is in use."""
     member = context.engine.node(remote_node.member)
-    present = member.run(["cibadmin", "--query", "--scope=configuration"], timeout=SYSTEMCTL_SECONDS).stdout
-    taken = {entry.name.lower() for entry in remote_node.roster.entries}
-    if remote_node.name.lower() in taken or remote.has_resource(present, remote_node.name):
+    query = ["cibadmin", "--query", "--scope=configuration"]
+    configuration = member.run(query, timeout=SYSTEMCTL_SECONDS).stdout
+    taken_names = {entry.name.lower() for entry in remote_node.roster.entries}
+    if remote_node.name.lower() in taken_names or remote.has_resource(configuration, remote_node.name):
         raise ActionFailed(
             Text(
                 "Cannot add {node} as a remote node: the cluster uses the name {name} for something else.",
@@ -180,7 +188,10 @@ def _add(context: UpContext, remote_node: Remote) -> None:
             code="remote.name_in_use",
         )
     added = remote.additions(
-        context.lab, remote_node.node, present, ClusterTimeouts(context.timeout_factor).operation_seconds
+        context.lab,
+        remote_node.node,
+        configuration,
+        ClusterTimeouts(context.timeout_factor).operation_seconds,
     )
     argv = ["cibadmin", "--modify", "--allow-create", "--xml-pipe"]
     member.run(argv, stdin=ET.tostring(added, encoding="unicode"), timeout=SYSTEMCTL_SECONDS)
@@ -195,7 +206,7 @@ def _is_disabled(view: ClusterView, connection: str) -> bool:
     return any(resource.id == connection and resource.disabled for resource in view.resources)
 
 
-def _await(context: UpContext, remote: Remote) -> None:
+def _await_online(context: UpContext, remote: Remote) -> None:
     """Wait until the node is online, or until the idle cluster leaves it offline, e.g. because of a ban.
 
     The cluster may not have noticed yet that the machine was restarted, so the machine must confirm.
@@ -208,7 +219,7 @@ def _await(context: UpContext, remote: Remote) -> None:
         """Return "online" or "offline" once that is settled, and "" to keep waiting."""
         nonlocal idle_polls, is_cleaned
         member, view = next(state.cluster_views(engine, [remote.member, *members]), ("", None))
-        daemon = _daemon(engine, remote.node)
+        daemon = _daemon_state(engine, remote.node)
         if view is None or daemon is None or not daemon.running:
             return ""
         is_online = remote.name in view.healthy
@@ -229,7 +240,7 @@ def _await(context: UpContext, remote: Remote) -> None:
             return ""
         return "online" if is_online else "offline"
 
-    found = wait_until(
+    settled_state = wait_until(
         Text("the remote node {node} to come online", node=remote.node.name),
         outcome,
         timeout=context.deadline(CONNECT_SECONDS),
@@ -237,7 +248,7 @@ def _await(context: UpContext, remote: Remote) -> None:
         fix=fix,
         code="remote.not_connected",
     )
-    if found == "offline":
+    if settled_state == "offline":
         context.say(
             Text("the cluster leaves the remote node {node} offline: {fix}", node=remote.node.name, fix=fix)
         )

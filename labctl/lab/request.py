@@ -74,23 +74,35 @@ def asked_for(
         _require_unchanged(request.options, before, hypervisor)
     options = request.options.over(before.options if before else defaults.load(request.lab))
     options, described = options.described(request.lab, note)
-    _require_machines(described, request.options)
+    _require_vms_for_vm_options(described, request.options)
     if request.options.until == "cluster" and not described.cluster.enabled:
         raise no_cluster(request.lab, fix=f"labctl up{lab_flag(request.lab)}{options.words()} --until nodes")
     if before is None:
-        require_supported(described)
-        until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
-        timeout_factor = configured_timeout_factor()
-        # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
-        lab = described if described.has_machines else machines.fitted(described, timeout_factor, {})
-        return ResolvedLab(
-            options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
-        )
+        return _new_lab(request, options, described)
+    return _changed_lab(request, before, options, described, note)
+
+
+def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> ResolvedLab:
+    """Return the record of a lab that does not exist yet."""
+    require_supported(described)
+    until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
+    timeout_factor = configured_timeout_factor()
+    # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
+    lab = described if described.has_machines else machines.fitted(described, timeout_factor, {})
+    return ResolvedLab(
+        options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
+    )
+
+
+def _changed_lab(
+    request: UpRequest, before: ResolvedLab, options: LabOptions, described: LabSpec, note: ProgressCallback
+) -> ResolvedLab:
+    """Return an existing lab's record with the changes that can be applied, and report the others."""
     redescribed = request.options.redescribes
     changes = compare(
         before.described, described, made=before.lab, whole=redescribed, is_bare=before.until is Until.NODES
     )
-    _require_same_twin(before.described, described, changes, options)
+    _require_compatible_cib(before.described, described, changes, options)
     described = changes.described
     if changes.held:
         note(
@@ -102,14 +114,14 @@ def asked_for(
                 options=options.words(),
             )
         )
-    lab = _as_made(described, before, count=None if redescribed else len(before.lab.members))
+    lab = _with_original_choices(described, before, count=None if redescribed else len(before.lab.members))
     require_supported(lab)
     until = reachable_stage(lab, request.until, is_explicit=bool(request.options.until))
     new = {"options": options, "described": described, "lab": lab, "until": until, "changes": changes}
     return before.model_copy(update=new)
 
 
-def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
+def _require_compatible_cib(before: LabSpec, now: LabSpec, changes: LabChanges, options: LabOptions) -> None:
     """Raise UsageError if the file's isolation or CIB does not fit the existing lab.
 
     A CIB must never be loaded into a lab that differs from the one that its file describes.
@@ -131,7 +143,7 @@ def _require_same_twin(before: LabSpec, now: LabSpec, changes: LabChanges, optio
         )
 
 
-def _as_made(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
+def _with_original_choices(described: LabSpec, before: ResolvedLab, *, count: int | None) -> LabSpec:
     """Return the description with the existing lab's family, storage driver, mode and VM sizes.
 
     count: the number of members to keep in a lab with at most one cluster; None to follow the description.
@@ -142,9 +154,12 @@ def _as_made(described: LabSpec, before: ResolvedLab, *, count: int | None) -> L
         lab = resized(lab, count)
     if (mode := mode_of(before.lab)) != MIXED:
         lab = lab.with_mode(mode)  # type: ignore[arg-type]
-    old = {node.name: (node.memory_mib, node.cpus) for node in before.described.nodes}
-    same = {node.name for node in described.nodes if old.get(node.name) == (node.memory_mib, node.cpus)}
-    sizes = {name: size for name, size in machines.sizes(before.lab).items() if name in same}
+    # A VM keeps the size that was fitted to the host, unless its size in the lab file has changed.
+    old_sizes = {node.name: (node.memory_mib, node.cpus) for node in before.described.nodes}
+    unchanged = {
+        node.name for node in described.nodes if old_sizes.get(node.name) == (node.memory_mib, node.cpus)
+    }
+    sizes = {name: size for name, size in machines.sizes(before.lab).items() if name in unchanged}
     return machines.fitted(lab, before.timeout_factor, sizes)
 
 
@@ -159,7 +174,7 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
     lab, image, uri = before.lab, options.vm_image, options.libvirt_uri
     if uri:
         require_usable(uri)
-    for option, wanted, has in (
+    for option, wanted, current in (
         ("family", options.family, lab.family),
         ("mode", options.mode, mode_of(lab)),
         ("nodes", options.nodes, len(lab.members)),
@@ -168,21 +183,25 @@ def _require_unchanged(options: UpOptions, before: ResolvedLab, hypervisor: Hype
         ("vm-image", image and str(image.absolute()), before.machines.source if before.machines else ""),
         ("libvirt-uri", uri and absolute(uri), hypervisor.uri),
     ):
-        if wanted in (None, "auto", has):
+        if wanted in (None, "auto", current):
             continue
-        vm = "--mode vm " if option in ("vm-memory", "vm-image", "libvirt-uri") else ""
+        if current:
+            message = Text(
+                "Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=current
+            )
+        else:
+            message = Text("Lab {lab} was created without --{option}.", lab=lab.name, option=option)
+        mode_option = "--mode vm " if option in ("vm-memory", "vm-image", "libvirt-uri") else ""
         raise UsageError(
-            Text("Lab {lab} was created with --{option} {has}.", lab=lab.name, option=option, has=has)
-            if has
-            else Text("Lab {lab} was created without --{option}.", lab=lab.name, option=option),
+            message,
             details=_KEEP_OR_RECREATE,
             fix=f"labctl down --lab {lab.name} && "
-            f"labctl up --lab {lab.name} {vm}--{option} {shlex.quote(str(wanted))}",
+            f"labctl up --lab {lab.name} {mode_option}--{option} {shlex.quote(str(wanted))}",
             code="up.recreate_required",
         )
 
 
-def _require_machines(lab: LabSpec, options: UpOptions) -> None:
+def _require_vms_for_vm_options(lab: LabSpec, options: UpOptions) -> None:
     """Raise UsageError if an option for VMs is given for a lab whose nodes do not support it."""
     if options.libvirt_uri:
         require_usable(options.libvirt_uri)

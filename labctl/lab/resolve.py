@@ -32,7 +32,7 @@ BRING_IMAGE_BACK = Text(
 def hypervisor_for(
     asked: ResolvedLab, request: UpRequest, paths: LabPaths, progress: UpProgress
 ) -> Hypervisor:
-    """The lab's hypervisor; for a new lab, after checking that it is usable. Raises HostLacks."""
+    """Return the lab's hypervisor. For a new lab of VMs, first check that it is usable. Raises HostLacks."""
     if asked.machines or not asked.lab.has_machines:
         return hypervisor_of(paths)
     hypervisor = new_hypervisor(paths, request.options.libvirt_uri)
@@ -47,7 +47,8 @@ def kept_image(asked: ResolvedLab, store: ImageStore) -> BuiltImage | None:
     its containers need an image that is gone: a new build cannot replace their layers.
     """
     image = stored_image(asked.image, asked.lab.family, store=store)
-    if image and is_plain(image) and not asked.lab.is_plain:  # the lab has got its first node of the family
+    has_first_family_node = image and is_plain(image) and not asked.lab.is_plain
+    if has_first_family_node:  # all nodes were plain until now, so the lab needs its family's image
         return None
     if image is None and asked.image in asked.container_images and store.inspect(asked.image) is None:
         raise image_missing(asked.lab.name, asked.image)
@@ -72,39 +73,45 @@ def resolve(
 
     Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
     """
-    lab, hardware, base = asked.lab, asked.machines, None
-    new_machines = lab.has_machines and hardware is None
+    lab, hardware, base_disk = asked.lab, asked.machines, None
+    needs_new_vms = lab.has_machines and hardware is None
     if hardware:
         machines.require_accelerator(lab.name, hardware, hypervisor)
-    if new_machines:
+    if needs_new_vms:
         with progress.during(Text("machines")):
             machines.require_host(lab, hypervisor)
             if request.options.vm_image:
                 from labctl.image.prepare import prepared
 
-                base = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
-                lab = settled(lab, base.family, lab.storage.driver)
+                base_disk = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
+                lab = settled(lab, base_disk.family, lab.storage.driver)
     images = NodeImages(asked.images, store, progress)
     image = kept_image(asked, store) or images.of_lab(lab)
     if lab.family == AUTO:
         lab = settled(lab, image.family, lab.storage.driver)
-    if request.reread:  # otherwise the stored lab has the ids, whatever has become of the build directory
+    if request.reread:  # otherwise the stored image ids apply, even if a build directory has changed
         with progress.during(Text("image")):
             lab = images.assigned(lab, image)
     lab = storage.resolved(lab)
-    if new_machines:
+    if needs_new_vms:
         with progress.during(Text("machines")):
             lab, hardware = machines.choose(
-                lab, hypervisor, image, store=store, say=progress.say, base=base, factor=asked.container_pace
+                lab,
+                hypervisor,
+                image,
+                store=store,
+                say=progress.say,
+                base=base_disk,
+                factor=asked.container_pace,
             )
         hypervisor.paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
         hypervisor.keep()  # before any VM is created, so that later commands query the right libvirt
-    now: dict[str, object] = {
+    chosen: dict[str, object] = {
         "version": labctl.__version__,
         "lab": lab,
         "image": image.id,
         "machines": hardware,
     }
     if request.reread:
-        now["images"] = images.used
-    return asked.model_copy(update=now), image
+        chosen["images"] = images.used
+    return asked.model_copy(update=chosen), image

@@ -57,14 +57,17 @@ def converge(
         bubble.await_podman(paths)
     with internal_failures.raising(paths, tolerate_restarts=True):
         power_cycle.confirm_saved_state(paths, context.engine)
-        actions, observed = (_boot if boot_only else _run_rounds)(context, progress, examined)
+        if boot_only:
+            actions, observed = _boot(context, progress, examined)
+        else:
+            actions, observed = _run_rounds(context, progress, examined)
     return [*done, *actions], observed
 
 
 def _boot(
     context: apply.UpContext, progress: UpProgress, examined: Examined | None
 ) -> tuple[list[PlanAction], ObservedLab]:
-    """Only power the machines on, unless one must be created or changed."""
+    """Power the machines on and wait for their boot. If one must be created or changed, run all rounds."""
     with contextlib.closing(context.engine), progress.during(Text("nodes")):
         observed = _observe(context, examined.facts if examined else None)
         actions = limited_to_boot(_plan(context, observed))
@@ -82,10 +85,10 @@ def _boot(
 def _start_late_pcsd(context: apply.UpContext) -> None:
     """Start pcsd on slow nodes, which boot without it (labctl.nodes.engine.guest_files)."""
     if context.timeout_factor > EMULATED:
-        apply.apply([PlanAction(Do.START_PCSD, name) for name in _with_pcsd(context.lab)], context, {})
+        apply.apply([PlanAction(Do.START_PCSD, name) for name in _nodes_with_pcsd(context.lab)], context, {})
 
 
-def _with_pcsd(lab: LabSpec) -> list[str]:
+def _nodes_with_pcsd(lab: LabSpec) -> list[str]:
     return [node.name for node in lab.nodes if Service.PCSD in node.services]
 
 
@@ -97,32 +100,33 @@ def _run_rounds(
     If an action fails because the cluster fenced a node, the next round continues from there.
     """
     done: list[PlanAction] = []
-    seen = _observe(context, examined.facts) if examined else None
-    is_settled = False  # the last round has waited for its effects
+    current_observation = _observe(context, examined.facts) if examined else None
+    has_waited = False  # the previous round has waited for the effects of its actions
     try:
-        for number in range(1, ROUNDS + 1):
+        for round_number in range(1, ROUNDS + 1):
             with progress.during(Text("nodes")):
-                if context.timeout_factor > EMULATED and seen is None:
+                if context.timeout_factor > EMULATED and current_observation is None:
                     progress.say(Text("checking the state of the nodes"))  # busy ones take a minute to answer
-                observed = seen or _observe(context)
+                observed = current_observation or _observe(context)
                 actions = _plan(context, observed)
-            if number == 1:  # before any node is started or removed
+            if round_number == 1:  # before any node is started or removed
                 _save_before_removal(actions, context, observed, progress)
             done += actions
             try:
                 with progress.during(Text("nodes")):
                     _apply(actions, context, observed)
-                if not actions and (is_settled or _is_complete(context, observed)):
+                if not actions and (has_waited or _is_complete(context, observed)):
                     _await_pcsd(context, observed, progress)
                     return done, observed
-                seen, is_settled = _wait_for(context, actions, progress), True
+                current_observation = _await_effects(context, actions, progress)
+                has_waited = True
             except ActionFailed as error:
-                if isinstance(error, TimedOut) or number == ROUNDS:
+                if isinstance(error, TimedOut) or round_number == ROUNDS:
                     raise
-                if not (fenced := _fenced_after(observed, context)):
+                if not (fenced := _fenced_since(observed, context)):
                     raise
                 progress.say(Text("the cluster fenced {nodes}; continuing", nodes=", ".join(fenced)))
-                seen, is_settled = None, False
+                current_observation, has_waited = None, False
         raise ActionFailed(
             Text(
                 "Lab {lab} is still not in the requested state after {count} attempts. These steps remain:",
@@ -137,21 +141,26 @@ def _run_rounds(
         context.engine.close()
 
 
-def _fenced_after(observed: ObservedLab, context: apply.UpContext) -> list[str]:
+def _fenced_since(observed: ObservedLab, context: apply.UpContext) -> list[str]:
     """Return the nodes that were fenced since this observation, or are being fenced.
 
     A command that runs in such a node fails.
     """
-
-    def history(rosters: Iterable[Roster]) -> set[FenceEvent]:
-        return {fencing for roster in rosters if roster.view for fencing in roster.view.fencings}
-
     try:
-        current = history(current_rosters(context.engine, context.lab))
+        history = _fence_history(current_rosters(context.engine, context.lab))
     except LabError:
         return []
-    ended = {fencing for fencing in history(observed.rosters(context.lab)) if fencing.status != "pending"}
-    return sorted({fencing.target for fencing in current - ended if fencing.status != "failed"})
+    earlier_history = _fence_history(observed.rosters(context.lab))
+    ended_earlier = {event for event in earlier_history if event.status != "pending"}
+    return sorted({event.target for event in history - ended_earlier if event.status != "failed"})
+
+
+def _fence_history(rosters: Iterable[Roster]) -> set[FenceEvent]:
+    events: set[FenceEvent] = set()
+    for roster in rosters:
+        if roster.view:
+            events.update(roster.view.fencings)
+    return events
 
 
 def _plan(context: apply.UpContext, observed: ObservedLab) -> list[PlanAction]:
@@ -191,12 +200,12 @@ def _observe(context: apply.UpContext, facts: Facts | None = None) -> ObservedLa
     return observed
 
 
-def _wait_for(
+def _await_effects(
     context: apply.UpContext, actions: list[PlanAction], progress: UpProgress
 ) -> ObservedLab | None:
     """Wait for the effects of the actions, up to the stage that `until` names.
 
-    Returns the last observation if it is still current, because observing emulated machines is slow.
+    Returns the last observation if it is still current, because observing emulated VMs is slow.
     """
     until = context.until
     started = any(action.do in (Do.START_NODE, Do.THAW_NODE) for action in actions)
@@ -208,31 +217,37 @@ def _wait_for(
         return None
     if started:
         # The configuration of a node that was off is visible only after its boot.
-        again = _observe(context)
-        more = _plan(context, again)
-        _apply(more, context, again)
+        after_boot = _observe(context)
+        _apply(_plan(context, after_boot), context, after_boot)
     if context.known.with_cluster:
         _await_cluster(context, actions, progress)
     if until.with_storage and context.driver:
         with progress.during(Text("storage")):
-            progress.say(Text("waiting for the shared disks"))
-            # Nodes that were made without the disks do not log in by themselves.
-            seen = _observe(context)
-            late = [
-                action
-                for action in _plan(context, seen)
-                if action.do is Do.LOG_IN and not seen.storage.configured(action.node)
-            ]
-            lacking = any(seen.storage.lacking(context.lab, node.name) for node in context.lab.members)
-            if not late and not lacking:
-                return seen
-            with waits.with_target_diagnosis(context):
-                apply.apply(late, context, seen.members)
-                waits.await_storage(context)
+            return _await_disks(context, progress)
+    return None
+
+
+def _await_disks(context: apply.UpContext, progress: UpProgress) -> ObservedLab | None:
+    """Wait until all members have the shared disks. Returns the observation if they had them already."""
+    progress.say(Text("waiting for the shared disks"))
+    observed = _observe(context)
+    # Nodes that were created without the disks do not log in by themselves.
+    logins = [
+        action
+        for action in _plan(context, observed)
+        if action.do is Do.LOG_IN and not observed.storage.configured(action.node)
+    ]
+    lacks_disks = any(observed.storage.lacking(context.lab, node.name) for node in context.lab.members)
+    if not logins and not lacks_disks:
+        return observed
+    with waits.with_target_diagnosis(context):
+        apply.apply(logins, context, observed.members)
+        waits.await_storage(context)
     return None
 
 
 def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress: UpProgress) -> None:
+    """Wait until the clusters have formed and the other nodes have booted, then load the lab's own CIB."""
     with progress.during(Text("cluster")):
         if context.fencing:
             progress.say(Text("waiting for the cluster: members, quorum, DC, fencing"))
@@ -247,7 +262,7 @@ def _await_cluster(context: apply.UpContext, actions: list[PlanAction], progress
 
 def _await_pcsd(context: apply.UpContext, observed: ObservedLab, progress: UpProgress) -> None:
     """Wait for each pcsd that is still starting, so that pcs works as soon as the caller returns."""
-    answering = [name for name in _with_pcsd(context.lab) if name in observed.members]
+    answering = [name for name in _nodes_with_pcsd(context.lab) if name in observed.members]
     pending = [name for name in answering if not observed.members[name].runs("pcsd")]
     if not pending or not context.lab.cluster.enabled:
         return
@@ -280,9 +295,11 @@ def _is_complete(context: apply.UpContext, observed: ObservedLab) -> bool:
     """
     if not context.known.with_cluster:
         return all(member.booted for member in observed.members.values())
-    is_formed = all(
-        waits.is_formed(roster) and all(observed.members[name].has_pcsd for name in _with_pcsd(roster.lab))
-        for roster in observed.rosters(context.lab)
-        if roster.found
-    )
-    return is_formed and not own_cib.is_pending(context)
+    for roster in observed.rosters(context.lab):
+        if not roster.found:
+            continue
+        if not waits.is_formed(roster):
+            return False
+        if not all(observed.members[name].has_pcsd for name in _nodes_with_pcsd(roster.lab)):
+            return False
+    return not own_cib.is_pending(context)

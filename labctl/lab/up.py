@@ -18,7 +18,7 @@ from labctl.bubble.faults import client, record
 from labctl.diagnose.checks.result import CheckResult
 from labctl.diagnose.checks.roster import rosters
 from labctl.host.needs import require_podman
-from labctl.image.build import find_image
+from labctl.image.build import BuiltImage, find_image
 from labctl.image.store import ImageStore
 from labctl.lab import amend, apply, lock, machines, remotes, resolved, storage
 from labctl.lab.down import end_processes
@@ -109,7 +109,8 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
         if not request.is_restore:
             _recover_from_interruption(paths, progress)
         _repair_daemon(paths, progress)
-    before, is_new = resolved.load(paths), not paths.storage.exists()
+    before = resolved.load(paths)
+    is_new = not paths.storage.exists()
     running = bubble.find(paths) is not None
     if running:
         _end_faults(paths, before, progress, dry_run=request.dry_run)
@@ -123,32 +124,75 @@ def prepare(request: UpRequest, progress: UpProgress) -> PreparedUp:
 def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | None = None) -> UpOutcome:
     """Bring the lab up, or with dry_run return the actions that this would take.
 
-    memory_in: the directory of a snapshot's saved VM memory, to resume the machines from.
+    memory_in: the directory of a snapshot's saved memory, from which to resume the VMs.
     Raises LabError. Completed steps are kept, and the next call continues from there.
     """
     request, asked, before = prepared.request, prepared.asked, prepared.before
     paths, hypervisor = lab_paths(request.lab), prepared.hypervisor
-    held = asked.changes.held if asked.changes else ()
     store = ImageStore(image_store())
     if request.dry_run:
-        lab, actions, wrong = _dry_run(asked, request, paths, store, progress)
-        if request.boot_only:
-            actions = limited_to_boot(actions)
-        actions = [*amend.planned(asked.changes, asked.until), *actions]
-        seconds = time.monotonic() - prepared.began
-        return UpOutcome(
-            lab,
-            seconds,
-            stages={},
-            actions=tuple(actions),
-            forwards=(),
-            wrong=wrong,
-            held=held,
-            until=asked.until,
-        )
+        return _dry_run_outcome(prepared, store, progress)
+
     known, image = resolve(asked, request, hypervisor, store, progress)
     lab = known.lab
-    context = apply.UpContext(
+    context = _context(request, known, image, store, progress)
+    if before and before.machines and not request.replaces:
+        machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
+    _save_record_before_changes(paths, known, before)
+    host_network = context.host_network  # raises for an invalid host setting, before anything starts
+    examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
+
+    earlier_snapshots = before_up.names(paths)
+    actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
+    host_network.configure_relay()
+    apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
+    if before and known.changes:
+        with progress.during(Text("changes")):
+            unapplied = amend.amend(known.changes, context, before.lab, progress.notes.append)
+        actions = [*amend.planned(known.changes, known.until), *actions]
+        resolved.save(paths, known.without(before, unapplied))
+    _report_ignored_memory_limits(lab, paths, progress)
+    before_up.conclude(paths, earlier_snapshots, progress.notes.append)
+
+    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
+    is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
+    if not request.boot_only:
+        actions += remotes.connect(context, progress, observed, actions, repair=request.check)
+    if request.options.snapshot and is_initial_state:
+        with progress.during(Text("snapshot")):
+            progress.say(Text("taking a snapshot of the initial state"))
+            capture.snapshot_initial_state(paths, known, say=progress.say)
+
+    clusters, wrong = observed.rosters(lab), ()
+    repaired: list[PlanAction] = []
+    if request.check and not prepared.is_new:
+        with progress.during(Text("checks")):
+            still_current = None if actions else examined  # any action outdates the first examination
+            repaired, healed = heal(context, still_current, repair=request.repair)
+        clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
+    stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
+    actions += repaired
+    return UpOutcome(
+        lab=lab,
+        seconds=time.monotonic() - prepared.began,
+        stages=progress.times,
+        actions=tuple(actions),
+        forwards=tuple(bubble.forwards(paths)),
+        disks_refused=before is None and _lacks_requested_disks(asked, known),
+        held=asked.changes.held if asked.changes else (),
+        wrong=wrong,
+        fencing=all(stonith_enabled) if stonith_enabled else None,
+        clusters=tuple(roster.name for roster in clusters),
+        until=known.until,
+    )
+
+
+def _context(
+    request: UpRequest, known: ResolvedLab, image: BuiltImage, store: ImageStore, progress: UpProgress
+) -> apply.UpContext:
+    """Collect what the actions need. This also creates the directory and the secrets of a new lab."""
+    lab, paths = known.lab, lab_paths(request.lab)
+    return apply.UpContext(
         known=known,
         paths=paths,
         image=image,
@@ -160,59 +204,21 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
         fencing=request.fencing and not lab.cib_text,  # a lab's own CIB may disable its devices
         keep_nodes=not request.reread,
     )
-    if before and before.machines and not request.replaces:
-        machines.require_memory(lab, before.machines, context.engine, hypervisor, runs=prepared.running)
-    changes = known.changes if before else None
-    if before and changes:
-        # Keep the old description for now: if this call is interrupted, the next must find the same changes.
+
+
+def _save_record_before_changes(paths: LabPaths, known: ResolvedLab, before: ResolvedLab | None) -> None:
+    """Write lab.json before the lab is touched.
+
+    An existing lab keeps its old description for now: if this `up` is interrupted, the next one must find
+    the same changes.
+    """
+    if before and known.changes:
         resolved.save(paths, before.model_copy(update={"options": known.options}))
     else:
         resolved.save(paths, known)
-    host_network = context.host_network  # refuses a wrong setting before anything starts
-    examined = _examine_running_lab(context, progress) if request.check and prepared.running else None
-    earlier_snapshots = before_up.names(paths)
-    actions, observed = converge(context, progress, memory_in, examined, boot_only=request.boot_only)
-    host_network.configure_relay()
-    apply.together(lab.nodes, lambda node: host_network.update(node, context.engine))
-    if before and changes:
-        with progress.during(Text("changes")):
-            left = amend.amend(changes, context, before.lab, progress.notes.append)
-        actions = [*amend.planned(changes, known.until), *actions]
-        resolved.save(paths, known.without(before, left))
-    _name_ignored_memory_limits(lab, paths, progress)
-    before_up.conclude(paths, earlier_snapshots, progress.notes.append)
-    created = {action.node for action in actions if action.do is Do.CREATE_NODE}
-    is_initial_state = prepared.is_new and created == {node.name for node in lab.nodes}
-    if not request.boot_only:
-        actions += remotes.connect(context, progress, observed, actions, repair=request.check)
-    if request.options.snapshot and is_initial_state:
-        with progress.during(Text("snapshot")):
-            progress.say(Text("taking a snapshot of the initial state"))
-            capture.snapshot_initial_state(paths, known, say=progress.say)
-    clusters, wrong = observed.rosters(lab), ()
-    repaired: list[PlanAction] = []
-    if request.check and not prepared.is_new:
-        with progress.during(Text("checks")):
-            repaired, healed = heal(context, None if actions else examined, repair=request.repair)
-        clusters, wrong = rosters(lab, healed.facts), unrepaired(healed.failures, repaired)
-    stonith_enabled = [roster.view.stonith for roster in clusters if roster.view]
-    actions += repaired
-    return UpOutcome(
-        lab=lab,
-        seconds=time.monotonic() - prepared.began,
-        stages=progress.times,
-        actions=tuple(actions),
-        forwards=tuple(bubble.forwards(paths)),
-        disks_refused=before is None and _lacks_requested_disks(asked, known),
-        held=held,
-        wrong=wrong,
-        fencing=all(stonith_enabled) if stonith_enabled else None,
-        clusters=tuple(roster.name for roster in clusters),
-        until=known.until,
-    )
 
 
-def _name_ignored_memory_limits(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> None:
+def _report_ignored_memory_limits(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> None:
     """Report the containers whose memory limit has no effect, because the lab lacks the controller."""
     limited = ", ".join(node.name for node in lab.nodes if node.memory_limit_mib)
     cgroup = freeze.cgroup(paths) if limited else None
@@ -234,6 +240,25 @@ def _lacks_requested_disks(asked: ResolvedLab, known: ResolvedLab) -> bool:
     return wants_any_driver and known.lab.storage.driver == NONE
 
 
+def _dry_run_outcome(prepared: PreparedUp, store: ImageStore, progress: UpProgress) -> UpOutcome:
+    """Return the result of `up --dry-run`: the changes of the lab file, followed by the planned actions."""
+    request, asked = prepared.request, prepared.asked
+    lab, actions, wrong = _dry_run(asked, request, lab_paths(request.lab), store, progress)
+    if request.boot_only:
+        actions = limited_to_boot(actions)
+    actions = [*amend.planned(asked.changes, asked.until), *actions]
+    return UpOutcome(
+        lab,
+        seconds=time.monotonic() - prepared.began,
+        stages={},
+        actions=tuple(actions),
+        forwards=(),
+        wrong=wrong,
+        held=asked.changes.held if asked.changes else (),
+        until=asked.until,
+    )
+
+
 def _dry_run(
     asked: ResolvedLab, request: UpRequest, paths: LabPaths, store: ImageStore, progress: UpProgress
 ) -> tuple[LabSpec, list[PlanAction], tuple[CheckResult, ...]]:
@@ -244,26 +269,33 @@ def _dry_run(
     if request.options.vm_image and asked.machines is None:
         from labctl.image.cloud_file import inspect
 
-        inspect(request.options.vm_image)
+        inspect(request.options.vm_image)  # raises if the cloud image is unusable
     image = kept_image(asked, store) or find_image(asked.lab.family, store=store)
     family = image.family if image and asked.lab.family == AUTO else asked.lab.family
     lab = storage.resolved(settled(asked.lab, family, asked.lab.storage.driver))
-    lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image) if image else lab
-    image_id, driver = image.id if image else "", storage.driver(lab, asked.until)
+    image_id = ""
+    if image:
+        lab = NodeImages(asked.images, store, progress, make=False).assigned(lab, image)
+        image_id = image.id
+    driver = storage.driver(lab, asked.until)
     changed = asked.changes.nodes if asked.changes else {}
     if bubble.find(paths) is None:
-        seen = ObservedLab(image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None))
-        return lab, plan(lab, seen, asked.until, changed), ()
+        observed = ObservedLab(
+            image=image_id, bubble=False, storage=ObservedStorage(wanted=driver is not None)
+        )
+        return lab, plan(lab, observed, asked.until, changed), ()
     engine, known = engine_of(paths, asked), asked.model_copy(update={"lab": lab})
     examined = examine(engine, known, active_tests=False, question=driver.question(lab) if driver else "")
-    seen = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
-    actions = plan(lab, seen, asked.until, changed)
+    observed = observe(engine, lab, paths, image=image_id, driver=driver, facts=examined.facts)
+    actions = plan(lab, observed, asked.until, changed)
     if not actions and lab.remotes and asked.until is not Until.NODES:
-        actions = [action for remote in remotes.find(engine, lab, seen) for action in remotes.plan(remote)]
+        for remote in remotes.find(engine, lab, observed):
+            actions += remotes.plan(remote)
+    if not actions and request.repair:
+        actions = repairs(examined.failures, asked.until)
     if actions:
         return lab, actions, ()
-    planned = repairs(examined.failures, asked.until) if request.repair else []
-    return lab, planned, () if planned else unrepaired(examined.failures)
+    return lab, [], unrepaired(examined.failures)
 
 
 def _end_faults(paths: LabPaths, known: ResolvedLab | None, progress: UpProgress, *, dry_run: bool) -> None:
@@ -300,7 +332,10 @@ def _recover_from_interruption(paths: LabPaths, progress: UpProgress) -> None:
 
 
 def _repair_daemon(paths: LabPaths, progress: UpProgress) -> None:
-    """Restart the lab's daemon if it has crashed or lost its Python. If it cannot restart, stop the lab."""
+    """Restart the lab's daemon if it has crashed or its Python interpreter is gone.
+
+    If the daemon cannot be restarted, stop the lab, so that `up` boots it again.
+    """
     crash, running = crashes.lasting(paths), bubble.find(paths)
     if running and crash and not daemon.can_restart(paths, running):
         progress.say(Text("labctl was moved while the lab was running; rebooting the lab"))

@@ -41,6 +41,9 @@ STUCK = re.compile(
     r"|^You are in emergency mode|^Give root password for maintenance|^Press Enter for maintenance"
 )
 STUCK_LINES = 3
+LOG_LINES = 15  # of a journal or console, in an error's details
+QUERY_SECONDS = 15
+DISK_POLL_SECONDS = 0.15
 REPORT_SECONDS = 10.0
 KILLED_BY_SIGNAL = 128  # the lowest exit code of an init that a signal ended (pid_namespaces(7), reboot(2))
 
@@ -64,26 +67,29 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     nodes: wait only for these.
     """
     awaited = context.lab.nodes if nodes is None else nodes
-    booting, pending = dict.fromkeys((node.name for node in awaited), True), Pending(context)
+    booting = {node.name: True for node in awaited}
+    pending = Pending(context)
 
     def await_node(node: NodeSpec) -> None:
         member = NodeFacts()
-        restart: Deadline | None = None
+        restart_deadline: Deadline | None = None
 
         def booted() -> bool:
-            nonlocal member, restart
+            nonlocal member, restart_deadline
             member = state.ask_until(context.engine.node(node.name), lambda now: now.booted, state.BOOT_TOOLS)
-            if not member.failure or context.engine.is_on(node.name):
-                restart = None
-            elif restart is None:  # start the deadline only now: on a busy host, one query can outlast it
-                restart = Deadline(OFF_SECONDS, context)
-            elif restart.expired or gave_up(context.engine, node.name):
+            is_off = member.failure and not context.engine.is_on(node.name)
+            if not is_off:
+                restart_deadline = None
+            elif restart_deadline is None:
+                # Start the deadline only now: on a busy host, one query can outlast it.
+                restart_deadline = Deadline(OFF_SECONDS, context)
+            elif restart_deadline.expired or gave_up(context.engine, node.name):
                 message = Text("{node} powered off while booting.", node=node.name)
                 raise _boot_failure(context, node.name, message, member)
-            _require_booting(context, node, member)
+            _require_not_stuck(context, node, member)
             booting[node.name] = not member.booted
             if not member.booted:
-                names = ", ".join(name for name, late in booting.items() if late)
+                names = ", ".join(name for name, is_booting in booting.items() if is_booting)
                 pending.report(Text("nodes not yet booted: {nodes}", nodes=names))
             return member.booted
 
@@ -103,7 +109,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
     together(awaited, await_node)
 
 
-def _require_booting(context: UpContext, node: NodeSpec, member: NodeFacts) -> None:
+def _require_not_stuck(context: UpContext, node: NodeSpec, member: NodeFacts) -> None:
     """Raise ActionFailed if a VM does not answer, and its console shows that it never will."""
     if member.failure and node.runtime.own_kernel and (where := stuck_at(context.engine.console(node.name))):
         message = Text("{node} failed to boot; its console shows: {where}", node=node.name, where=where)
@@ -122,7 +128,10 @@ def _add_boot_log(error: ActionFailed, context: UpContext, name: str) -> None:
 
 
 def gave_up(engine: Engine, name: str) -> bool:
-    """Whether a node's init has exited. Unlike after a reboot or a fencing, the node is not restarted."""
+    """Whether a node's init has exited by itself, so that the node will not be restarted.
+
+    After a reboot or a fencing, in contrast, the init was ended by a signal.
+    """
     machine = engine.observe().get(name)
     return machine is not None and machine.state is State.OFF and 0 < machine.ended < KILLED_BY_SIGNAL
 
@@ -138,97 +147,128 @@ def stuck_at(console: str) -> str:
 def recent_log(engine: Engine, name: str) -> str:
     """The last lines of a node's journal, or of its console when it has no journal yet."""
     try:
-        text = engine.node(name).run(["journalctl", "--no-pager", "-n", "15"], timeout=15).stdout
+        argv = ["journalctl", "--no-pager", "-n", str(LOG_LINES)]
+        text = engine.node(name).run(argv, timeout=QUERY_SECONDS).stdout
     except LabError:
         text = engine.console(name)
-    return "\n".join(f"  {line}" for line in text.strip().splitlines()[-15:])
+    return "\n".join(f"  {line}" for line in text.strip().splitlines()[-LOG_LINES:])
 
 
-def _titled_log(engine: Engine, name: str) -> Text:
+def _log_with_heading(engine: Engine, name: str) -> Text:
     return Text("Last log lines of {node}:\n{lines}", node=name, lines=recent_log(engine, name))
 
 
 def await_cluster(context: UpContext, *, is_new: bool = False) -> None:
-    """Wait until each cluster has its members online, a DC, quorum, and (context.fencing) its fence devices.
+    """Wait until each cluster has all its members online, a DC and quorum, and is not fencing a node.
 
-    A device that has failed or cannot start is left to the checks, except in a new cluster: ActionFailed.
-    A node that rejoins does not cancel the fence action against it, so that has to end, too.
+    With context.fencing, also wait for the fence devices. A device that has failed or cannot start is left
+    to the checks; in a new cluster (is_new), a failed device raises ActionFailed.
+    A pending fence action is awaited because a node that rejoins does not cancel it.
     The nodes are queried in turn. Once one reports that its cluster has formed, its peers are skipped.
     """
-    last = ""
-    late: list[str] = []
-    pending = Pending(context)
-    restarts: dict[str, Deadline] = {}
-    fencings: dict[tuple[str, ...], Deadline] = {}
-
-    def is_fencing(view: ClusterView) -> bool:
-        deadline = fencings.setdefault(view.being_fenced, Deadline(FENCING_SECONDS, context))
-        return bool(view.being_fenced) and not deadline.expired
-
-    def settled() -> bool:
-        nonlocal last
-        _require_restarts(context, restarts)
-        last = Text("Pacemaker does not answer on any node")
-        known: dict[str, Membership] = {}
-        formed: set[str] = set()
-        for node in context.lab.members:
-            if node.name in formed:
-                continue
-            member = state.ask_until(
-                context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
-            )
-            if is_new:  # an existing cluster fences a node that has crashed
-                _require_booting(context, node, member)
-            known[node.name] = member.membership
-            if member.failure and not any(membership.view for membership in known.values()):
-                last = Joined(": ", [node.name, member.failure])
-            roster = roster_of(rosters_from(context.lab, known), node.name)
-            if roster is None or roster.view is None or roster.reference != node.name:
-                continue
-            view, missing = roster.view, missing_members(roster)
-            late[:] = [entry.machine for entry in missing]
-            last = Text(
-                "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started:"
-                " {stopped}",
-                dc=view.dc or Text("not elected"),
-                quorum=Text("quorate") if view.quorate else Text("no quorum"),
-                offline=", ".join(entry.name for entry in missing) or Text("none"),
-                stopped=", ".join(view.stopped_devices) or Text("none"),
-            )
-            if is_fencing(view):
-                last = Text("the cluster is fencing {nodes}", nodes=", ".join(view.being_fenced))
-                pending.report(last)
-            elif is_formed(roster) and not _devices_may_start(context, node.name, view, is_new=is_new):
-                formed.update(roster.machines)
-            else:
-                pending.report(last)
-        rosters = rosters_from(context.lab, known)
-        done = all(node.name in formed for roster in rosters for node in roster.lab.nodes)
-        if not done:
-            pending.report(last)
-        return done
-
+    formation = _ClusterFormation(context, is_new=is_new)
     try:
         wait_until(
             Text("the cluster to form"),
-            settled,
+            formation.is_complete,
             timeout=context.deadline(CLUSTER_SECONDS),
             every=scaled(POLL_SECONDS, context),
-            last_seen=lambda: last,
+            last_seen=lambda: formation.last_seen,
             code="cluster.not_formed",
         )
     except TimedOut as error:
-        add_details(error, *(_titled_log(context.engine, name) for name in late))
+        add_details(error, *(_log_with_heading(context.engine, name) for name in formation.offline_machines))
         error.fix = f"labctl validate --lab {context.lab.name}"
         raise
 
 
+class _ClusterFormation:
+    """The condition of await_cluster(), with the state that it keeps between polls.
+
+    last_seen: the latest state, for a message.  offline_machines: the members that were last seen offline.
+    """
+
+    def __init__(self, context: UpContext, *, is_new: bool) -> None:
+        self.last_seen: str = ""
+        self.offline_machines: list[str] = []
+        self._context, self._is_new = context, is_new
+        self._pending = Pending(context)
+        self._restart_deadlines: dict[str, Deadline] = {}
+        self._fencing_deadlines: dict[tuple[str, ...], Deadline] = {}
+
+    def is_complete(self) -> bool:
+        """Query the members in turn, and return whether all clusters have formed."""
+        lab = self._context.lab
+        _require_restarts(self._context, self._restart_deadlines)
+        self.last_seen = Text("Pacemaker does not answer on any node")
+        memberships: dict[str, Membership] = {}
+        formed: set[str] = set()  # the machines of the clusters that have formed
+        for node in lab.members:
+            if node.name in formed:
+                continue
+            member = self._query(node)
+            memberships[node.name] = member.membership
+            if member.failure and not any(membership.view for membership in memberships.values()):
+                self.last_seen = Joined(": ", [node.name, member.failure])
+            roster = roster_of(rosters_from(lab, memberships), node.name)
+            if roster is None or roster.view is None or roster.reference != node.name:
+                continue
+            if self._has_formed(roster, roster.view, node.name):
+                formed.update(roster.machines)
+            else:
+                self._pending.report(self.last_seen)
+        for cluster in rosters_from(lab, memberships):
+            if not formed.issuperset(node.name for node in cluster.lab.nodes):
+                self._pending.report(self.last_seen)
+                return False
+        return True
+
+    def _query(self, node: NodeSpec) -> NodeFacts:
+        context = self._context
+        member = state.ask_until(
+            context.engine.node(node.name), lambda now: has_settled(now, context.fencing)
+        )
+        if self._is_new:  # an existing cluster fences a node that has crashed
+            _require_not_stuck(context, node, member)
+        return member
+
+    def _has_formed(self, roster: Roster, view: ClusterView, reference: str) -> bool:
+        """Whether one cluster has formed, as its reference node sees it. Also updates last_seen."""
+        missing = missing_members(roster)
+        self.offline_machines = [member.machine for member in missing]
+        self.last_seen = _cluster_summary(view, missing)
+        if self._is_fencing(view):
+            self.last_seen = Text("the cluster is fencing {nodes}", nodes=", ".join(view.being_fenced))
+            return False
+        if not is_formed(roster):
+            return False
+        return not _devices_may_start(self._context, reference, view, is_new=self._is_new)
+
+    def _is_fencing(self, view: ClusterView) -> bool:
+        """Whether a fence action is pending, and has been for less than FENCING_SECONDS."""
+        deadline = self._fencing_deadlines.setdefault(
+            view.being_fenced, Deadline(FENCING_SECONDS, self._context)
+        )
+        return bool(view.being_fenced) and not deadline.expired
+
+
+def _cluster_summary(view: ClusterView, missing: Sequence[ClusterMember]) -> Text:
+    return Text(
+        "cluster state: DC {dc}, {quorum}; nodes not online: {offline}; fence devices not started: {stopped}",
+        dc=view.dc or Text("not elected"),
+        quorum=Text("quorate") if view.quorate else Text("no quorum"),
+        offline=", ".join(entry.name for entry in missing) or Text("none"),
+        stopped=", ".join(view.stopped_devices) or Text("none"),
+    )
+
+
 def has_settled(member: NodeFacts, fencing: bool) -> bool:
-    """Whether waiting for this node's Pacemaker is over: its cluster is complete, or it does not run."""
+    """Whether there is no need to wait for this node: its cluster has formed, or it runs no Pacemaker."""
     if (view := member.cluster) is None:
         return member.booted and not member.runs("pacemaker")
     is_complete = all(node.remote or node.name in view.healthy for node in view.nodes)
-    return view.quorate and is_complete and not (view.being_fenced or (fencing and view.stopped_devices))
+    awaits_fence_devices = fencing and view.stopped_devices
+    return view.quorate and is_complete and not (view.being_fenced or awaits_fence_devices)
 
 
 def _require_restarts(context: UpContext, restarts: dict[str, Deadline]) -> None:
@@ -259,11 +299,15 @@ def missing_members(roster: Roster) -> list[ClusterMember]:
 
 
 def is_formed(roster: Roster) -> bool:
-    """Whether a cluster has a DC and all its lab machines, and quorum unless it has outside members."""
+    """Whether a cluster has a DC and quorum, and all its members in the lab are online.
+
+    Quorum is not required if the cluster also has members that are not machines of the lab.
+    """
     view = roster.view
     if view is None or not view.dc or missing_members(roster):
         return False
-    return view.quorate or not all(member.machine for member in roster.members)
+    has_outside_members = not all(member.machine for member in roster.members)
+    return view.quorate or has_outside_members
 
 
 def _devices_may_start(context: UpContext, node: str, view: ClusterView, *, is_new: bool) -> bool:
@@ -301,7 +345,7 @@ def with_target_diagnosis(context: UpContext) -> Iterator[None]:
         trouble = context.driver.show(context.engine, context.lab).trouble if context.driver else ""
         if not trouble:
             raise
-        lines = context.engine.console(TARGET).strip().splitlines()[-15:]
+        lines = context.engine.console(TARGET).strip().splitlines()[-LOG_LINES:]
         heading = Text(
             "{target}: {trouble}; last lines of its console output:", target=TARGET, trouble=trouble
         )
@@ -321,9 +365,10 @@ def await_storage(context: UpContext) -> None:
     def await_node(node: NodeSpec) -> None:
         missing = set(wanted)
 
-        def there() -> bool:
+        def has_all_disks() -> bool:
             nonlocal missing
-            answer = context.engine.node(node.name).run(["sh", "-c", question + "exit 0\n"], timeout=15)
+            argv = ["sh", "-c", question + "exit 0\n"]
+            answer = context.engine.node(node.name).run(argv, timeout=QUERY_SECONDS)
             missing = wanted - driver.answered(answer.stdout.splitlines()).disks
             if missing:
                 pending.report(
@@ -338,9 +383,9 @@ def await_storage(context: UpContext) -> None:
         try:
             wait_until(
                 Text("the shared disks to appear on {node}", node=node.name),
-                there,
+                has_all_disks,
                 timeout=context.deadline(STORAGE_SECONDS),
-                every=scaled(0.15, context),
+                every=scaled(DISK_POLL_SECONDS, context),
                 last_seen=lambda: Text("missing disks: {disks}", disks=", ".join(sorted(missing))),
                 code="storage.disks_missing",
             )

@@ -59,6 +59,8 @@ def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) ->
                 command=command,
             )
         )
-    for name in current[:-KEPT] if new else ():
+    if not new:
+        return
+    for name in current[:-KEPT]:
         snapshot.remove(paths, name)
         note(Text("Deleted the oldest automatic snapshot, {name}.", name=name))

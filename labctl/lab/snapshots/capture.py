@@ -107,7 +107,7 @@ def snapshot_initial_state(paths: LabPaths, record: ResolvedLab, *, say: Progres
 def take(
     record: ResolvedLab, paths: LabPaths, name: str, note: str, say: ProgressCallback, *, fast: bool
 ) -> Snapshot:
-    """Copy the lab, whose lock the caller must hold.
+    """Copy the lab into a new snapshot. The caller must hold the lab's lock.
 
     fast: skip the cluster query and the disk flushes, which a new lab does not need.
     """
@@ -145,22 +145,24 @@ def write_metadata(
 ) -> Snapshot:
     """Write meta.json into the directory that is about to become a snapshot. created: defaults to now."""
     lab, tree = record.lab, partial / TREE
-    kept = sorted(path.name for path in tree.iterdir())
-    used = copying.usage(tree, kept)
+    entry_names = sorted(path.name for path in tree.iterdir())
+    used = copying.usage(tree, entry_names)
     memory_bytes = memory.size(partial / memory.MEMORY)
     hashes = {node: machine.spec_hash for node, machine in observed.machines.items()}
+    # A lab that is off reports no machines, so only its node image is known.
+    images = {machine.image for machine in observed.machines.values()} or {record.image}
     metadata = Snapshot(
         name=name,
         lab=lab.name,
         created=created or dt.datetime.now(dt.UTC).isoformat(timespec="seconds"),
         family=lab.family,
         image=record.image,
-        images=tuple(sorted({machine.image for machine in observed.machines.values()} or {record.image})),
+        images=tuple(sorted(images)),
         nodes={node.name: hashes.get(node.name, "") for node in lab.nodes},
         until=record.until,
         storage=lab.storage.driver,
         quorate=observed.quorate,
-        names=tuple(kept),
+        names=tuple(entry_names),
         size=used.disk + memory_bytes,
         memory=memory_bytes,
         bytes=used.size,

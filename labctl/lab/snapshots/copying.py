@@ -22,6 +22,10 @@ from labctl.lab.snapshots.entries import clone, copy_attributes, copy_entry
 SYNC_SECONDS = 60.0
 MARGIN = 64 * 1024**2  # bytes that must remain free after the copy
 REMOVE_SECONDS = 10.0
+BLOCK_BYTES = 512  # the unit of st_blocks
+# The fields of stat(2) in which an entry and its copy must be equal.
+DIRECTORY_FIELDS = ("st_mode", "st_uid", "st_gid", "st_mtime_ns")
+FILE_FIELDS = (*DIRECTORY_FIELDS, "st_size", "st_rdev")
 
 
 @dataclass(frozen=True)
@@ -52,14 +56,14 @@ class TreeChanges:
 def usage(top: Path, names: Collection[str]) -> TreeUsage:
     """Measure these entries of a directory, ignoring files that disappear meanwhile."""
     disk = size = entries = 0
-    seen: set[int] = set()
+    hard_linked_inodes: set[int] = set()
     for _, info in walk(top, names):
         entries += 1
-        if info.st_ino in seen:
+        if info.st_ino in hard_linked_inodes:  # the data of hard links counts only once
             continue
         if info.st_nlink > 1 and not stat.S_ISDIR(info.st_mode):
-            seen.add(info.st_ino)
-        disk += info.st_blocks * 512
+            hard_linked_inodes.add(info.st_ino)
+        disk += info.st_blocks * BLOCK_BYTES
         size += info.st_size if stat.S_ISREG(info.st_mode) else 0
     return TreeUsage(disk, size, entries)
 
@@ -69,7 +73,7 @@ def require_space(folder: Path, needed: int, what: str, fix: str, *, freed: int 
 
     freed: bytes that will be deleted first.
     """
-    if can_clone(folder):
+    if can_clone(folder):  # a reflink copy shares the blocks of its source
         needed = 0
     info = os.statvfs(folder)
     free = info.f_bavail * info.f_frsize + freed
@@ -125,12 +129,17 @@ def copy_all(top: Path, names: Sequence[str], copy: Path, *, moving: bool = Fals
     moving: the source may change during the copy; files that disappear are skipped.
     """
     for name in names:
-        with _reported(copy / name, moving=moving):
-            (top / name).lstat()  # the walk would skip a missing one
-    folders, files = list[str](), list[str]()
+        with _copy_errors(copy / name, moving=moving):
+            (top / name).lstat()  # raises for a missing entry, which walk() would skip
+    folders: list[str] = []
+    files: list[str] = []
     for path, info in walk(top, names):
-        (folders if stat.S_ISDIR(info.st_mode) else files).append(path)
-    apply_changes(top, names, copy, TreeChanges(tuple(folders), tuple(files), (), 0), moving=moving)
+        if stat.S_ISDIR(info.st_mode):
+            folders.append(path)
+        else:
+            files.append(path)
+    everything = TreeChanges(tuple(folders), tuple(files), gone=(), disk=0)
+    apply_changes(top, names, copy, everything, moving=moving)
 
 
 def changes(top: Path, names: Collection[str], copy: Path, *, since: float | None) -> TreeChanges:
@@ -141,19 +150,17 @@ def changes(top: Path, names: Collection[str], copy: Path, *, since: float | Non
     clean page. None compares attributes only.
     """
     folders, files, disk = [], [], 0
-    wanted = set()
+    in_source = set()
     for path, info in walk(top, names):
-        wanted.add(path)
+        in_source.add(path)
         if stat.S_ISDIR(info.st_mode):
-            if _differs(info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns")):
+            if _differs(info, copy / path, since, DIRECTORY_FIELDS):
                 folders.append(path)
-        elif _differs(
-            info, copy / path, since, ("st_mode", "st_uid", "st_gid", "st_mtime_ns", "st_size", "st_rdev")
-        ):
+        elif _differs(info, copy / path, since, FILE_FIELDS):
             files.append(path)
-            disk += info.st_blocks * 512
-    there = {path for path, _ in walk(copy, [path.name for path in copy.iterdir()])}
-    gone = sorted(there - wanted, key=len, reverse=True)
+            disk += info.st_blocks * BLOCK_BYTES
+    in_copy = {path for path, _ in walk(copy, [entry.name for entry in copy.iterdir()])}
+    gone = sorted(in_copy - in_source, key=len, reverse=True)  # a directory's content before the directory
     return TreeChanges(tuple(folders), tuple(files), tuple(gone), disk)
 
 
@@ -165,7 +172,7 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
     for path in found.gone:
         remove(copy / path)
     for path in found.folders:
-        with _reported(copy / path, moving=moving):
+        with _copy_errors(copy / path, moving=moving):
             if not _is_directory(copy / path):
                 remove(copy / path)
                 (copy / path).mkdir(mode=0o700)
@@ -174,7 +181,7 @@ def apply_changes(top: Path, names: Collection[str], copy: Path, found: TreeChan
     changed = set(found.folders)
     for path, info in walk(top, names):
         if stat.S_ISDIR(info.st_mode) and _is_directory(copy / path):
-            with _reported(copy / path, moving=moving):
+            with _copy_errors(copy / path, moving=moving):
                 if path in changed or (copy / path).lstat().st_mtime_ns != info.st_mtime_ns:
                     copy_attributes(top / path, info, copy / path)
 
@@ -221,10 +228,11 @@ def walk(top: Path, names: Iterable[str]) -> Iterator[tuple[str, os.stat_result]
             info = (top / name).lstat()
             yield name, info
             if stat.S_ISDIR(info.st_mode):
-                yield from _below(f"{top}/{name}", name)
+                yield from _walk_below(f"{top}/{name}", name)
 
 
-def _below(folder: str, name: str) -> Iterator[tuple[str, os.stat_result]]:
+def _walk_below(folder: str, name: str) -> Iterator[tuple[str, os.stat_result]]:
+    """Yield the entries below a directory, with `name` as the prefix of their paths."""
     try:
         entries = os.scandir(folder)
     except (FileNotFoundError, NotADirectoryError):
@@ -237,7 +245,7 @@ def _below(folder: str, name: str) -> Iterator[tuple[str, os.stat_result]]:
                 continue
             yield f"{name}/{entry.name}", info
             if stat.S_ISDIR(info.st_mode):
-                yield from _below(entry.path, f"{name}/{entry.name}")
+                yield from _walk_below(entry.path, f"{name}/{entry.name}")
 
 
 def _differs(info: os.stat_result, copy: Path, since: float | None, fields: Sequence[str]) -> bool:
@@ -257,7 +265,7 @@ def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) ->
     for path in paths:
         cancellation().check()
         source, target = top / path, copy / path
-        with _reported(target, moving=moving):
+        with _copy_errors(target, moving=moving):
             info = source.lstat()
             inode = (info.st_dev, info.st_ino)
             remove(target)  # also a directory that a file or an overlay whiteout has replaced
@@ -270,7 +278,7 @@ def _copy_files(top: Path, paths: Iterable[str], copy: Path, *, moving: bool) ->
 
 
 @contextlib.contextmanager
-def _reported(target: Path, *, moving: bool) -> Iterator[None]:
+def _copy_errors(target: Path, *, moving: bool) -> Iterator[None]:
     """Handle the errors of copying one entry.
 
     A full disk raises OSError. Other errors raise ActionFailed, but are ignored if `moving` is set, because a

@@ -76,6 +76,7 @@ def _xattr_names(path: Path) -> set[str]:
 
 
 def _copy_data(source: Path, copy: Path, size: int) -> None:
+    """Copy a regular file's content: as a reflink if possible, and otherwise keeping its holes."""
     with contextlib.ExitStack() as stack:
         # A running node may have replaced the file by a link or a FIFO.
         reader = os.open(source, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)

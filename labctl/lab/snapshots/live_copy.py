@@ -26,8 +26,9 @@ from labctl.nodes.facts import NodeFacts
 FROZEN_COPY_BYTES = 64 * 1024**2
 ROUNDS = 3
 FLUSH_SECONDS = 20.0
+MAX_LISTED_PATHS = 10  # in an error's details
 # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
-TICK = 0.1
+CLOCK_TICK_SECONDS = 0.1
 # Flush the file systems on shared disks, then the disks: cached data is not in the image files.
 FLUSH = """
 while read -r device folder rest; do
@@ -58,20 +59,25 @@ def copy_lab(
     used: copying.TreeUsage,
     fast: bool,
 ) -> StateDuringCopy:
-    """Copy the lab's files and record its state."""
+    """Copy the lab's files to `tree`, and return the lab's state during the copy.
+
+    used: the size of the lab's files.  fast: see capture.take().
+    Raises ActionFailed if the files change too fast to be copied.
+    """
     if bubble.find(paths) is None:
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return StateDuringCopy()
-    longest = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
-    with freeze.Freezer(paths, longest=longest) as freezer:
-        machines, quorate = _observe(engine, say, fast=fast)
+    max_frozen_seconds = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
+    with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer:
+        machines, quorate = _flush_and_observe(engine, say, fast=fast)
         vms, disks = machines_of_lab.names(lab), _node_disks(paths)
         if vms:
             _sync_vms(engine, vms, say)
         if vms or disks:
             in_parallel(NodeDisk.flush, disks)
             used = copying.usage(paths.root, swap.content(paths))
+        # With reflinks, the whole copy is fast enough to be made while the lab is frozen.
         since = None if copying.can_clone(tree) else _copy_most(paths, tree, used, say)
         say(Text("pausing the lab briefly"))
         began = time.monotonic()
@@ -82,19 +88,19 @@ def copy_lab(
                 _copy_rest(paths, tree, since)
             finally:
                 stayed_frozen = freezer.thaw()
-        frozen = time.monotonic() - began
+        frozen_seconds = time.monotonic() - began
     if not stayed_frozen:
         raise ActionFailed(
             Text(
                 "The snapshot failed: the lab's files change too fast to be copied within {seconds:.0f} "
                 "s. The lab is still running.",
-                seconds=longest,
+                seconds=max_frozen_seconds,
             ),
             fix=Text("stop the heavy disk writes on the nodes, then retry"),
             code="snapshot.too_many_writes",
         )
-    say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen))
-    return StateDuringCopy(machines, quorate, frozen)
+    say(Text("resumed the lab after a pause of {seconds:.2f} s", seconds=frozen_seconds))
+    return StateDuringCopy(machines, quorate, frozen_seconds)
 
 
 def _node_disks(paths: LabPaths) -> list[NodeDisk]:
@@ -120,7 +126,7 @@ def _flush_disks(engine: Engine, name: str, say: ProgressCallback) -> None:
 
 
 def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> None:
-    """Make virtual machines flush their caches, so that their disk images are complete."""
+    """Make the VMs flush their caches, so that their disk images are complete."""
     say(Text("flushing the disk caches of the VMs"))
 
     def sync(name: str) -> None:
@@ -134,22 +140,29 @@ def _sync_vms(engine: Engine, names: Sequence[str], say: ProgressCallback) -> No
 
 
 def _copy_most(paths: LabPaths, tree: Path, used: copying.TreeUsage, say: ProgressCallback) -> float | None:
-    """Copy while the lab runs, until little remains. Return the time of the last flush, or None."""
-    left, since = used.disk, None
-    found: copying.TreeChanges | None = None
+    """Copy while the lab runs, until little remains.
+
+    Returns the time of the last flush, or None if the lab is so small that nothing was copied.
+    """
+    remaining_bytes, since = used.disk, None
+    changes: copying.TreeChanges | None = None
     for _ in range(ROUNDS):
-        if left <= FROZEN_COPY_BYTES:
+        if remaining_bytes <= FROZEN_COPY_BYTES:
             break
-        say(Text("copying {amount} of lab data while the lab runs", amount=copying.format_size(left)))
-        since = time.time() - TICK
+        say(
+            Text(
+                "copying {amount} of lab data while the lab runs", amount=copying.format_size(remaining_bytes)
+            )
+        )
+        since = time.time() - CLOCK_TICK_SECONDS
         copying.flush(paths.root)
         content = swap.content(paths)
-        if found is None:
+        if changes is None:
             copying.copy_all(paths.root, content, tree, moving=True)
         else:
-            copying.apply_changes(paths.root, content, tree, found, moving=True)
-        found = copying.changes(paths.root, content, tree, since=since)
-        left = found.disk
+            copying.apply_changes(paths.root, content, tree, changes, moving=True)
+        changes = copying.changes(paths.root, content, tree, since=since)
+        remaining_bytes = changes.disk
     return since
 
 
@@ -162,45 +175,46 @@ def _copy_rest(paths: LabPaths, tree: Path, since: float | None) -> None:
     if since is None:
         copying.copy_all(paths.root, content, tree)
     else:
-        left = copying.changes(paths.root, content, tree, since=since)
-        copying.apply_changes(paths.root, content, tree, left, moving=False)
+        changes = copying.changes(paths.root, content, tree, since=since)
+        copying.apply_changes(paths.root, content, tree, changes, moving=False)
     # A kernel target may still complete writes that it had received before the freeze.
     for _ in range(ROUNDS):
-        left = copying.changes(paths.root, content, tree, since=None)
-        if not left:
+        changes = copying.changes(paths.root, content, tree, since=None)
+        if not changes:
             return
-        copying.apply_changes(paths.root, content, tree, left, moving=False)
-    left = copying.changes(paths.root, content, tree, since=None)
-    if left:
+        copying.apply_changes(paths.root, content, tree, changes, moving=False)
+    changes = copying.changes(paths.root, content, tree, since=None)
+    if changes:
         raise ActionFailed(
             Text("The snapshot failed: files kept changing while the lab was paused."),
-            details="\n".join([*left.files, *left.folders, *left.gone][:10]),
+            details="\n".join([*changes.files, *changes.folders, *changes.gone][:MAX_LISTED_PATHS]),
             fix=Text("try again"),
             code="snapshot.files_changing",
         )
 
 
-def _observe(
+def _flush_and_observe(
     engine: Engine, say: ProgressCallback, *, fast: bool
 ) -> tuple[Mapping[str, ObservedMachine], bool]:
     """Flush the shared disks. Return the machines, and whether any node has quorum.
 
     Nodes that do not respond are skipped, so that a lab in any state can be copied.
+    fast: only list the machines, and report no quorum.
     """
     try:
         machines = engine.observe()
     except LabError as error:
         say(Text("could not query the lab's machines: {refused}", refused=error.message))
         return {}, False
-    on = [name for name, machine in machines.items() if machine.state is State.ON]
-    if not fast:  # even if the lab has no shared disks, because a node may serve as a target
-        say(Text("flushing the shared disks"))
+    if fast:
+        return machines, False
+    powered_on = [name for name, machine in machines.items() if machine.state is State.ON]
+    # Flush even if the lab has no shared disks, because a node may serve as a target.
+    say(Text("flushing the shared disks"))
 
     def flush_and_ask(name: str) -> NodeFacts:
-        if not fast:
-            _flush_disks(engine, name, say)
-        return NodeFacts() if fast else state.ask(engine.node(name))
+        _flush_disks(engine, name, say)
+        return state.ask(engine.node(name))
 
-    return machines, any(
-        member.cluster and member.cluster.quorate for member in in_parallel(flush_and_ask, on)
-    )
+    members = in_parallel(flush_and_ask, powered_on)
+    return machines, any(member.cluster and member.cluster.quorate for member in members)

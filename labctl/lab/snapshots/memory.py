@@ -1,4 +1,4 @@
-"""Saves the memory of virtual machines with a snapshot, so that a restore resumes them.
+"""Saves the memory of VMs with a snapshot, so that a restore resumes them.
 
 Booting takes minutes under emulation; resuming takes a second. This applies only to labs without containers,
 whose memory cannot be saved (docs/adr/0012-snapshots.md).
@@ -43,11 +43,11 @@ def saved(
         yield
         return
     states = {**engine.observe(), **engine.appliances()}
-    on = [name for name, machine in states.items() if machine.state is State.ON]
+    running_vms = [name for name, machine in states.items() if machine.state is State.ON]
     active_vms = [name for name, machine in states.items() if machine.state is not State.OFF]
-    _marker(paths).write_text(json.dumps(on))
+    _paused_vms_file(paths).write_text(json.dumps(running_vms))
     try:
-        in_parallel(engine.freeze, on)
+        in_parallel(engine.freeze, running_vms)
         folder.mkdir(mode=0o700)
         try:
             needed = sum(engine.held_in_memory(name) for name in active_vms)
@@ -79,7 +79,7 @@ def resume_if_paused(paths: LabPaths) -> bool:
 
     The caller must hold the lab's lock, and libvirt must be running.
     """
-    if not _marker(paths).exists():
+    if not _paused_vms_file(paths).exists():
         return False
     with contextlib.closing(engine_of(paths)) as engine:
         _resume(engine, paths)
@@ -142,10 +142,10 @@ def size(folder: Path) -> int:
 def _resume(engine: Engine, paths: LabPaths) -> None:
     """Resume the paused VMs that the marker file lists, and remove that file."""
     states = {**engine.observe(), **engine.appliances()}
-    names = [name for name in json.loads(_marker(paths).read_text() or "[]") if name in states]
+    names = [name for name in json.loads(_paused_vms_file(paths).read_text() or "[]") if name in states]
     in_parallel(engine.thaw, [name for name in names if states[name].state is State.FROZEN])
-    _marker(paths).unlink()
+    _paused_vms_file(paths).unlink()
 
 
-def _marker(paths: LabPaths) -> Path:
+def _paused_vms_file(paths: LabPaths) -> Path:
     return paths.root / "held.json"

@@ -33,6 +33,8 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
 
 QUORUM_SECONDS = 90.0
+QUORUM_SECONDS_PER_NODE = 15
+QUORUM_POLL_SECONDS = 0.3
 
 
 @dataclass(frozen=True)
@@ -59,24 +61,29 @@ def restore(
 ) -> Restored:
     """Restore a snapshot and start the lab, discarding its current state, whatever that is.
 
-    for_start: keep the current lab description, which must describe the same machines.
+    for_start: the snapshot is an exercise's start state. The lab then keeps its current description, which
+    must describe the same machines.
     discard_first: delete the current state first if there is no space for both.
     fencing: also wait until the fence devices are running.  boot_only: as for UpRequest.
     on_swap: called when the lab has the snapshot's files, before it starts.
     UsageError, BadFile, HostLacks and Busy leave the lab unchanged. Errors of `up` are passed on.
     """
     began = time.monotonic()
-    what = f"labctl snapshot restore {name} --lab {paths.lab}"
-    with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=progress.say):
+    command = f"labctl snapshot restore {name} --lab {paths.lab}"
+    with lock.held(paths.lab, command, lock_timeout=lock_timeout, on_wait=progress.say):
         with progress.during(Text("restore")):
             chosen = snapshot.load(paths, name)
             snapshot.remove_incomplete(paths)
             undo.recover(paths, progress.say)
             record = verify(paths, chosen)
-            if for_start and (now := resolved.load(paths)):
-                require_same_machines(paths, chosen, now.lab)
-                today = {"options": now.options, "described": now.described, "lab": now.lab}
-                record = record.model_copy(update=today)
+            if for_start and (current_record := resolved.load(paths)):
+                require_same_machines(paths, chosen, current_record.lab)
+                current_description = {
+                    "options": current_record.options,
+                    "described": current_record.described,
+                    "lab": current_record.lab,
+                }
+                record = record.model_copy(update=current_description)
             commit = _stage_copy(paths, chosen, progress, discard_first=discard_first)
             progress.say(Text("stopping the lab and replacing its files with the snapshot"))
             freeze.thaw_if_left(paths)
@@ -96,7 +103,8 @@ def restore(
         )
         with swap.deleting_old_content(paths):
             bring_up_locked(request, progress, memory_in=memory_directory)
-        quorate = chosen.quorate  # `up` has waited for it if it has started the cluster
+        quorate = chosen.quorate
+        # `up` has waited for quorum only if it has started the cluster itself.
         if quorate and (boot_only or record.until == Until.NODES):
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(record.lab, paths, progress)
@@ -131,21 +139,21 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
         )
     tree = snapshot.folder(paths, chosen.name) / TREE
     try:
-        kept = resolved.load(paths, tree)
+        record = resolved.load(paths, tree)
     except BadFile as error:  # its fix applies to the lab's lab.json, not to a snapshot's
         message = Text("Snapshot {name} is damaged.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message, details=error.message) from None
-    if kept is None:
+    if record is None:
         message = Text("Snapshot {name} is incomplete: lab.json is missing.", name=chosen.name)
         raise snapshot.damaged(paths, chosen.name, message)
-    _require_same_nodes(paths, chosen, kept.lab)
-    there = copying.usage(tree, chosen.names)
-    if (there.entries, there.size) != (chosen.entries, chosen.bytes):
+    _require_same_nodes(paths, chosen, record.lab)
+    actual = copying.usage(tree, chosen.names)
+    if (actual.entries, actual.size) != (chosen.entries, chosen.bytes):
         message = Text("Snapshot {name} is incomplete.", name=chosen.name)
         details = Text(
             "Expected {kept} files with {bytes} bytes; found {entries} files with {size} bytes.",
-            entries=there.entries,
-            size=there.size,
+            entries=actual.entries,
+            size=actual.size,
             kept=chosen.entries,
             bytes=chosen.bytes,
         )
@@ -156,8 +164,8 @@ def verify(paths: LabPaths, chosen: Snapshot, has_image: Callable[[str], bool] =
             name=chosen.name,
         )
         raise snapshot.damaged(paths, chosen.name, message)
-    _verify_images(paths, chosen, kept, has_image)
-    return kept
+    _verify_images(paths, chosen, record, has_image)
+    return record
 
 
 def _verify_images(
@@ -186,14 +194,14 @@ def _verify_images(
 
 def _require_same_nodes(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> None:
     """Check that the lab has the snapshot's node names and family. Raises UsageError, BadFile."""
-    today = [node.name for node in lab.nodes]
-    if sorted(chosen.nodes) != sorted(today):
+    lab_nodes = [node.name for node in lab.nodes]
+    if sorted(chosen.nodes) != sorted(lab_nodes):
         raise UsageError(
             Text("Snapshot {name} has different nodes than the lab.", name=chosen.name),
             details=Text(
                 "Nodes in the snapshot: {kept}. Nodes in the lab: {nodes}.",
                 kept=", ".join(chosen.nodes),
-                nodes=", ".join(today),
+                nodes=", ".join(lab_nodes),
             ),
             fix=f"labctl snapshot list --lab {paths.lab}",
             code="snapshot.other_nodes",
@@ -254,14 +262,14 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         name=chosen.name,
         lab=lab,
     )
-    full = Text(
+    disk_full_message = Text(
         "The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name
     )
     try:
         copying.require_space(paths.root, needed, what, fix)
         progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
         with copying.on_disk_full(
-            full,
+            disk_full_message,
             Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(needed)),
             fix,
         ):
@@ -276,44 +284,45 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         if not discard_first:
             raise
         shortage = error
-    old = copying.usage(paths.root, swap.content(paths)).disk
-    copying.require_space(paths.root, needed, what, snapshot.free_space(paths), freed=old)
+    current_bytes = copying.usage(paths.root, swap.content(paths)).disk
+    copying.require_space(paths.root, needed, what, snapshot.free_space(paths), freed=current_bytes)
     undo.release_content(paths, shortage)
     progress.say(
         Text(
             "not enough disk space to keep the lab's current state during the restore; deleting it first"
             " ({amount})",
-            amount=copying.format_size(old),
+            amount=copying.format_size(current_bytes),
         )
     )
     return swap.commit_in_place
 
 
 def _await_quorum(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> bool:
-    """Wait for quorum in a manually built cluster. Return False if it is not enabled at boot."""
-    last: str = Text("no node responds")
+    """Wait for quorum in a cluster that `up` has not waited for. False if it is not enabled at boot."""
+    last_seen: str = Text("no node responds")
 
     def quorum_state() -> str:
-        nonlocal last
+        """Return "yes" for quorum, "disabled" if no node starts corosync, and "" to keep waiting."""
+        nonlocal last_seen
         members = []
         for node in lab.nodes:
             member = state.ask(engine.node(node.name))
             if member.cluster and member.cluster.quorate and member.cluster.dc:
                 return "yes"
-            last = Joined(": ", [node.name, member.failure or Text("no quorum")])
+            last_seen = Joined(": ", [node.name, member.failure or Text("no quorum")])
             members.append(member)
         disabled = all(member.booted and not member.runs("corosync") for member in members)
         return "disabled" if disabled else ""
 
     with closing(engine_of(paths)) as engine:
-        found = wait_until(
+        outcome = wait_until(
             Text("the restored cluster to be quorate"),
             quorum_state,
-            timeout=Deadline(QUORUM_SECONDS + 15 * len(lab.nodes), engine),
-            every=scaled(0.3, engine),
-            last_seen=lambda: last,
+            timeout=Deadline(QUORUM_SECONDS + QUORUM_SECONDS_PER_NODE * len(lab.nodes), engine),
+            every=scaled(QUORUM_POLL_SECONDS, engine),
+            last_seen=lambda: last_seen,
             fix=f"labctl status --lab {paths.lab}",
         )
-    if found == "disabled":
+    if outcome == "disabled":
         progress.say(Text("the cluster is not enabled at boot; start it with: pcs cluster start --all"))
-    return found == "yes"
+    return outcome == "yes"

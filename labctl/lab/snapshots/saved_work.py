@@ -70,10 +70,14 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
 
 
 def prune(paths: LabPaths) -> list[str]:
-    """Delete the saved work beyond KEPT, and return its names. The caller must hold the lab's lock."""
+    """Delete saved work until KEPT snapshots remain, and return the deleted names.
+
+    The caller must hold the lab's lock.
+    """
     saved, deleted = labels(paths), []
     while len(saved) > KEPT:
-        name = list(saved)[_least_needed([(label.student, label.exercise) for label in saved.values()])]
+        subjects = [(label.student, label.exercise) for label in saved.values()]
+        name = list(saved)[_least_needed(subjects)]
         snapshot.remove(paths, name)
         deleted.append(name)
         del saved[name]

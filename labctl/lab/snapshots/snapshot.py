@@ -90,9 +90,10 @@ def numbered(paths: LabPaths, prefix: str) -> list[str]:
 
 
 def next_numbered(paths: LabPaths, prefix: str) -> str:
-    """Return the name that follows those of numbered()."""
+    """Return the prefix followed by the next unused number, e.g. before-up-3."""
     taken = numbered(paths, prefix)
-    return f"{prefix}{int(taken[-1].removeprefix(prefix)) + 1 if taken else 1}"
+    last_number = int(taken[-1].removeprefix(prefix)) if taken else 0
+    return f"{prefix}{last_number + 1}"
 
 
 def free_space(paths: LabPaths) -> Text:
@@ -199,7 +200,7 @@ def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_
 
 
 def remove(paths: LabPaths, name: str) -> None:
-    """Delete a snapshot; a kill leaves all of it or nothing. The caller must hold the lab's lock."""
+    """Delete a snapshot atomically, by renaming it first. The caller must hold the lab's lock."""
     remove_incomplete(paths)  # a killed deletion may have left the temporary name
     folder(paths, name).rename(paths.snapshots / f".{name}.deleted")
     remove_incomplete(paths)

@@ -66,7 +66,7 @@ def go_to(
 
 
 def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
-    """Delete everything except the lab's secrets and record, and recreate the lab.
+    """Delete everything except the lab's secrets and record, and bring the lab up to the stage `until`.
 
     This also works if the lab has filled the disk. UsageError and BadFile leave the lab unchanged; HostLacks
     and the errors of `up` do not.

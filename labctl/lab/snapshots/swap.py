@@ -42,9 +42,9 @@ def content(paths: LabPaths) -> list[str]:
 
 def prepare(paths: LabPaths) -> Path:
     """Create an empty directory for the new content."""
-    remove_tree(_folder(paths))
-    tree = _folder(paths) / "tree"
-    for folder in (_folder(paths), tree):
+    remove_tree(_work_directory(paths))
+    tree = _work_directory(paths) / "tree"
+    for folder in (_work_directory(paths), tree):
         folder.mkdir(mode=0o700)
     return tree
 
@@ -52,7 +52,7 @@ def prepare(paths: LabPaths) -> Path:
 def abort(paths: LabPaths) -> None:
     """Discard the new content, unless the swap has been committed."""
     if not _marker(paths).exists():
-        remove_tree(_folder(paths))
+        remove_tree(_work_directory(paths))
 
 
 def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoable: bool = False) -> None:
@@ -67,9 +67,9 @@ def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoabl
 
 @contextlib.contextmanager
 def deleting_old_content(paths: LabPaths) -> Iterator[None]:
-    """Delete what commit() has replaced while the block runs. That mostly waits for the disk."""
+    """Delete the content that commit() has replaced, in a thread, while the block runs."""
     with ThreadPool(1) as pool:
-        deletion = pool.submit(remove_tree, _folder(paths))
+        deletion = pool.submit(remove_tree, _work_directory(paths))
         yield
         deletion.result()
 
@@ -79,7 +79,7 @@ def commit_in_place(paths: LabPaths, names: Sequence[str], snapshot: str) -> Non
 
     Raises HostLacks if there is still no space; a later command then completes the swap.
     """
-    remove_tree(_folder(paths))
+    remove_tree(_work_directory(paths))
     try:
         _mark(paths, names, snapshot, whole=False)
     except OSError as error:
@@ -102,7 +102,7 @@ def clear(paths: LabPaths, kept: Sequence[str]) -> None:
             raise
         # No space for the marker. A kill before it is written only leaves less to delete.
         end_processes(paths)
-        remove_tree(_folder(paths) / "old")
+        remove_tree(_work_directory(paths) / "old")
         empty(paths, kept)
         _mark(paths, kept, "", whole=True)
         finish_interrupted(paths)
@@ -111,10 +111,11 @@ def clear(paths: LabPaths, kept: Sequence[str]) -> None:
 def source(paths: LabPaths) -> str:
     """Return the snapshot that an interrupted restore still has to copy, or ""."""
     try:
-        wanted = json.loads(_marker(paths).read_text())
+        marker = json.loads(_marker(paths).read_text())
     except FileNotFoundError:
         return ""
-    return "" if wanted["whole"] else str(wanted["snapshot"])
+    is_copy_complete = marker["whole"]
+    return "" if is_copy_complete else str(marker["snapshot"])
 
 
 def last(paths: LabPaths) -> tuple[str, float]:
@@ -132,7 +133,7 @@ def finish_interrupted(paths: LabPaths) -> bool:
     Returns True if the content was replaced; the lab is then stopped.
     """
     is_replaced = _swap_if_marked(paths)
-    remove_tree(_folder(paths))
+    remove_tree(_work_directory(paths))
     return is_replaced
 
 
@@ -146,9 +147,9 @@ def _swap_if_marked(paths: LabPaths) -> bool:
     end_processes(paths)
     is_copy_complete = marker["whole"]
     if not is_copy_complete:
-        _copy(paths, names, snapshot)
+        _copy_in_place(paths, names, snapshot)
         _mark(paths, names, snapshot, whole=True)
-    old_tree = paths.undo / "tree" if marker.get("undoable") else _folder(paths) / "old"
+    old_tree = paths.undo / "tree" if marker.get("undoable") else _work_directory(paths) / "old"
     _exchange_entries(paths, names, old_tree)
     paths.restored.write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
     _marker(paths).unlink()
@@ -157,7 +158,7 @@ def _swap_if_marked(paths: LabPaths) -> bool:
 
 def _exchange_entries(paths: LabPaths, new_names: Collection[str], old_tree: Path) -> None:
     """Move the lab's entries to old_tree, and the prepared ones into the lab. This can be repeated."""
-    new_tree = _folder(paths) / "tree"
+    new_tree = _work_directory(paths) / "tree"
     old_tree.mkdir(exist_ok=True)
     for name in [*content(paths), *sorted(new_names)]:
         entry = paths.root / name
@@ -174,14 +175,14 @@ def _mark(
     paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool, undoable: bool = False
 ) -> None:
     """Write the marker. whole: the new content is complete, and need not be copied from the snapshot."""
-    _folder(paths).mkdir(mode=0o700, exist_ok=True)
+    _work_directory(paths).mkdir(mode=0o700, exist_ok=True)
     marker = {"names": sorted(names), "snapshot": snapshot, "whole": whole, "undoable": undoable}
     files.write(_marker(paths), json.dumps(marker))
 
 
-def _copy(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
+def _copy_in_place(paths: LabPaths, names: Collection[str], snapshot: str) -> None:
     """Delete the old content and copy the snapshot. Can be repeated after an interruption."""
-    lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _folder(paths) / "tree"
+    lab, origin, tree = paths.lab, paths.snapshots / snapshot / "tree", _work_directory(paths) / "tree"
     if not origin.is_dir():
         raise ActionFailed(
             Text(
@@ -218,9 +219,9 @@ def empty(paths: LabPaths, kept: Collection[str] = ()) -> None:
             copying.remove(paths.root / name)
 
 
-def _folder(paths: LabPaths) -> Path:
+def _work_directory(paths: LabPaths) -> Path:
     return paths.root / ".restore"
 
 
 def _marker(paths: LabPaths) -> Path:
-    return _folder(paths) / "marker"
+    return _work_directory(paths) / "marker"

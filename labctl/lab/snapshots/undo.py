@@ -1,8 +1,8 @@
-"""Makes the replacement of a lab's work one transaction (docs/adr/0089-saved-work.md).
+"""Lets a command that replaces a lab's content be undone (docs/adr/0089-saved-work.md).
 
-`.undo/attempt` has copies of the files that describe the open attempt; the transaction is open as long as it
-exists. The first swap moves the lab's content to `.undo/tree` instead of deleting it. roll_back() returns
-both, and can be repeated after a kill. All callers must hold the lab's lock.
+`.undo/attempt` has copies of the files that describe the student's current attempt; the transaction is open
+as long as it exists. The first swap (swap.py) moves the lab's content to `.undo/tree` instead of deleting it.
+roll_back() restores both, and can be repeated after a kill. All callers must hold the lab's lock.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from labctl.lab.snapshots.copying import remove_tree
 
 ATTEMPT, TREE = "attempt", "tree"
 CANNOT_SAVE = "exercise.cannot_save"
-_RETURNING = "returning"  # the name of the tree once the content that has replaced it is deleted
+_RETURNING = "returning"  # the name of TREE while roll_back() moves its entries back into the lab
 
 
 @dataclass
@@ -71,7 +71,7 @@ def is_running(paths: LabPaths) -> bool:
 
 
 def begin(paths: LabPaths) -> None:
-    """Open the transaction. Raises OSError."""
+    """Open the transaction by saving copies of the attempt's files. Raises OSError."""
     partial = paths.undo / f".{ATTEMPT}"
     for folder in (paths.undo, partial):
         folder.mkdir(mode=0o700)
@@ -186,6 +186,7 @@ def _put_back(copy: Path, file: Path) -> None:
 
 
 def _attempt_files(paths: LabPaths) -> tuple[Path, ...]:
+    """Return the files that describe the student's current attempt at an exercise."""
     return (
         paths.course, paths.attempt_notes, paths.intent, paths.concealed, paths.prepared, paths.boot,
         paths.restored,

@@ -66,11 +66,11 @@ def examine(
     question, since: see labctl.diagnose.gather.  Raises ActionFailed, also for a failure of labctl itself.
     """
     with internal_failures.raising(lab_paths(known.lab.name)):
-        found = _examine(engine, known, active_tests, question, since)
-        if active_tests and any(TIMED_OUT in result.message for result in found.failures):
+        examined = _examine(engine, known, active_tests, question, since)
+        if active_tests and any(TIMED_OUT in result.message for result in examined.failures):
             internal_failures.check()
-            found = _examine(engine, known, active_tests, question, since)
-        return found
+            examined = _examine(engine, known, active_tests, question, since)
+        return examined
 
 
 def examine_for_status(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
@@ -96,7 +96,7 @@ def warn_of_restart(paths: LabPaths) -> None:
 
 
 def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Examined:
-    """Only the facts and events that explain where resources run. No checks are run."""
+    """Collect only the facts and events that explain where resources run, and run no checks."""
     with internal_failures.raising(lab_paths(known.lab.name)):
         machines = engine.observe()
         facts = gather(
@@ -118,35 +118,37 @@ def _why_no_outside(lab: LabSpec, active_tests: bool) -> str:
     return why_no_outside() if active_tests else NOT_REQUESTED
 
 
-def _injected(active: record.ActiveFault) -> Injected:
+def _injected_fault(active: record.ActiveFault) -> Injected:
     kind = KINDS.get(active.fault.kind)  # a later labctl may have injected it
     return Injected(active.id, kind.fails if kind else (), active.fault.nodes)
 
 
 def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: str, since: float) -> Examined:
+    """Gather the facts of the nodes and the shared disks in parallel, and run the checks. See examine()."""
     lab, until, paths = known.lab, known.until, lab_paths(known.lab.name)
-    faults = [_injected(active) for active in record.active(paths)]
-    # The lab's daemon has the BMCs. It rewrites this file whenever it starts or gets new settings.
-    surroundings = "" if faults else str(files.read_object(paths.ready).get("since", ""))
+    faults = [_injected_fault(active) for active in record.active(paths)]
+    # The lab's daemon serves the BMCs. It rewrites this file whenever it starts or gets new settings.
+    daemon_started = "" if faults else str(files.read_object(paths.ready).get("since", ""))
     with ThreadPool(2) as pool:
-        disks = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
-        host_offline = pool.submit(_why_no_outside, lab, active_tests)
+        storage_query = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
+        outside_query = pool.submit(_why_no_outside, lab, active_tests)
         machines = engine.observe()
 
         def probe(*, outside: bool) -> Facts:
             return gather(
                 engine, lab, timeout=PROBE_SECONDS, outside=outside, pcsd=True, question=question,
-                since=since, machines=machines, fresh=active_tests, surroundings=surroundings,
+                since=since, machines=machines, fresh=active_tests, surroundings=daemon_started,
             )  # fmt: skip
 
         # On an offline host, the DNS query ends only with a timeout. Do not wait for it: probe without the
         # outbound test, and probe again if the host turns out to be online.
-        outside = bool(wait([host_offline], DNS_ANSWER_SECONDS).done) and not host_offline.result()
-        facts = probe(outside=outside)
-        no_outside = host_offline.result()
-        if not outside and not no_outside:
+        has_answer = bool(wait([outside_query], DNS_ANSWER_SECONDS).done)
+        is_known_online = has_answer and not outside_query.result()
+        facts = probe(outside=is_known_online)
+        skip_outside_reason = outside_query.result()
+        if not is_known_online and not skip_outside_reason:
             facts = probe(outside=True)
-        seen = disks.result()
+        storage_facts = storage_query.result()
     any_failed = any(answer.failed_units for answer in facts.values() if isinstance(answer, NodeFacts))
     tolerated = verdicts.tolerated_units(known.image) if any_failed else ()
     clusters = rosters(lab, facts)
@@ -161,15 +163,16 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
         lab,
         facts,
         stage=until.value,
-        no_outside=no_outside,
-        storage=seen,
+        no_outside=skip_outside_reason,
+        storage=storage_facts,
         faults=faults,
         tolerated_units=tolerated,
         diagnoses=diagnoses,
         failure_causes=causes,
         intended=intended,
     )
-    return Examined(machines, facts, seen, tuple(results), _events(lab, facts) if since else (), causes)
+    events = _events(lab, facts) if since else ()
+    return Examined(machines, facts, storage_facts, tuple(results), events, causes)
 
 
 def failure_causes(
@@ -199,5 +202,6 @@ def _events(lab: LabSpec, facts: Facts) -> tuple[LogEvent, ...]:
     for roster in others:
         of_cluster = {name: journals.pop(name) for name in roster.machines if name in journals}
         events += history(of_cluster, {member.id: member.name for member in roster.members})
+    # The first cluster also gets the journals of the machines that are in no cluster.
     events += history(journals, {member.id: member.name for member in first.members})
     return tuple(sorted(events, key=lambda event: event.at))

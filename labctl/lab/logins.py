@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
@@ -31,14 +32,21 @@ LOGINS = {
     PASSWORD: Text("ssh login as root with the lab's password"),
     PCSD: Text("pcsd login as hacluster with the lab's password"),
 }
-BY_PASSWORD = {PASSWORD: ("ssh", "root"), PCSD: ("pcsd", "hacluster")}  # service and account
+
+
+class PasswordLogin(NamedTuple):
+    service: str
+    account: str
+
+
+BY_PASSWORD = {PASSWORD: PasswordLogin("ssh", "root"), PCSD: PasswordLogin("pcsd", "hacluster")}
 LOGIN_SECONDS = 20.0
 PARALLEL_NODES = 4  # password hashing is slow by design
 
 
 @dataclass(frozen=True)
 class Logins:
-    """Tests the logins of a running lab. facts: show which daemons are running."""
+    """Tests the logins of a running lab. facts: used to tell whether sshd and pcsd are running."""
 
     lab: LabSpec
     paths: LabPaths
@@ -47,52 +55,50 @@ class Logins:
     facts: Facts
 
     def check(self) -> list[CheckResult]:
-        """One result per login and node; never raises for a node's state."""
+        """Return one result per login and node. A node in a bad state yields results, not an exception."""
         with ThreadPool(PARALLEL_NODES) as pool:
             by_node = list(pool.map(self._check_node, self.lab.nodes))
         checks = [check for check in LOGINS if check != PCSD or self.lab.cluster.enabled]
         return [results[check] for check in checks for results in by_node]
 
     def _check_node(self, node: NodeSpec) -> dict[str, CheckResult]:
-        reasons = {check: self._skip_reason(check, node) for check in LOGINS}
-        results = {check: skipped(check, node.name, reason) for check, reason in reasons.items() if reason}
-        if all(reasons.values()):
+        """Try each login on one node, and return the results by check id."""
+        results: dict[str, CheckResult] = {}
+        to_test = []
+        for check in LOGINS:
+            if reason := self._skip_reason(check, node):
+                results[check] = skipped(check, node.name, reason)
+            else:
+                to_test.append(check)
+        if not to_test:
             return results
         key = secrets.load_or_make(self.paths.secrets, self.lab.name).ssh_public.strip()
-        errors, key_listed = self._by_password(
-            node, key, [login for login in BY_PASSWORD if not reasons[login]]
-        )
-        if not reasons[KEY]:
-            errors[KEY] = self._by_key(node)
+        password_checks = [check for check in to_test if check in BY_PASSWORD]
+        errors, key_listed = self._log_in_by_password(node, key, password_checks)
+        if KEY in to_test:
+            errors[KEY] = self._log_in_by_key(node)
         for check, error in errors.items():
             if not error:
                 results[check] = passed(check, node.name, Text("{login} works.", login=LOGINS[check]))
-                continue
-            if node.is_plain and "'sshpass'" in error:
-                text = Text("{node} has no sshpass to test the login with.", node=node.name)
-                results[check] = skipped(check, node.name, text)
-                continue
-            if error == REJECTED and self._has_other_password(node, check):
-                text = Text(
-                    "The password of {user} was changed on this node, so the login was not tested.",
-                    user=BY_PASSWORD[check][1],
+            elif reason := self._why_inconclusive(check, node, error):
+                results[check] = skipped(check, node.name, reason)
+            else:
+                hint = _hint(check, node, errors, key, key_listed=key_listed)
+                results[check] = failed(
+                    check, node.name, _problem(check, node, error), for_lab(self.lab.name, hint)
                 )
-                results[check] = skipped(check, node.name, text)
-                continue
-            hint = f"labctl logs {node.name}"
-            if check == KEY and not key_listed:
-                script = f'umask 077; mkdir -p {KEYS.parent}; printf "\\n%s\\n" "$0" >>{KEYS}'
-                hint = in_node(node.name, "sh", "-c", script, key)
-            # If a listed key is refused, too, the fault is in PAM and a new password does not help.
-            elif error == REJECTED and not (key_listed and errors.get(KEY)):
-                hint = in_node(node.name, "passwd", BY_PASSWORD[check][1])
-            reason = Text("the password was rejected") if error == REJECTED else error
-            message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
-            problem = CheckProblem(
-                message, after=of_machine(node.name, "reach") if check == KEY else frozenset()
-            )
-            results[check] = failed(check, node.name, problem, for_lab(self.lab.name, hint))
         return results
+
+    def _why_inconclusive(self, check: str, node: NodeSpec, error: str) -> str:
+        """Return the reason why a failed login does not show a problem of the node; "" if it does."""
+        if node.is_plain and "'sshpass'" in error:
+            return Text("{node} has no sshpass to test the login with.", node=node.name)
+        if error == REJECTED and self._has_other_password(node, check):
+            return Text(
+                "The password of {user} was changed on this node, so the login was not tested.",
+                user=BY_PASSWORD[check].account,
+            )
+        return ""
 
     def _password(self, check: str) -> str:
         credentials = self.lab.credentials
@@ -101,7 +107,7 @@ class Logins:
     def _has_other_password(self, node: NodeSpec, check: str) -> bool:
         """Whether the account has a usable password that is not the lab's. A locked one starts with "!"."""
         script = """grep -q "^$1:[$]" /etc/shadow && python3 -IS -c "$0" "$1" """
-        argv = ["sh", "-c", script, scripts.source("has_password.py"), BY_PASSWORD[check][1]]
+        argv = ["sh", "-c", script, scripts.source("has_password.py"), BY_PASSWORD[check].account]
         try:
             done = self.engine.node(node.name).run(argv, stdin=self._password(check), timeout=LOGIN_SECONDS)
         except LabError:
@@ -125,7 +131,7 @@ class Logins:
             return Text("The lab file sets no password for this account.")
         return ""
 
-    def _by_key(self, node: NodeSpec) -> str:
+    def _log_in_by_key(self, node: NodeSpec) -> str:
         """Log in from the host as `labctl ssh` does. Returns the error, or "" on success."""
         timeout = scaled(LOGIN_SECONDS, self.engine)
         # ssh uses the first value of each option (ssh_config(5)), so these override those of ssh_options().
@@ -141,14 +147,17 @@ class Logins:
             done = run(argv, timeout=timeout, check=False)
         except LabError as error:
             return error.message
-        return "" if done.ok else done.stderr.strip().rpartition("\n")[2] or f"exit code {done.rc}"
+        if done.ok:
+            return ""
+        last_error_line = done.stderr.strip().rpartition("\n")[2]
+        return last_error_line or f"exit code {done.rc}"
 
-    def _by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
+    def _log_in_by_password(self, node: NodeSpec, key: str, checks: list[str]) -> tuple[dict[str, str], bool]:
         """Try these password logins from inside the node.
 
         Returns the error of each ("" on success), and whether root's authorized_keys lists `key`.
         """
-        passwords = {BY_PASSWORD[check][0]: self._password(check) for check in checks}
+        passwords = {BY_PASSWORD[check].service: self._password(check) for check in checks}
         request = {"timeout": scaled(LOGIN_SECONDS, self.engine), "key": key, "passwords": passwords}
         argv = ["python3", "-IS", "-c", scripts.source("log_in.py")]
         try:
@@ -156,4 +165,27 @@ class Logins:
         except LabError as error:
             return dict.fromkeys(checks, error.message), True
         answer = json.loads(done.stdout)
-        return {check: answer["errors"][BY_PASSWORD[check][0]] for check in checks}, answer["key_listed"]
+        errors = {check: answer["errors"][BY_PASSWORD[check].service] for check in checks}
+        return errors, answer["key_listed"]
+
+
+def _problem(check: str, node: NodeSpec, error: str) -> CheckProblem:
+    reason = Text("the password was rejected") if error == REJECTED else error
+    message = Text("{login} failed: {reason}", login=LOGINS[check], reason=reason)
+    # Only the login by key comes from the host, so only that can fail because the node is unreachable.
+    return CheckProblem(message, after=of_machine(node.name, "reach") if check == KEY else frozenset())
+
+
+def _hint(check: str, node: NodeSpec, errors: dict[str, str], key: str, *, key_listed: bool) -> str:
+    """Return the command that fixes a failed login, or else the one that shows the node's logs.
+
+    errors: the error of each login on the node.  key_listed: root's authorized_keys has the lab's `key`.
+    """
+    if check == KEY and not key_listed:
+        add_key = f'umask 077; mkdir -p {KEYS.parent}; printf "\\n%s\\n" "$0" >>{KEYS}'
+        return in_node(node.name, "sh", "-c", add_key, key)
+    # If a listed key is refused, too, the fault is in PAM and a new password does not help.
+    is_pam_at_fault = key_listed and errors.get(KEY)
+    if errors[check] == REJECTED and not is_pam_at_fault:
+        return in_node(node.name, "passwd", BY_PASSWORD[check].account)
+    return f"labctl logs {node.name}"

@@ -52,19 +52,21 @@ def lab_status(
     gone = {name for name, state in states.items() if state in GONE}
     clusters = rosters(lab, facts)
     names = [roster.lab.cluster.name for roster in clusters]
-    if len(set(names)) < len(names):
+    has_duplicate_names = len(set(names)) < len(names)
+    if has_duplicate_names:  # a user has built more clusters than the lab file names
         names = [roster.name for roster in clusters]
-    named = list(zip(names, clusters, strict=True))
+    named_clusters = list(zip(names, clusters, strict=True))
 
     def node_status(node: NodeSpec) -> NodeStatus:
-        status = _node(node, states[node.name], facts, clusters)
+        status = _node_status(node, states[node.name], facts, clusters)
         if lab.is_one_cluster and len(clusters) == 1:
             return status
-        cluster = next((name for name, roster in named if roster.entry(node.name)), None)
+        cluster = next((name for name, roster in named_clusters if roster.entry(node.name)), None)
         return NodeStatusWithRole(**dict(status), role=node.role, cluster_name=cluster)
 
-    statuses = [
-        _cluster(name, roster, facts, gone, causes.get(roster.reference or "", {})) for name, roster in named
+    cluster_statuses = [
+        _cluster_status(name, roster, facts, gone, causes.get(roster.reference or "", {}))
+        for name, roster in named_clusters
     ]
     return LabStatus(
         lab=lab.name,
@@ -72,8 +74,8 @@ def lab_status(
         family=lab.family,
         state=lab_state(lab, set(states.values()), facts, clusters),
         nodes=[node_status(node) for node in lab.nodes],
-        cluster=statuses[0] if statuses else _no_cluster(lab),
-        clusters=statuses if len(statuses) > 1 else None,
+        cluster=cluster_statuses[0] if cluster_statuses else _no_cluster(lab),
+        clusters=cluster_statuses if len(cluster_statuses) > 1 else None,
         storage=storage_status(lab, storage, facts) if storage else StorageStatus(driver=None, disks=[]),
     )
 
@@ -91,7 +93,7 @@ def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence
         return "absent"
     if states <= GONE:
         return "stopped"
-    answers = _answers(lab, facts)
+    answers = _answering_nodes(lab, facts)
     if len(answers) < len(lab.nodes) or states != {State.ON}:
         return "degraded"
     if clusters and not any(answer.corosync_conf or answer.cluster for answer in answers):
@@ -99,13 +101,15 @@ def lab_state(lab: LabSpec, states: set[State], facts: Facts, clusters: Sequence
     return "up" if all(_is_healthy(roster, facts) for roster in clusters) else "degraded"
 
 
-def _answers(lab: LabSpec, facts: Facts) -> list[NodeFacts]:
+def _answering_nodes(lab: LabSpec, facts: Facts) -> list[NodeFacts]:
     """Return the facts of the nodes that have answered."""
     return [answer for node in lab.nodes if isinstance(answer := facts.get(node.name), NodeFacts)]
 
 
 def _is_healthy(roster: Roster, facts: Facts) -> bool:
-    view, with_pacemaker = roster.view, [answer for answer in _answers(roster.lab, facts) if answer.cluster]
+    """Whether a cluster is one partition with quorum and a DC, and all its nodes are online."""
+    view = roster.view
+    with_pacemaker = [answer for answer in _answering_nodes(roster.lab, facts) if answer.cluster]
     if view is None or len(with_pacemaker) < len(roster.lab.nodes):
         return False
     online = all(entry.name in view.healthy for entry in roster.entries if entry.kind != "guest")
@@ -117,16 +121,16 @@ def machine_state(machines: Mapping[str, ObservedMachine], name: str) -> State:
     return machines[name].state if name in machines else State.MISSING
 
 
-def _node(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[Roster]) -> NodeStatus:
+def _node_status(node: NodeSpec, state: State, facts: Facts, clusters: Sequence[Roster]) -> NodeStatus:
+    """Build one node's status: its power state, its addresses and its state in its cluster."""
     roster = roster_of(clusters, node.name)
     entry = roster.entry(node.name) if roster and roster.found else None
-    membership: MemberState | None
-    if roster is None or entry is None or roster.view is None:
-        was_removed = node.is_member and roster is None and any(cluster.view for cluster in clusters)
-        membership = "offline" if was_removed else None
-    else:
+    membership: MemberState | None = None
+    if roster and entry and roster.view:
         member = next((member for member in roster.view.nodes if member.name == entry.name), None)
         membership = "offline" if member is None or state in GONE else member_state(member)
+    elif node.is_member and roster is None and any(cluster.view for cluster in clusters):
+        membership = "offline"  # the node was removed from its cluster
     return NodeStatus(
         name=node.name,
         hostname=node.hostname,
@@ -164,18 +168,23 @@ def member_state(node: ClusterNode) -> MemberState:
     return next((state for state, applies in states.items() if applies), "online")
 
 
-def _cluster(
+def _cluster_status(
     name: str, roster: Roster, facts: Facts, gone: Container[str], causes: FailureCauses = NOT_EXAMINED
 ) -> ClusterStatus:
     """Build one cluster's status.
 
     gone: the machines that are off. They are shown as offline even if the cluster has not noticed yet.
     """
-    view, dead = roster.view, {entry.name for entry in roster.entries if entry.machine in gone}
+    view = roster.view
+    dead = {entry.name for entry in roster.entries if entry.machine in gone}
     online = [node for node in view.online if node not in dead] if view else []
-    answers = _answers(roster.lab, facts)
-    by_corosync = [answer.corosync.cluster_name for answer in answers if answer.corosync]
-    by_pacemaker = [answer.fencing.cluster_name for answer in answers if answer.cluster and answer.fencing]
+    resources = view.resources if view else ()
+    failures = view.failures if view else ()
+    answers = _answering_nodes(roster.lab, facts)
+    names_in_corosync = [answer.corosync.cluster_name for answer in answers if answer.corosync]
+    names_in_pacemaker = [
+        answer.fencing.cluster_name for answer in answers if answer.cluster and answer.fencing
+    ]
     return ClusterStatus(
         name=name,
         quorate=view.quorate if view else False,
@@ -184,25 +193,22 @@ def _cluster(
         offline=[entry.name for entry in roster.entries if entry.name not in online],
         fencing="enabled" if view and view.stonith else "disabled",
         maintenance=bool(view and view.maintenance),
-        resources=[_resource(resource, dead) for resource in (view.resources if view else ())],
+        resources=[_resource_status(resource, dead) for resource in resources],
         clones=clone_statuses(view, facts, dead),
         duplicates=duplicates(roster, facts),
-        failures=[
-            FailedAction.of(failure, failure.node, causes, roster.lab.name)
-            for failure in (view.failures if view else ())
-        ],
+        failures=[FailedAction.of(failure, failure.node, causes, roster.lab.name) for failure in failures],
         configured=any(answer.corosync_conf or answer.cluster for answer in answers) if answers else None,
-        found=next(filter(None, by_corosync + by_pacemaker), None),
+        found=next(filter(None, names_in_corosync + names_in_pacemaker), None),
     )
 
 
 def _no_cluster(lab: LabSpec) -> ClusterStatus:
     """Return an empty status for a lab without a cluster, so that scripts find the same keys in every lab."""
-    empty = _cluster(lab.cluster.name, Roster(lab, lab.cluster.name, entries=()), {}, gone=())
+    empty = _cluster_status(lab.cluster.name, Roster(lab, lab.cluster.name, entries=()), {}, gone=())
     return empty.model_copy(update={"enabled": False, "configured": False})
 
 
-def _resource(resource: Resource, dead: Container[str]) -> ResourceStatus:
+def _resource_status(resource: Resource, dead: Container[str]) -> ResourceStatus:
     """Build a resource's status. It is shown as stopped if all its nodes are `dead`, that is, powered off."""
     nodes = [node for node in resource.nodes if node not in dead]
     return ResourceStatus(
@@ -224,19 +230,17 @@ def clone_statuses(view: ClusterView | None, facts: Facts, dead: Container[str])
     """
     for answer in facts.values():
         if view and isinstance(answer, NodeFacts) and answer.cluster == view:
-            return [_clone(clone, view, dead) for clone in answer.clones]
+            return [_clone_status(clone, view, dead) for clone in answer.clones]
     return []
 
 
-def _clone(clone: Clone, view: ClusterView, dead: Container[str]) -> CloneStatus:
+def _clone_status(clone: Clone, view: ClusterView, dead: Container[str]) -> CloneStatus:
     """Build a clone's status. An instance of a cloned group has the role of the member that starts last."""
-    roles = sorted(
-        (node, instance.role)
-        for instance in view.resources
-        if primitive_of(instance.id) == clone.members[-1] and instance.runs and not instance.failed
-        for node in instance.nodes
-        if node not in dead
-    )
+    roles: list[tuple[str, str]] = []
+    for instance in view.resources:
+        if primitive_of(instance.id) == clone.members[-1] and instance.runs and not instance.failed:
+            roles += [(node, instance.role) for node in instance.nodes if node not in dead]
+    roles.sort()
     return CloneStatus(
         id=clone.id,
         resources=list(clone.members),
@@ -250,9 +254,10 @@ def _clone(clone: Clone, view: ClusterView, dead: Container[str]) -> CloneStatus
 
 
 def storage_status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> StorageStatus:
+    """Build the status of the iSCSI target, the members' sessions and the shared disks."""
     if storage.driver == NONE:
         return StorageStatus(driver=None, reason=storage.reason, disks=[])
-    sessions = {name for name, _ in storage.target.sessions}
+    logged_in_initiators = {name for name, _ in storage.target.sessions}
     # Disks are matched by WWN, because a VM's kernel names them in the order of discovery: its sdb may be the
     # lab's sdd.
     wwns = {disk.name: PurePath(stable_path(lab, disk.name)).name for disk in lab.storage.disks}
@@ -263,7 +268,9 @@ def storage_status(lab: LabSpec, storage: StorageFacts, facts: Facts) -> Storage
             iqn=lab.storage.target, portal=f"{lab.storage.address}:{PORT}", answers=not storage.target.trouble
         ),
         sessions=[
-            SessionStatus(node=node.name, initiator=node.initiator, logged_in=node.initiator in sessions)
+            SessionStatus(
+                node=node.name, initiator=node.initiator, logged_in=node.initiator in logged_in_initiators
+            )
             for node in lab.members
         ],
         disks=[

@@ -18,14 +18,19 @@ PODMAN_SECONDS = 120.0
 
 
 def findings() -> list[RequirementFinding]:
-    """Return the finding `image-store`, then a warning per problem of a lab, or else `stored-labs`."""
+    """Return a finding for the image store, and a warning for each problem of a lab or snapshot.
+
+    If there is no such problem, one passed finding, `stored-labs`, takes the place of the warnings.
+    """
     store = ImageStore(image_store())
     try:
         images = _image_ids(store)
     except LabError as error:
         return [_unreadable(store, error)]
     readable = Text("the image store is readable (images: {count})", count=len(images))
-    problems = [problem for name in labs() for problem in _problems(lab_paths(name), images)]
+    problems: list[RequirementFinding] = []
+    for name in labs():
+        problems += _problems(lab_paths(name), images)
     complete = Text("the stored labs and snapshots are readable, and have their images")
     return [
         RequirementFinding("image-store", True, readable),
@@ -52,6 +57,7 @@ def _unreadable(store: ImageStore, error: LabError) -> RequirementFinding:
 
 
 def _problems(paths: LabPaths, images: Set[str]) -> Iterator[RequirementFinding]:
+    """Yield a warning if the lab's record is unreadable or its image is gone, and for each bad snapshot."""
     try:
         record = resolved.load(paths, paths.root)
     except LabError as error:

@@ -35,7 +35,7 @@ PROGRAM = "/usr/bin/true"
 SECONDS = 20.0
 ANY_ERROR = range(400, 600)
 # On current distributions, these top-level directories are symlinks into /usr (file-hierarchy(7)).
-TOP = ("bin", "sbin", "lib", "lib32", "lib64", "libx32")
+TOP_DIRECTORIES = ("bin", "sbin", "lib", "lib32", "lib64", "libx32")
 
 
 @dataclass(frozen=True)
@@ -75,22 +75,23 @@ class ContainerTrialResult:
                 podman=self.parts["podman"],
             ),
             details=self.said,
-            fix=packages.install_hint(self._needs(), packages.manager()),
+            fix=packages.install_hint(self._packages_at_fault(), packages.manager()),
             code="host.container_start_failed",
         )
 
     def finding(self) -> RequirementFinding:
+        """Return the result as a finding of `doctor`, with the packages to install if the trial failed."""
         if not self.said:
             ran = ", ".join(map(str, self.parts.values()))
             return RequirementFinding(
                 ID, True, Text("a test container started successfully with {parts}", parts=ran)
             )
         error, manager = self.error(), packages.manager()
-        wanted = packages.packages_for(self._needs(), manager)
+        wanted = packages.packages_for(self._packages_at_fault(), manager)
         repair = packages.install_command(manager, wanted) if manager and wanted else None
         return _failed(error.message, error.fix, repair=repair, packages=wanted)
 
-    def _needs(self) -> list[packages.Need]:
+    def _packages_at_fault(self) -> list[packages.Need]:
         name = self.parts[self.at_fault].name if self.at_fault else ""
         return [need for need in packages.table() if name in need.programs]
 
@@ -103,8 +104,8 @@ def _failed(reason: str, fix: str, **more: Any) -> RequirementFinding:
 
 def finding(state: Path) -> RequirementFinding:
     """Start a test container as `up` would, in a temporary bubble below `state`, and remove both again."""
-    short = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
-    with tempfile.TemporaryDirectory(prefix=".try-", dir=state if short else None) as folder:
+    socket_path_fits = len(os.fsencode(state)) < SOCKET_PATH_MAX - len("/.try-12345678/x/podman.sock")
+    with tempfile.TemporaryDirectory(prefix=".try-", dir=state if socket_path_fits else None) as folder:
         paths = LabPaths("trial", Path(folder, "x"))
         lab = load_lab(paths.lab)
         images = Path(folder, "images")  # podman requires the additional image store to exist
@@ -113,7 +114,7 @@ def finding(state: Path) -> RequirementFinding:
         try:
             bubble.start(paths, replace(settings, forwards=[], ssh={}, bmcs=[]), lasting=False)
             node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
-            return _judge(paths, node).finding()
+            return _run_trial(paths, node).finding()
         except LabError as error:
             return _failed(summary(error), error.fix)
         finally:
@@ -129,23 +130,24 @@ def why_refused(paths: LabPaths) -> HostLacks | None:
     node = container.of_node(paths.lab, lab, lab.nodes[0], "", container_limits())
     networks = sorted(path.stem for path in paths.networks.glob("lab-*.json"))
     try:
-        verdict = _judge(paths, {**node, "networks": {name: {} for name in networks[:1]}})
+        verdict = _run_trial(paths, {**node, "networks": {name: {} for name in networks[:1]}})
     except HostLacks as error:
         return error
     except LabError:
         return None
     if not verdict.at_fault:
         return None
-    return doctor.unusable_state(paths.root.parent.parent) or verdict.error()
+    state_directory = paths.root.parent.parent
+    return doctor.unusable_state(state_directory) or verdict.error()
 
 
-def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
+def _run_trial(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
     """Run a container like this node in the lab's podman. If that fails, find the program at fault."""
     api = Api(paths.lab, paths.socket)
     root = paths.conf / "trial"
     try:
-        parts = _parts(api, _netavark())
-        document = _of_host(node, root)
+        parts = _programs_involved(api, _netavark())
+        document = _with_host_programs(node, root)
         with _finished_container(api, document) as (error, _):
             if not error:
                 return ContainerTrialResult(parts)
@@ -157,8 +159,11 @@ def _judge(paths: LabPaths, node: Mapping[str, Any]) -> ContainerTrialResult:
                 return ContainerTrialResult(parts, "netavark", error)
             if not container_id:
                 return ContainerTrialResult(parts, "", error)
-            runtime_error = _by_itself(paths, parts["runtime"], container_id)
-        return ContainerTrialResult(parts, "runtime" if runtime_error else "conmon", runtime_error or error)
+            runtime_error = _run_with_runtime(paths, parts["runtime"], container_id)
+        if runtime_error:
+            return ContainerTrialResult(parts, "runtime", runtime_error)
+        # The runtime works when it is called directly, which leaves conmon as the cause.
+        return ContainerTrialResult(parts, "conmon", error)
     finally:
         api.close()
         # This deletes only links and empty directories: the host's directories are mounted there only in the
@@ -173,12 +178,12 @@ def _netavark() -> Program:
     return Program("netavark", ".".join(map(str, number or ())), str(chosen.netavark or ""))
 
 
-def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
+def _run_with_runtime(paths: LabPaths, runtime: Program, container_id: str) -> str:
     """Run the container's bundle directly with the runtime. Returns the error output; "" on success."""
-    found = bubble.find(paths)
-    if found is None:
+    running_bubble = bubble.find(paths)
+    if running_bubble is None:
         raise ActionFailed(Text("The lab's podman service has exited."), code="podman.unreachable")
-    bundle = paths.storage / "overlay-containers" / identity / "userdata"
+    bundle = paths.storage / "overlay-containers" / container_id / "userdata"
     argv = [
         runtime.path,
         "--root",
@@ -189,7 +194,7 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
         NAME,
     ]
     result = run(
-        [*found.enter("--mount", "--net", "--pid", "--cgroup"), *argv],
+        [*running_bubble.enter("--mount", "--net", "--pid", "--cgroup"), *argv],
         timeout=SECONDS,
         check=False,
     )
@@ -199,26 +204,26 @@ def _by_itself(paths: LabPaths, runtime: Program, identity: str) -> str:
 # -- one container --------------------------------------------------------------------------
 
 
-def _host_root(folder: Path) -> list[dict[str, Any]]:
+def _create_root(folder: Path) -> list[dict[str, Any]]:
     """Create a root file system with the host's programs, and return the bind mounts that it needs."""
     folder.mkdir(parents=True, exist_ok=True)
-    shown = ["/usr"]
-    for top in (Path("/", name) for name in TOP):
-        ours = folder / top.name
+    mounted = ["/usr"]
+    for top in (Path("/", name) for name in TOP_DIRECTORIES):
+        link = folder / top.name
         if top.is_symlink():
-            if not ours.is_symlink():
-                ours.symlink_to(top.readlink())
+            if not link.is_symlink():
+                link.symlink_to(top.readlink())
         elif top.is_dir():
-            shown.append(str(top))
+            mounted.append(str(top))
     return [
-        {"type": "bind", "source": path, "destination": path, "options": ["ro", "rbind"]} for path in shown
+        {"type": "bind", "source": path, "destination": path, "options": ["ro", "rbind"]} for path in mounted
     ]
 
 
-def _of_host(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
+def _with_host_programs(node: Mapping[str, Any], root: Path) -> dict[str, Any]:
     """Change a node's container specification (labctl.nodes.engine.container) to run the host's programs."""
     document = {key: value for key, value in node.items() if key not in ("image", "labels", "hostname")}
-    mounts = [*node["mounts"], *_host_root(root)]
+    mounts = [*node["mounts"], *_create_root(root)]
     return {**document, "name": NAME, "rootfs": str(root), "mounts": mounts, "command": [PROGRAM]}
 
 
@@ -237,18 +242,19 @@ def _finished_container(api: Api, document: Mapping[str, Any]) -> Iterator[tuple
 
 
 def _run(api: Api, path: str, document: Mapping[str, Any]) -> tuple[str, str]:
-    made = api.call("POST", "/containers/create", document=document, timeout=SECONDS, accept=ANY_ERROR)
-    if made.status_code >= 400:
-        return reason_of(made), ""
-    identity = str(made.json()["Id"])
+    """Create and start a container, and wait for its exit. Returns what _finished_container() yields."""
+    created = api.call("POST", "/containers/create", document=document, timeout=SECONDS, accept=ANY_ERROR)
+    if created.status_code >= 400:
+        return reason_of(created), ""
+    container_id = str(created.json()["Id"])
     started = api.call("POST", f"{path}/start", timeout=SECONDS, accept=ANY_ERROR)
     if started.status_code >= 400:
-        return reason_of(started), identity
-    ended = {"condition": ["stopped", "exited"], "interval": "20ms"}
-    code = api.call("POST", f"{path}/wait", params=ended, timeout=SECONDS).json()
+        return reason_of(started), container_id
+    until_exit = {"condition": ["stopped", "exited"], "interval": "20ms"}
+    code = api.call("POST", f"{path}/wait", params=until_exit, timeout=SECONDS).json()
     if code != 0:
-        return Text("{program} exited with code {code}", program=PROGRAM, code=code), identity
-    return "", identity
+        return Text("{program} exited with code {code}", program=PROGRAM, code=code), container_id
+    return "", container_id
 
 
 def _remove(api: Api, path: str) -> None:
@@ -256,7 +262,7 @@ def _remove(api: Api, path: str) -> None:
     api.call("DELETE", path, params=params, timeout=SECONDS, accept=(404,))
 
 
-def _parts(api: Api, netavark: Program) -> dict[str, Program]:
+def _programs_involved(api: Api, netavark: Program) -> dict[str, Program]:
     """Return the programs that start a container: podman, runtime, conmon and netavark.
 
     netavark: used if podman's /info does not describe it.
@@ -271,16 +277,16 @@ def _parts(api: Api, netavark: Program) -> dict[str, Program]:
             code="host.container_start_failed",
         )
     network = host.get("networkBackendInfo") or {}
+    if network.get("path"):
+        netavark = Program("netavark", _version_number(network["version"]), network["path"])
     return {
         "podman": Program("podman", str(info["version"]["Version"]), ""),
-        "runtime": Program(runtime["name"], _number(runtime["version"]), runtime["path"]),
-        "conmon": Program("conmon", _number(conmon["version"]), conmon["path"]),
-        "netavark": Program("netavark", _number(network["version"]), network["path"])
-        if network.get("path")
-        else netavark,
+        "runtime": Program(runtime["name"], _version_number(runtime["version"]), runtime["path"]),
+        "conmon": Program("conmon", _version_number(conmon["version"]), conmon["path"]),
+        "netavark": netavark,
     }
 
 
-def _number(text: str) -> str:
+def _version_number(text: str) -> str:
     """Extract the version number from the output of `--version`."""
     return ".".join(map(str, parse_version(text) or ()))

@@ -25,10 +25,11 @@ def validate_lab(paths: LabPaths, bubble: Bubble) -> list[CheckResult]:
     results: list[CheckResult] = []
     warn_of_restart(paths)
     with internal_failures.watching(paths) as watch, closing(engine_of(paths, known)) as engine:
-        seen = examine(engine, known, active_tests=True)
-        if known.lab.cluster.enabled and _awaited_pcsd(engine, seen.facts):
-            seen = examine(engine, known, active_tests=True)
-        results = linked([*seen.results, *Logins(known.lab, paths, bubble, engine, seen.facts).check()])
+        examined = examine(engine, known, active_tests=True)
+        if known.lab.cluster.enabled and _awaited_pcsd(engine, examined.facts):
+            examined = examine(engine, known, active_tests=True)
+        login_results = Logins(known.lab, paths, bubble, engine, examined.facts).check()
+        results = linked([*examined.results, *login_results])
     return after_internal_failure(results, watch.failure())
 
 

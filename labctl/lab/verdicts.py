@@ -14,7 +14,7 @@ from labctl.base import dependencies, files
 from labctl.base.paths import state_root
 from labctl.labfile.sections import Frozen
 
-JUDGES = ("trials/acceptance", "diagnose/checks")
+JUDGES = ("trials/acceptance", "diagnose/checks")  # the packages whose code decides a verdict
 
 
 def directory() -> Path:
@@ -89,10 +89,12 @@ def latest_passed() -> list[AcceptanceVerdict]:
         oldest_first = sorted(directory().glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
     except OSError:  # `doctor` also runs without root
         return []
-    passed = [verdict for path in oldest_first if (verdict := _read(path)) and verdict.passed]
-    return list(
-        {(verdict.combination.family, verdict.combination.mode): verdict for verdict in passed}.values()
-    )
+    latest: dict[tuple[str, str], AcceptanceVerdict] = {}
+    for path in oldest_first:
+        verdict = _read(path)
+        if verdict and verdict.passed:
+            latest[verdict.combination.family, verdict.combination.mode] = verdict
+    return list(latest.values())
 
 
 def tolerated_units(image: str) -> frozenset[str]:

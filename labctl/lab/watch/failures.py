@@ -21,7 +21,7 @@ class CauseWatch:
     def __init__(self, engine: Engine, known: ResolvedLab, on_change: Callable[[], None]) -> None:
         self._engine, self._known, self._on_change = engine, known, on_change
         self._pool = ThreadPool(1)
-        self._state: object = None
+        self._searched_state: object = None
         self._causes: dict[str, FailureCauses] = {}
         self._search: Future[dict[str, FailureCauses]] | None = None
 
@@ -32,19 +32,17 @@ class CauseWatch:
 
         The previous causes are returned until that search has finished.
         """
-        operations = [
-            operation
-            for roster in clusters
-            for operation in (failed_operations(roster.view) if roster.view else ())
-            if operation.needs_repair
-        ]
+        operations = []
+        for roster in clusters:
+            if roster.view:
+                operations += [failed for failed in failed_operations(roster.view) if failed.needs_repair]
         if self._search and self._search.done():
             self._causes, self._search = self._search.result(), None
         state = operations, {name: report.mounts for name, report in reports.items()}
         if not operations:
-            self._causes, self._state = {}, None
-        elif state != self._state and self._search is None:
-            self._state, self._search = state, self._pool.submit(self._examine)
+            self._causes, self._searched_state = {}, None
+        elif state != self._searched_state and self._search is None:
+            self._searched_state, self._search = state, self._pool.submit(self._examine)
             self._search.add_done_callback(lambda _: self._on_change())
         return self._causes
 

@@ -33,10 +33,13 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 HISTORY_SECONDS = 3600
-REFRESH_SECONDS_PER_NODE = 30  # tools also run without an event, at a rate that does not grow with the lab
+# A node also refreshes its facts without an event. The interval grows with the number of nodes, so that the
+# load on the host does not.
+REFRESH_SECONDS_PER_NODE = 30
 HEARTBEAT_SECONDS = 10.0
 AGENT_SECONDS, AGENT_PAUSE_SECONDS = 20.0, 3.0
 MAX_REPORT_BYTES, MAX_ERROR_BYTES = 16_000_000, 4000
+READ_BYTES, READ_TIMEOUT_MS = 1 << 16, 1000
 CLOCK_TOLERANCE_SECONDS = 5.0  # a report may have been under way for this long
 
 
@@ -88,11 +91,12 @@ class Feed:
         self._thread.shutdown(wait=wait)
 
     def _run(self) -> None:
+        """Stream the node's reports, or poll for them if ssh fails. Record when and why the feed ends."""
         cancel = current().cancel
         try:
             code = self._stream(cancel)
             if code == SSH_FAILED and self.report is None:
-                self._poll(cancel)
+                self._poll_guest_agent(cancel)
             elif PYTHON_FAILED.search(ending := f"{code}\n{self._errors.decode(errors='replace').strip()}"):
                 self._note_crash(ending)
         except (Interrupted, LabError, OSError) as error:  # a node may lose power at any time
@@ -110,6 +114,7 @@ class Feed:
         self.crash = crash_message(self._node.name, reason)
 
     def _command(self) -> list[str]:
+        """Return the command that runs the stream script in the node."""
         request = {
             **BASIC_REQUEST,
             "member": True,
@@ -136,28 +141,31 @@ class Feed:
         return code
 
     def _read(self, channel: CommandChannel, cancel: Cancellation) -> None:
+        """Process the channel's lines, and send heartbeats, until it closes or the feed is cancelled."""
+        # podman multiplexes standard output and standard error on one connection.
         frames = Frames() if self._node.runtime.transport == "podman" else None
-        unfinished, heartbeat = b"", Deadline.fixed(0)
+        partial_line, heartbeat = b"", Deadline.fixed(0)
         poller = select.poll()
         poller.register(channel, select.POLLIN)
-        while not cancel.cancelled and len(unfinished) < MAX_REPORT_BYTES:
+        while not cancel.cancelled and len(partial_line) < MAX_REPORT_BYTES:
             if heartbeat.expired:
                 heartbeat = Deadline.fixed(HEARTBEAT_SECONDS)
                 self._send_role()
-            if poller.poll(1000):
-                try:
-                    data = os.read(channel.fileno(), 1 << 16)
-                except ConnectionError:
-                    return
-                if not data:
-                    return
-                output, errors = frames.split(data) if frames else (data, b"")
-                self._errors = (self._errors + errors)[-MAX_ERROR_BYTES:]
-                *lines, unfinished = (unfinished + output).split(b"\n")
-                for line in lines:
-                    self._receive(line)
+            if not poller.poll(READ_TIMEOUT_MS):
+                continue
+            try:
+                data = os.read(channel.fileno(), READ_BYTES)
+            except ConnectionError:
+                return
+            if not data:
+                return
+            output, errors = frames.split(data) if frames else (data, b"")
+            self._errors = (self._errors + errors)[-MAX_ERROR_BYTES:]
+            *lines, partial_line = (partial_line + output).split(b"\n")
+            for line in lines:
+                self._receive(line)
 
-    def _poll(self, cancel: Cancellation) -> None:
+    def _poll_guest_agent(self, cancel: Cancellation) -> None:
         """Poll a VM through its guest agent until it accepts ssh, and then stream from it.
 
         Without standard input, the script sends one report and exits.
@@ -166,7 +174,7 @@ class Feed:
             done = self._engine.node(self._node.name).run(self._command(), timeout=AGENT_SECONDS)
             for line in done.stdout.encode().splitlines():
                 self._receive(line)
-            self.heard += scaled(AGENT_SECONDS, self._engine)  # it sends no heartbeat
+            self.heard += scaled(AGENT_SECONDS, self._engine)  # no heartbeat comes before the next poll
             if self._transport.reaches(self._node):
                 self._stream(cancel)
                 return
@@ -176,16 +184,17 @@ class Feed:
         """Process one line of the stream: a heartbeat, new journal lines or a new state."""
         if not line.startswith(b"{"):  # from a shell's start-up file
             return
-        changed = json.loads(line)
-        behind = time.time() - changed.pop("time")
+        message = json.loads(line)
+        clock_lag = time.time() - message.pop("time")
         self.heard = time.monotonic()
-        if not changed:
+        if not message:  # a heartbeat has only the time
             return
-        behind = behind if abs(behind) > scaled(CLOCK_TOLERANCE_SECONDS, self._engine) else 0.0
+        if abs(clock_lag) <= scaled(CLOCK_TOLERANCE_SECONDS, self._engine):
+            clock_lag = 0.0
         with self._lock:
-            self._journal += [(str(line), behind) for line in changed.pop("journal", ())]
-        if changed:
-            self.report = parse_node(changed["state"])
+            self._journal += [(str(line), clock_lag) for line in message.pop("journal", ())]
+        if message:
+            self.report = parse_node(message["state"])
         self._on_change()
 
     def _send_role(self) -> None:

@@ -12,10 +12,12 @@ MAX_LINES = 500  # of each node
 
 
 class ReportedJournals:
+    """Keeps the latest journal lines of each node, and parses them into events."""
+
     def __init__(self) -> None:
         self._lines: dict[str, dict[str, str]] = {}  # node → reported line → same line in host time
-        self._names: list[dict[int, str]] = []
-        self._events: list[LogEvent] | None = None
+        self._names: list[dict[int, str]] = []  # for each cluster, its node names by corosync id
+        self._events: list[LogEvent] | None = None  # None if the lines must be parsed again
 
     def add(self, node: str, lines: Iterable[tuple[str, float]]) -> None:
         """Add a node's new lines, each given with the seconds to add to its time. Known lines are ignored."""
@@ -24,8 +26,10 @@ class ReportedJournals:
             if line not in known and (corrected := shifted(line, behind)):
                 known[line] = corrected
                 self._events = None
-        for line in sorted(known, key=known.__getitem__)[:-MAX_LINES] if len(known) > MAX_LINES else ():
-            del known[line]
+        if len(known) > MAX_LINES:
+            oldest_first = sorted(known, key=known.__getitem__)  # each line starts with its time
+            for line in oldest_first[:-MAX_LINES]:
+                del known[line]
 
     def events(self, rosters: Sequence[Roster]) -> list[LogEvent]:
         """Return the events of all clusters, with the lab's names for nodes, including "busy" and "idle"."""
@@ -49,8 +53,8 @@ def _renamed(event: LogEvent, roster: Roster) -> LogEvent:
     """Replace the cluster's node names in an event with the names of the lab's machines."""
 
     def machine(name: str) -> str:
-        by_host = (node.name for node in roster.lab.nodes if node.hostname == name)
-        return roster.machine_of(name) or next(by_host, name)
+        by_hostname = (node.name for node in roster.lab.nodes if node.hostname == name)
+        return roster.machine_of(name) or next(by_hostname, name)
 
     about = machine(event.about) if event.kind in OF_NODES else event.about
     return replace(event, about=about, node=machine(event.node))

@@ -42,8 +42,10 @@ MAX_EVENTS = 200
 # nothing happens.
 LIST_SECONDS, LIST_SECONDS_IDLE = 1.0, 15.0
 LIST_SECONDS_NODE_DOWN, RECENT_SECONDS = 3.0, 60.0
-# These are multiplied by the lab's timeout factor.
-LATE_SECONDS, SILENT_SECONDS, GIVE_UP_SECONDS = 2.5, 8.0, 45.0
+# The following times are multiplied by the lab's timeout factor.
+LATE_SECONDS = 2.5  # after this much silence of a feed, the machines are listed more often
+SILENT_SECONDS = 8.0  # after this much, its report is ignored
+GIVE_UP_SECONDS = 45.0  # after this much, the feed is replaced
 RECONNECT_SECONDS = 1.0
 POWER_EVENTS: dict[State, LogEventKind] = {
     State.OFF: "power-off",
@@ -87,11 +89,12 @@ class Observer:
     def __init__(self, paths: LabPaths) -> None:
         self.changed = threading.Event()
         self._paths = paths
-        self._stamp: object = None
+        self._record_mtime: object = None
         self._known: ResolvedLab | None = None
         self._run: _Run | None = None
 
     def observe(self) -> WatchedLab:
+        """Return the lab's current state. An error is reported in its field `problem`, not raised."""
         self.changed.clear()
         seen = WatchedLab(exists=self._paths.root.is_dir(), holder=lock.holder(self._paths.lab))
         try:
@@ -114,10 +117,10 @@ class Observer:
 
     def _follow_lab(self) -> None:
         """Reload lab.json if it has changed, and end or begin a _Run if the lab has stopped or started."""
-        stamp = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
-        if stamp != self._stamp:
+        mtime = self._paths.record.stat().st_mtime_ns if self._paths.record.exists() else None
+        if mtime != self._record_mtime:
             self._known = None
-            self._known, self._stamp = resolved.load(self._paths), stamp
+            self._known, self._record_mtime = resolved.load(self._paths), mtime
         run, known = self._run, self._known
         if run and not (known and run.is_current(known)):
             self.close(wait=False)
@@ -136,24 +139,27 @@ class _Run:
         self._journal = ReportedJournals()
         self._failures = CauseWatch(self._engine, known, changed.set)
         self._events: deque[LogEvent] = deque(maxlen=MAX_EVENTS)
-        self._twice: set[str] = set()  # the resources that run twice
+        self._duplicated_resources: set[str] = set()
         self._last: WatchedLab | None = None
-        self._listed = 0.0
-        self._power_changed = time.monotonic()
+        self._listed_at = 0.0
+        self._power_changed_at = time.monotonic()
 
     def is_current(self, known: ResolvedLab) -> bool:
+        """Whether the lab still has the same description and the same bubble."""
         same = (known.lab, known.machines) == (self._known.lab, self._known.machines)
         return same and not processes.has_exited(self._transport.bubble.init)
 
     def close(self, *, wait: bool) -> None:
         for feed in self._feeds.values():
             feed.close()
-        for feed in self._feeds.values() if wait else ():
-            feed.close(wait=True)
+        if wait:  # all feeds are cancelled by now, so they end in parallel
+            for feed in self._feeds.values():
+                feed.close(wait=True)
         self._failures.close(wait=wait)
         self._engine.close()
 
     def observe(self, seen: WatchedLab) -> WatchedLab:
+        """Return `seen` completed with the faults, machines, reports, clusters and events of this run."""
         last = self._last or seen
         faults = record.active(self._transport.paths)
         seen = replace(seen, intended=intent.load(self._transport.paths))
@@ -162,24 +168,18 @@ class _Run:
         self._crashes |= {name: feed.crash for name, feed in self._feeds.items() if feed.crash}
         if self._should_list(last, seen):
             seen = self._with_machines(seen)
-        reports = {
-            name: feed.report
-            for name, feed in self._feeds.items()
-            if feed.report and not feed.ended and not self._is_silent(feed, SILENT_SECONDS)
-            if seen.machines[name].state is State.ON
-        }
+        reports = self._current_reports(seen.machines)
         clusters = last.clusters if last.clusters and reports == last.reports else self._clusters(reports)
+        rosters = [roster for roster, _ in clusters]
         if clusters is not last.clusters:
-            self._note_duplicates([roster for roster, _ in clusters], reports)
-        for name, feed in self._feeds.items():
-            self._journal.add(name, feed.take_journal())
-        events = (*self._journal.events([roster for roster, _ in clusters]), *self._events)
-        events = tuple(sorted(events, key=lambda event: event.at))
+            self._note_duplicates(rosters, reports)
+        events = self._all_events(rosters)
         history = fault_history.read(self._transport.paths)
-        causes = self._failures.causes([roster for roster, _ in clusters], reports)
+        causes = self._failures.causes(rosters, reports)
         self._last = replace(
             seen, reports=reports, clusters=clusters, events=events, history=history, failure_causes=causes
         )
+        # A crash is forgotten when its node reports again, or no longer has a feed.
         self._crashes = {
             name: crash
             for name, crash in self._crashes.items()
@@ -187,62 +187,83 @@ class _Run:
         }
         return replace(self._last, problem=seen.problem or next(iter(self._crashes.values()), None))
 
+    def _current_reports(self, machines: Mapping[str, ObservedMachine]) -> dict[str, NodeFacts]:
+        """Return the latest report of each node that is on and still responds."""
+        reports = {}
+        for name, feed in self._feeds.items():
+            is_responding = not feed.ended and not self._is_silent(feed, SILENT_SECONDS)
+            if feed.report and is_responding and machines[name].state is State.ON:
+                reports[name] = feed.report
+        return reports
+
+    def _all_events(self, rosters: list[Roster]) -> tuple[LogEvent, ...]:
+        """Collect the feeds' new journal lines, and return the nodes' and the host's events, oldest first."""
+        for name, feed in self._feeds.items():
+            self._journal.add(name, feed.take_journal())
+        events = (*self._journal.events(rosters), *self._events)
+        return tuple(sorted(events, key=lambda event: event.at))
+
     def _with_machines(self, seen: WatchedLab) -> WatchedLab:
         """List the machines, and update the feeds.
 
         If the engine does not answer, keep the last known states.
         """
-        self._listed = time.monotonic()
+        self._listed_at = time.monotonic()
         try:
             machines, target = self._engine.observe(), self._engine.appliances().get(TARGET)
         except LabError as error:
             return replace(seen, problem=None if seen.holder else error.message)
         self._note_power(seen.machines, machines)
-        self._connect(seen.machines, machines)
+        self._update_feeds(seen.machines, machines)
         return replace(
             seen, machines=machines, target=target.state if target else State.MISSING, problem=None
         )
 
     def _clusters(self, reports: Mapping[str, NodeFacts]) -> tuple[tuple[Roster, tuple[Partition, ...]], ...]:
         """Derive the clusters and their partitions, and make each partition's reference node its leader."""
-        known = {name: report.membership for name, report in reports.items()}
-        found = tuple((roster, partitions(roster, known)) for roster in rosters_from(self._known.lab, known))
-        leaders = {partition.reference for _, sides in found for partition in sides}
+        memberships = {name: report.membership for name, report in reports.items()}
+        clusters = tuple(
+            (roster, partitions(roster, memberships)) for roster in rosters_from(self._known.lab, memberships)
+        )
+        leaders = {partition.reference for _, sides in clusters for partition in sides}
         for name, feed in self._feeds.items():
             feed.lead(name in leaders)
-        return found
+        return clusters
 
     def _is_silent(self, feed: Feed, seconds: float) -> bool:
         return time.monotonic() > feed.heard + scaled(seconds, self._known)
 
     def _should_list(self, last: WatchedLab, seen: WatchedLab) -> bool:
         """Whether to list the machines now: at once after a sign of change, and otherwise at intervals."""
-        lost = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
-        if lost or (last.faults, last.holder) != (seen.faults, seen.holder):
+        has_lost_feed = any(feed.ended and name in last.reports for name, feed in self._feeds.items())
+        if has_lost_feed or (last.faults, last.holder) != (seen.faults, seen.holder):
             return True
         now = time.monotonic()
-        healthy = [
+        live_feeds = [
             feed for feed in self._feeds.values() if not (feed.ended or self._is_silent(feed, LATE_SECONDS))
         ]
-        pause = LIST_SECONDS
-        if not (seen.holder or self._known.machines):  # libvirt answers cheaply, and ssh misses a power-off
-            if len(healthy) == len(self._known.lab.nodes):
-                pause = LIST_SECONDS_IDLE
-            elif now > self._power_changed + RECENT_SECONDS:
-                pause = LIST_SECONDS_NODE_DOWN
-        return now >= self._listed + pause
+        interval = LIST_SECONDS
+        # VMs are always listed often, because libvirt answers cheaply and ssh does not notice a power-off.
+        has_vms = self._known.machines is not None
+        if not (seen.holder or has_vms):
+            if len(live_feeds) == len(self._known.lab.nodes):
+                interval = LIST_SECONDS_IDLE
+            elif now > self._power_changed_at + RECENT_SECONDS:
+                interval = LIST_SECONDS_NODE_DOWN
+        return now >= self._listed_at + interval
 
-    def _connect(
+    def _update_feeds(
         self, before: Mapping[str, ObservedMachine], machines: Mapping[str, ObservedMachine]
     ) -> None:
-        """Give each node that is on a working feed. A frozen one keeps its feed."""
+        """Give each node that is on a working feed, replacing stale ones. A frozen node keeps its feed."""
         for node in self._known.lab.nodes:
             machine, feed = machines.get(node.name), self._feeds.get(node.name)
             is_on = machine is not None and machine.state is State.ON
             if feed:
-                retry = feed.ended and time.time() > feed.ended + scaled(RECONNECT_SECONDS, self._known)
-                hangs = is_on and self._is_silent(feed, GIVE_UP_SECONDS)
-                if retry or hangs or not _same_boot(before.get(node.name), machine):
+                reconnect_delay = scaled(RECONNECT_SECONDS, self._known)
+                should_reconnect = feed.ended and time.time() > feed.ended + reconnect_delay
+                is_hung = is_on and self._is_silent(feed, GIVE_UP_SECONDS)
+                if should_reconnect or is_hung or not _same_boot(before.get(node.name), machine):
                     self._journal.add(node.name, feed.take_journal())
                     self._feeds.pop(node.name).close()
             if is_on and node.name not in self._feeds:
@@ -259,30 +280,35 @@ class _Run:
             for kind in _power_events(old, new):
                 at = powered_off_at if kind == "power-off" else time.time()
                 self._events.append(LogEvent(at, kind, name, name))
-                self._power_changed = time.monotonic()
+                self._power_changed_at = time.monotonic()
 
     def _note_duplicates(self, rosters: list[Roster], reports: Mapping[str, NodeFacts]) -> None:
         """Record an event for each resource that has begun to run twice."""
-        now = {
-            duplicate.resource: [roster.machine_of(node) or node for node in duplicate.nodes]
-            for roster in rosters
-            for duplicate in duplicates(roster, reports)
-        }
-        for resource, nodes in now.items():
-            if resource not in self._twice:
+        machines_by_resource: dict[str, list[str]] = {}
+        for roster in rosters:
+            for duplicate in duplicates(roster, reports):
+                machines_by_resource[duplicate.resource] = [
+                    roster.machine_of(node) or node for node in duplicate.nodes
+                ]
+        for resource, nodes in machines_by_resource.items():
+            if resource not in self._duplicated_resources:
                 self._events.append(LogEvent(time.time(), "twice", resource, task=", ".join(nodes)))
-        self._twice = set(now)
+        self._duplicated_resources = set(machines_by_resource)
 
     def _note_faults(
         self, before: tuple[record.ActiveFault, ...], active: tuple[record.ActiveFault, ...]
     ) -> None:
         """Record an event for each fault that was injected or healed since the last observation."""
-        old, new = ({fault.id: fault for fault in faults} for faults in (before, active))
-        for injected in (new[name] for name in new.keys() - old.keys()):
+        old = {fault.id: fault for fault in before}
+        new = {fault.id: fault for fault in active}
+        for fault_id in new.keys() - old.keys():
+            injected = new[fault_id]
             self._events.append(LogEvent(injected.since, "fault", injected.id, task=injected.fault.words))
-        for injected in (old[name] for name in old.keys() - new.keys()):
-            if injected.fault.kind not in KINDS or KINDS[injected.fault.kind].lasts:
-                self._events.append(LogEvent(time.time(), "healed", injected.id, task=injected.fault.words))
+        for fault_id in old.keys() - new.keys():
+            ended = old[fault_id]
+            is_momentary = ended.fault.kind in KINDS and not KINDS[ended.fault.kind].lasts
+            if not is_momentary:
+                self._events.append(LogEvent(time.time(), "healed", ended.id, task=ended.fault.words))
 
 
 def _power_events(old: ObservedMachine, new: ObservedMachine) -> list[LogEventKind]:
@@ -298,5 +324,6 @@ def _power_events(old: ObservedMachine, new: ObservedMachine) -> list[LogEventKi
 
 
 def _same_boot(old: ObservedMachine | None, new: ObservedMachine | None) -> bool:
+    """Whether a machine is powered in both listings, and has not been restarted in between."""
     powered = (State.ON, State.FROZEN)
     return bool(old and new and old.state in powered and new.state in powered and old.started == new.started)

@@ -77,7 +77,8 @@ def prepare(
 ) -> BubbleSettings:
     """Write the configuration of the lab's podman and libvirt, and return the bubble's settings.
 
-    hardware: that of the lab's VMs, if it has any.  timeout_factor: used only if it has none.
+    images: the graph root of the shared image store.  hardware: that of the lab's VMs; None without VMs.
+    timeout_factor: used only for a lab without VMs.
     Raises HostLacks if VMs are needed and libvirtd is not installed.
     """
     paths.root.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -88,13 +89,14 @@ def prepare(
     containers.write_text(_containers_conf(paths, timeout_factor, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
+    memory_limits = {node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
     return BubbleSettings(
         lab=lab.name,
         root=str(paths.root),
         socket=str(paths.socket),
         podman=["env", f"PATH={podman_environment(paths)['PATH']}", "podman"],
         environment={
-            **_own_files(paths),
+            **_config_file_variables(paths),
             # Use the bubble's /run. The user's TMPDIR may be missing, be hidden by that mount, or be deleted
             # when a CI job ends.
             "TMPDIR": "/run",
@@ -118,8 +120,7 @@ def prepare(
         subnets=[str(network.subnet) for network in lab.networks],
         machines=sorted(machines.names(lab)),
         bridges=_bridges(lab),
-        memory_limits={node.name: node.memory_limit_mib for node in lab.nodes if node.memory_limit_mib}
-        or None,
+        memory_limits=memory_limits or None,
         pace=hardware.pace if hardware else timeout_factor,
         **(hypervisor_of(paths).services() if hardware else {}),
     )
@@ -132,9 +133,11 @@ def _ssh_listeners(lab: LabSpec, paths: LabPaths) -> dict[str, BubbleForward]:
     the user may have written them down.
     """
     lowest, highest = SSH_PORTS
-    slots = (highest + 1 - lowest) // lab.scale.max
-    slot = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % slots
-    first, link = lowest + slot * lab.scale.max, lab.cluster.links[0]
+    ports_per_lab = lab.scale.max
+    block_count = (highest + 1 - lowest) // ports_per_lab
+    block = int(hashlib.sha256(bytes(paths.cgroup)).hexdigest(), 16) % block_count
+    first = lowest + block * ports_per_lab
+    link = lab.cluster.links[0]
     return {
         node.name: BubbleForward(first + number, highest, str(node.address(link)), SSH_PORT)
         for number, node in enumerate(lab.nodes)
@@ -147,12 +150,12 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
     A recent netavark has a setting for that. For an older one, this writes stubs for iptables.
     """
     chosen = programs()
-    found = chosen.netavark_version()
-    alone = found is not None and found >= NETAVARK_WITHOUT_FIREWALL
+    netavark_version = chosen.netavark_version()
+    can_disable_firewall = netavark_version is not None and netavark_version >= NETAVARK_WITHOUT_FIREWALL
     _stub_directory(paths).mkdir(mode=0o700, exist_ok=True)
     for name in ("iptables", "ip6tables"):
         path = _stub_directory(paths) / name
-        if alone:
+        if can_disable_firewall:
             path.unlink(missing_ok=True)
         else:
             path.write_text(NO_IPTABLES)
@@ -162,7 +165,7 @@ def _containers_conf(paths: LabPaths, timeout_factor: float, *, isolated: bool) 
         networks=paths.networks,
         tmp=LAB_TMP_DIR,
         events="file",
-        env={"NETAVARK_FW": "none"} if alone else {},
+        env={"NETAVARK_FW": "none"} if can_disable_firewall else {},
         exit_command_delay=round(scaled(EXIT_COMMAND_DELAY, timeout_factor)),
     )
     return text + CONTAINERS.format(resolver="127.0.0.1" if isolated else RESOLVER)
@@ -204,22 +207,26 @@ def publishing_environment(paths: LabPaths) -> dict[str, str]:
 
     A variable in the environment takes precedence over the one in podman's configuration.
     """
-    found = programs().netavark_version()
-    firewall = "nftables" if found and found >= NETAVARK_WITH_NFTABLES else "iptables"
-    return {**_own_files(paths), "PATH": _path(), "NETAVARK_FW": firewall}
+    netavark_version = programs().netavark_version()
+    firewall = "nftables" if netavark_version and netavark_version >= NETAVARK_WITH_NFTABLES else "iptables"
+    return {**_config_file_variables(paths), "PATH": _search_path(), "NETAVARK_FW": firewall}
 
 
 def podman_environment(paths: LabPaths) -> dict[str, str]:
     """The environment that makes the podman command use the lab's storage and networks."""
-    return {**_own_files(paths), "PATH": os.pathsep.join([str(_stub_directory(paths)), _path()])}
+    return {
+        **_config_file_variables(paths),
+        "PATH": os.pathsep.join([str(_stub_directory(paths)), _search_path()]),
+    }
 
 
-def _own_files(paths: LabPaths) -> dict[str, str]:
+def _config_file_variables(paths: LabPaths) -> dict[str, str]:
+    """Return the environment variables that point podman to the lab's configuration files."""
     return {
         **environment(paths.conf / "containers.conf"),
         "CONTAINERS_STORAGE_CONF": str(paths.conf / "storage.conf"),
     }
 
 
-def _path() -> str:
+def _search_path() -> str:
     return os.environ.get("PATH", os.defpath) + ":/usr/sbin:/sbin"

@@ -21,7 +21,10 @@ TERMINAL_ENVIRONMENT = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}
 
 
 class CommandChannel(Protocol):
-    """A command's input and output on one non-blocking file descriptor. A read error means its end."""
+    """A command's input and output on one non-blocking file descriptor.
+
+    A read error means that the command has ended.
+    """
 
     def fileno(self) -> int: ...
 
@@ -38,15 +41,15 @@ class HostTerminal:
     def __init__(
         self, argv: Sequence[str], size: tuple[int, int], environment: Mapping[str, str] | None = None
     ) -> None:
-        self._master, inside = os.openpty()
+        self._master, child_end = os.openpty()
         try:
             self.resize(*size)
-            self._process = run.within(argv, inside, env={**TERMINAL_ENVIRONMENT, **(environment or {})})
+            self._process = run.within(argv, child_end, env={**TERMINAL_ENVIRONMENT, **(environment or {})})
         except BaseException:
             os.close(self._master)
             raise
         finally:
-            os.close(inside)
+            os.close(child_end)
         os.set_blocking(self._master, False)
 
     def fileno(self) -> int:
@@ -64,10 +67,10 @@ class HostPipe:
     """A host process whose standard input and output are one socket."""
 
     def __init__(self, argv: Sequence[str]) -> None:
-        self._socket, inside = socket.socketpair()
-        with inside:
+        self._socket, child_end = socket.socketpair()
+        with child_end:
             duplex = ["sh", "-c", 'exec "$@" >&0', "sh", *argv]
-            self._process = run.spawn(duplex, log_file=Path(os.devnull), stdin=inside.fileno())
+            self._process = run.spawn(duplex, log_file=Path(os.devnull), stdin=child_end.fileno())
         self._socket.setblocking(False)
 
     def fileno(self) -> int:
@@ -85,9 +88,13 @@ class HostPipe:
 def open_channel(
     transport: Transport, node: NodeSpec, argv: Sequence[str], size: tuple[int, int] | None = None
 ) -> CommandChannel:
-    """Start a command in a node; with a size (columns, rows), on a terminal. Raises LabError."""
+    """Start a command in a node, and connect to it. Raises LabError.
+
+    size: the columns and rows of the command's terminal; None runs it without a terminal.
+    """
     if node.runtime.transport == "podman":
-        paths, environment = transport.paths, TERMINAL_ENVIRONMENT if size else {}
+        paths = transport.paths
+        environment = TERMINAL_ENVIRONMENT if size else {}
         return ContainerExec(paths.lab, paths.socket, node.name, argv, environment=environment, size=size)
     if size is None:
         return HostPipe(transport.session(node, argv, terminal=False))

@@ -28,6 +28,7 @@ from labctl.pacemaker.status import parse_crm_mon
 NODES_SECONDS = 30.0  # for a lost node to be fenced, boot and join
 IDLE_SECONDS = 60.0
 POLL_SECONDS = 0.1
+NODES_POLL_SECONDS = 0.3
 ROUNDS = 3  # resources can fail while the configuration returns, and attributes change asynchronously
 END_OF_STATUS = "</pacemaker-result>"
 
@@ -47,20 +48,20 @@ class LabBaseline:
 
 def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
     """Wait until the nodes have booted and the clusters are idle, and record that state. Raises LabError."""
-    power = _power(engine)
-    on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
-    members = _await_members(engine, known, on, lambda _, member: _has_joined(member))
+    power = _power_states(engine)
+    powered_on = [node.name for node in known.lab.nodes if power.get(node.name) is State.ON]
+    members = _await_members(engine, known, powered_on, lambda _, member: _has_joined(member))
     rosters = rosters_from(known.lab, {name: member.membership for name, member in members.items()})
-    names = [roster.reference for roster in rosters if roster.reference]
-    states = in_parallel(lambda name: _state(engine, name, _until_idle(engine)), names)
-    return LabBaseline(power, members, dict(zip(names, states, strict=True)))
+    reference_nodes = [roster.reference for roster in rosters if roster.reference]
+    states = in_parallel(lambda name: _query_state(engine, name, _idle_wait_command(engine)), reference_nodes)
+    return LabBaseline(power, members, dict(zip(reference_nodes, states, strict=True)))
 
 
 def reset(
     engine: Engine, known: ResolvedLab, baseline: LabBaseline, power_on: Callable[[str], object]
 ) -> None:
     """Return the lab to the baseline. Raises LabError if that fails; the lab then needs a restore."""
-    power = _power(engine)
+    power = _power_states(engine)
     for name, wanted in baseline.power.items():
         if name in baseline.members and power.get(name) is State.OFF:
             power_on(name)
@@ -81,7 +82,7 @@ def _incomplete(reason: str) -> ActionFailed:
 # -- the nodes ------------------------------------------------------------------------------
 
 
-def _power(engine: Engine) -> dict[str, State]:
+def _power_states(engine: Engine) -> dict[str, State]:
     return {name: machine.state for name, machine in {**engine.observe(), **engine.appliances()}.items()}
 
 
@@ -99,17 +100,17 @@ def _await_members(
 
     def all_ready() -> bool:
         answers = in_parallel(lambda name: state.ask(engine.node(name), question), pending)
-        members.update(zip(pending, answers, strict=True))
-        pending[:] = [
-            name for name in pending if not (members[name].booted and is_ready(name, members[name]))
-        ]
+        for name, member in zip(list(pending), answers, strict=True):
+            members[name] = member
+            if member.booted and is_ready(name, member):
+                pending.remove(name)
         return not pending
 
     wait_until(
         Text("the nodes to be ready"),
         all_ready,
         timeout=Deadline(NODES_SECONDS, engine),
-        every=scaled(0.3, engine),
+        every=scaled(NODES_POLL_SECONDS, engine),
         last_seen=lambda: Text("not ready: {nodes}", nodes=", ".join(pending)),
     )
     return members
@@ -122,7 +123,8 @@ def _has_joined(member: NodeFacts) -> bool:
         return False
     if view is None:
         return not member.runs("pacemaker")
-    return bool(view.dc) and not (view.being_fenced or any(n.pending or n.unclean for n in view.nodes))
+    is_changing = view.being_fenced or any(node.pending or node.unclean for node in view.nodes)
+    return bool(view.dc) and not is_changing
 
 
 def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
@@ -131,18 +133,20 @@ def _is_back(name: str, member: NodeFacts, earlier: NodeFacts) -> bool:
     Raises ActionFailed for a difference that waiting cannot resolve.
     """
 
-    def setup(of: NodeFacts) -> tuple[object, ...]:
-        return of.conf, of.runs("corosync"), of.runs("pacemaker"), of.has_pcsd, of.runs("corosync-qnetd")
+    def setup(facts: NodeFacts) -> tuple[object, ...]:
+        running = [facts.runs(unit) for unit in ("corosync", "pacemaker", "corosync-qnetd")]
+        return facts.conf, facts.has_pcsd, running
 
     if setup(member) != setup(earlier):
         raise _incomplete(
             Text("corosync.conf or the running cluster services of {node} are different", node=name)
         )
-    if not (_has_joined(member) and set(member.answers) >= set(earlier.answers)):
+    has_its_disks = set(member.answers) >= set(earlier.answers)
+    if not (_has_joined(member) and has_its_disks):
         return False
     if member.cluster is None or earlier.cluster is None:
         return True
-    # A remote node may return only with its resource.
+    # Remote nodes are not required here, because they return only when their resource is restored.
     return member.cluster.healthy >= earlier.cluster.healthy_members
 
 
@@ -156,42 +160,44 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
     corosync, so its success also shows that no node is about to be lost.
     """
 
-    def observed(script: str = "", configuration: str | None = None) -> Rollback:
-        rollback = Rollback(_state(engine, name, script, configuration), goal)
+    def run_and_compare(script: str = "", configuration: str | None = None) -> Rollback:
+        """Run the script, and compare the cluster with the goal. Raises if a reset is impossible."""
+        rollback = Rollback(_query_state(engine, name, script, configuration), goal)
         if obstacle := rollback.obstacle():
             raise _incomplete(obstacle)
         return rollback
 
-    def after(configuration: str, *commands: Sequence[str]) -> Rollback:
+    def run_until_idle(configuration: str, *commands: Sequence[str]) -> Rollback:
+        """Run the commands with the configuration as their input, then wait until the cluster is idle."""
         lines = []
         for argv in commands:
             # A controller exits if a cleanup deletes a resource from the executor while it is starting it
             # (I_FAIL in do_lrm_rsc_op(), daemons/controld/controld_execd.c).
             if argv[0] == "crm_resource":
-                lines.append(_until_idle(engine))
+                lines.append(_idle_wait_command(engine))
             lines.append(f"{shlex.join(argv)} >/dev/null")
-        return observed("\n".join([*lines, _until_idle(engine)]), configuration)
+        return run_and_compare("\n".join([*lines, _idle_wait_command(engine)]), configuration)
 
-    rollback = observed()
+    rollback = run_and_compare()
     if rollback.added:
-        rollback = after(
+        rollback = run_until_idle(
             rollback.stopping_configuration(), REPLACE_CONFIGURATION, *rollback.stopping_commands()
         )
     for _ in range(ROUNDS):
         commands = (*rollback.preparing_commands(), REPLACE_CONFIGURATION, *rollback.commands())
-        rollback = after(goal.configuration_text, *commands)
+        rollback = run_until_idle(goal.configuration_text, *commands)
         if not (difference := rollback.difference()):
             return
     raise _incomplete(difference)
 
 
-def _until_idle(engine: Engine) -> str:
+def _idle_wait_command(engine: Engine) -> str:
     """Return a shell command that waits until the cluster is idle."""
     return f"until {IDLE}; do sleep {scaled(POLL_SECONDS, engine):.2f}; done"
 
 
-def _state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:
-    """Run a shell script on a node, and return its cluster's state as queried by the same command."""
+def _query_state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:
+    """Run a shell script on a node and, in the same command, query the cluster's status and CIB."""
     argv = ["sh", "-ec", f"{script}\n{CRM_MON_SHELL}\ncibadmin --query"]
     try:
         output = engine.node(name).run(argv, stdin=stdin, timeout=IDLE_SECONDS).stdout

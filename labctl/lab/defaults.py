@@ -37,7 +37,10 @@ def load(lab: str) -> LabOptions:
 
 
 def save(lab: str, options: LabOptions) -> None:
-    """Save the lab's default options. Unchanged options are not written, so that works on a full disk."""
+    """Save the lab's default options.
+
+    Unchanged options are not written again, so that the call succeeds on a full disk.
+    """
     with contextlib.suppress(BadFile):
         if load(lab) == options:
             return

@@ -15,8 +15,9 @@ from labctl.lab.snapshots import copying, snapshot
 from labctl.lab.snapshots.capture import INITIAL_SNAPSHOTS
 from labctl.nodes.engine import node_disk
 
-LISTED = 6
+MAX_LISTED = 6
 SMALLEST = 8 * 1024**2  # bytes; deleting less does not help
+BLOCK_BYTES = 512  # the unit of st_blocks
 
 
 class Consumer(NamedTuple):
@@ -37,7 +38,7 @@ def what_to_delete(paths: LabPaths) -> str:
             found.extend(consumer for consumer in consumers(paths) if consumer.size >= SMALLEST)
     lines = [
         Joined("  ", [copying.format_size(consumer.size).rjust(9), consumer.advice])
-        for consumer in heapq.nlargest(LISTED, found)
+        for consumer in heapq.nlargest(MAX_LISTED, found)
     ]
     return Joined("\n", [Text("These take up the most space:"), *lines]) if lines else ""
 
@@ -59,7 +60,7 @@ def _node_files(paths: LabPaths) -> Iterator[Consumer]:
     for container in storage_records(paths.storage, "containers"):
         node, layer = container["names"][0], paths.storage / "overlay" / container["layer"]
         for path, info in copying.walk(layer, ["diff"]):
-            if (size := info.st_blocks * 512) >= SMALLEST:
+            if (size := info.st_blocks * BLOCK_BYTES) >= SMALLEST:
                 advice = Text(
                     "{file} on {node}; delete it in `{command}`",
                     file=printable(path.removeprefix("diff")),
@@ -73,7 +74,7 @@ def _node_disks(paths: LabPaths) -> Iterator[Consumer]:
     for image in node_disk.images(paths.root):
         command = f"labctl ssh {image.stem}{lab_flag(paths.lab)}"
         advice = Text("the disk of {node}; delete files in `{command}`", node=image.stem, command=command)
-        yield Consumer(image.stat().st_blocks * 512, advice)
+        yield Consumer(image.stat().st_blocks * BLOCK_BYTES, advice)
 
 
 def _other_labs(paths: LabPaths) -> Iterator[Consumer]:

@@ -34,17 +34,17 @@ def take_down(name: str, *, say: ProgressCallback, lock_timeout: float = 0.0) ->
     """
     paths = lab_paths(name)
     with lock.held(name, f"labctl down --lab {name}", lock_timeout=lock_timeout, on_wait=say):
-        ran = end_processes(paths)
+        was_running = end_processes(paths)
         existed = paths.root.exists() or paths.gone.exists()
         hypervisor_of(paths).forget_logs()
-        _forget_libvirt(paths.root.parent)
+        _remove_libvirt_mount_points(paths.root.parent)
         lent_key.take_back(paths)
-        _remove(paths)
+        _remove_directory(paths)
     images.remove_custom()
     loops.tidy(labs_root(), last=not labs())
     with contextlib.suppress(OSError):  # it is empty only after the last lab
         labs_root().rmdir()
-    return ran or existed
+    return was_running or existed
 
 
 def end_processes(paths: LabPaths) -> bool:
@@ -58,31 +58,32 @@ def end_processes(paths: LabPaths) -> bool:
 
         with contextlib.suppress(LabError):  # cleanup() below removes whatever remains
             lio.cut_all(paths.lab, paths)
-        ran = bubble.stop(paths)
+        was_running = bubble.stop(paths)
         lio.cleanup(paths.lab, paths)
     else:
-        ran = bubble.stop(paths)
+        was_running = bubble.stop(paths)
     # The VMs are stopped last, because the lab's daemon would power them on again.
-    return hypervisor_of(paths).end() or ran
+    return hypervisor_of(paths).end() or was_running
 
 
-def _forget_libvirt(labs: Path) -> None:
-    """With the last lab, remove the empty directories that were created as libvirt's mount points."""
-    made = made_for_libvirt(labs)
-    if not made.exists() or bubble.running(labs):
+def _remove_libvirt_mount_points(labs_directory: Path) -> None:
+    """Remove the empty directories that were created as libvirt's mount points, unless a lab still runs."""
+    list_file = made_for_libvirt(labs_directory)
+    if not list_file.exists() or bubble.running(labs_directory):
         return
-    names = made.read_text().splitlines()
+    mount_points = list_file.read_text().splitlines()
     # Removing a directory unmounts what other namespaces have mounted on it (mount_namespaces(7)), such as
     # a lab of another state directory. A later `down` tries again.
-    if not processes.mount_points().isdisjoint(names):
+    if not processes.mount_points().isdisjoint(mount_points):
         return
-    for name in names:
+    for mount_point in mount_points:
         with contextlib.suppress(OSError):
-            Path(name).rmdir()
-    made.unlink()
+            Path(mount_point).rmdir()
+    list_file.unlink()
 
 
-def _remove(paths: LabPaths) -> None:
+def _remove_directory(paths: LabPaths) -> None:
+    """Delete the lab's directory. Raises ActionFailed."""
     try:
         if paths.gone.exists():  # left by a labctl that was killed
             force_remove(paths.gone)

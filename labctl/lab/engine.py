@@ -15,9 +15,9 @@ from labctl.nodes.engine.hypervisors import hypervisor_of
 from labctl.nodes.engine.node_disk import DiskSettings
 from labctl.nodes.engine.podman import PodmanEngine
 
-# A student's work is graded as on a laptop, where a power loss discards nothing.
+# With a protected cache, a power loss discards no writes, so work in a class is graded as on a laptop.
 DISK_IN_CLASS = DiskSettings(size_mib=2048, protected_cache=True)
-DISK_WITHOUT_CLUSTER = DiskSettings(size_mib=16384)  # as a virtual machine's
+DISK_WITHOUT_CLUSTER = DiskSettings(size_mib=16384)  # the size of a VM's disk
 
 
 def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
@@ -27,12 +27,12 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     """
     known = known or resolved.load(paths)
 
-    def blame() -> HostLacks | None:
+    def diagnose_start_failure() -> HostLacks | None:
         from labctl.lab.trial_container import why_refused
 
         return why_refused(paths)
 
-    def proc() -> Path | None:
+    def bubble_proc_directory() -> Path | None:
         bubble = start.find(paths)
         return Path(f"/proc/{bubble.init}/root/proc") if bubble else None
 
@@ -41,9 +41,9 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
         paths.lab,
         paths.socket,
         limits=container_limits(),
-        blame=blame,
+        blame=diagnose_start_failure,
         timeout_factor=timeout_factor,
-        proc=proc,
+        proc=bubble_proc_directory,
         default_disk=_default_disk(paths, known),
     )
     if known is None or known.machines is None:
@@ -51,14 +51,14 @@ def engine_of(paths: LabPaths, known: ResolvedLab | None = None) -> Engine:
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
 
-    virtual = LibvirtEngine(hypervisor_of(paths), known.machines)
+    vms = LibvirtEngine(hypervisor_of(paths), known.machines)
     if not known.lab.has_containers:
-        return virtual
-    return MixedEngine(containers, virtual, machines.names(known.lab))
+        return vms
+    return MixedEngine(containers, vms, machines.names(known.lab))
 
 
 def _default_disk(paths: LabPaths, known: ResolvedLab | None) -> DiskSettings | None:
     """Return the disk of a new container whose lab file names none (docs/adr/0090-node-disks.md)."""
-    if defaults.exist(paths.lab):
+    if defaults.exist(paths.lab):  # only the labs of a class have default options
         return DISK_IN_CLASS
     return DISK_WITHOUT_CLUSTER if known and not known.lab.cluster.enabled else None

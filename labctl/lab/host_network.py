@@ -24,6 +24,7 @@ from labctl.nodes.engine.base import Engine, File
 
 PROXY_PORT = 13128
 RECORD_FORMAT = 1
+UPDATE_SECONDS = 120
 VARIABLES = "http_proxy https_proxy no_proxy HTTP_PROXY HTTPS_PROXY NO_PROXY"
 # Not all programs understand a subnet in no_proxy. The relay connects their requests directly.
 PROFILE = """\
@@ -35,7 +36,8 @@ if [ -z "${{http_proxy-}}${{https_proxy-}}" ]; then
     export {variables}
 fi
 """
-# resolv.conf(5). That file stays the user's, and NetworkManager's.
+# LOCALDOMAIN (resolv.conf(5)) is set instead of editing resolv.conf, which belongs to the user and to
+# NetworkManager.
 SEARCH = """\
 # labctl: the host's search domains, unless the node has its own.
 grep -Eqs '^(search|domain)[[:space:]]+[^.[:space:]]' /etc/resolv.conf || export LOCALDOMAIN='{domains}'
@@ -85,11 +87,11 @@ class HostNetwork:
         self._domains = [] if lab.isolated else search_domains()
         self._mirrors = {node.name: {} if lab.isolated else self._mirror_contents(node) for node in lab.nodes}
 
-    def _trust(self, node: NodeSpec) -> TrustStore:
+    def _trust_store(self, node: NodeSpec) -> TrustStore:
         return DEBIAN if self._lab.family_of(node).suite else RED_HAT
 
     def _mirror_contents(self, node: NodeSpec) -> dict[str, str]:
-        """Return the files that make the node use the user's mirror, if that has its distribution."""
+        """Return the files that make the node use the user's package mirror; none if there is no mirror."""
         suite = node.suite if node.is_plain else self._lab.family_of(node).suite
         if suite and (sources := mirror_sources(suite)):
             return {
@@ -107,32 +109,39 @@ class HostNetwork:
         """
         wanted = self._contents(node)
         wanted.pop(DNF_MIRROR, None)  # left to update()
-        self._remember(node, wanted)
-        if self._authorities and not _is_mounted(node, self._trust(node).bundle):
-            wanted[self._trust(node).bundle] = self._authorities.bundle
+        self._save_digests(node, wanted)
+        if self._authorities and not _is_mounted(node, self._trust_store(node).bundle):
+            wanted[self._trust_store(node).bundle] = self._authorities.bundle
         return [_file(path, text) for path, text in wanted.items()]
 
     def update(self, node: NodeSpec, engine: Engine) -> None:
         """Replace the files of a running node whose settings are outdated."""
-        wanted, given = self._contents(node), files.read_object(self._record(node)).get("digests", {})
-        changed = {path: text for path, text in wanted.items() if given.get(path) != _digest(text)}
-        # A node keeps its mirror, because it has no other sources.
-        changed |= {path: "" for path in given if path not in wanted and "/sources.list" not in path}
+        wanted = self._contents(node)
+        installed_digests = files.read_object(self._digests_file(node)).get("digests", {})
+        changed = {
+            path: text for path, text in wanted.items() if installed_digests.get(path) != _digest(text)
+        }
+        for path in installed_digests:
+            is_mirror = "/sources.list" in path  # a node keeps its mirror, because it has no other sources
+            if path not in wanted and not is_mirror:
+                changed[path] = ""  # an obsolete file is emptied
         if not changed:
             return
         access = engine.node(node.name)
         access.put([_file(path, text) for path, text in changed.items()])
-        if self._trust(node).anchor in changed:
-            access.run([self._trust(node).update], timeout=120, check=False)
+        if self._trust_store(node).anchor in changed:
+            access.run([self._trust_store(node).update], timeout=UPDATE_SECONDS, check=False)
         if changed.get(DNF_MIRROR):
-            access.run(["sh", "-c", SAVE_DNF_MIRROR], timeout=120)
-        self._remember(node, wanted)
+            access.run(["sh", "-c", SAVE_DNF_MIRROR], timeout=UPDATE_SECONDS)
+        self._save_digests(node, wanted)
 
     def configure_relay(self) -> None:
-        """Tell the running lab's relay the host's proxy, or that there is none any more."""
-        running = (
-            bubble.find(self._paths) if self._proxy or (self._paths.logs / "proxy.log").exists() else None
-        )
+        """Pass the host's current proxy settings to the running lab's relay."""
+        # If the relay has a log, the host had a proxy earlier, and the relay must learn that it is gone.
+        needs_relay = self._proxy or (self._paths.logs / "proxy.log").exists()
+        if not needs_relay:
+            return
+        running = bubble.find(self._paths)
         if running is None:
             return
         from labctl.bubble import proxy  # imports asyncio, which most hosts do not need
@@ -149,19 +158,21 @@ class HostNetwork:
             search = SEARCH.format(domains=" ".join(self._domains))
             contents[NETWORK_PROFILE] = contents.get(NETWORK_PROFILE, "") + search
         if self._authorities:
-            contents[self._trust(node).anchor] = self._authorities.added
+            contents[self._trust_store(node).anchor] = self._authorities.added
         contents |= self._mirrors[node.name]
         return {path: text for path, text in contents.items() if not _is_mounted(node, path)}
 
     def _proxy_contents(self, node: NodeSpec) -> dict[str, str]:
         """Return the node's proxy files by path; none if it has its own proxy or no outbound network."""
         networks = (self._lab.network(nic.network) for nic in node.interfaces)
-        outward = next((network for network in networks if not network.internal), None)
-        has_own = any(name.lower() in ("http_proxy", "https_proxy") for name in node.extras.environment)
-        if self._proxy is None or outward is None or has_own:
+        outbound = next((network for network in networks if not network.internal), None)
+        sets_proxy_itself = any(
+            name.lower() in ("http_proxy", "https_proxy") for name in node.extras.environment
+        )
+        if self._proxy is None or outbound is None or sets_proxy_itself:
             return {}
-        url, contents = f"http://{outward.bridge}:{PROXY_PORT}", {}
-        if self._trust(node) is DEBIAN:
+        url, contents = f"http://{outbound.bridge}:{PROXY_PORT}", {}
+        if self._trust_store(node) is DEBIAN:
             contents["/etc/apt/apt.conf.d/99zz-labctl-proxy"] = APT_PROXY.format(url=url)
         if not self._proxy.only_packages:
             subnets = ",".join(str(network.subnet) for network in self._lab.networks)
@@ -169,17 +180,17 @@ class HostNetwork:
             contents["/etc/sudoers.d/labctl-proxy"] = f'Defaults env_keep += "{VARIABLES}"\n'
         return contents
 
-    def _record(self, node: NodeSpec) -> Path:
+    def _digests_file(self, node: NodeSpec) -> Path:
         """Return the path of the file with the digests of the files that the node was given.
 
         Snapshots include it, so it matches the node's files after a restore.
         """
         return self._paths.conf / f"host-files-{node.name}.json"
 
-    def _remember(self, node: NodeSpec, contents: dict[str, str]) -> None:
+    def _save_digests(self, node: NodeSpec, contents: dict[str, str]) -> None:
         digests = {path: _digest(text) for path, text in contents.items()}
         self._paths.conf.mkdir(mode=0o700, exist_ok=True)  # `up` repairs a running lab that has lost it
-        self._record(node).write_text(json.dumps({"format": RECORD_FORMAT, "digests": digests}))
+        self._digests_file(node).write_text(json.dumps({"format": RECORD_FORMAT, "digests": digests}))
 
 
 def _is_mounted(node: NodeSpec, path: str) -> bool:

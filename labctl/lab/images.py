@@ -31,14 +31,15 @@ _ID = re.compile(r"\b[0-9a-f]{64}\b")
 
 
 def image_users() -> dict[str, set[str]]:
-    """Return the ids that each lab (key LAB) and each snapshot (key LAB/SNAPSHOT) refers to."""
+    """Return the image ids that each lab (key LAB) and each snapshot (key LAB/SNAPSHOT) refers to."""
     users = {}
     for lab in _directories(labs_root()):
-        users[lab.name] = _ids(lab)
+        users[lab.name] = _referenced_ids(lab)
         for pending in (".restore/tree", ".undo/tree", ".undo/returning"):  # of an interrupted restore
-            users[lab.name] |= _ids(lab / pending)
+            users[lab.name] |= _referenced_ids(lab / pending)
         for snapshot in _directories(lab / "snapshots"):
-            users[f"{lab.name}/{snapshot.name}"] = _ids(snapshot) | _ids(snapshot / "tree")
+            ids = _referenced_ids(snapshot) | _referenced_ids(snapshot / "tree")
+            users[f"{lab.name}/{snapshot.name}"] = ids
     return users
 
 
@@ -54,7 +55,7 @@ def _directories(parent: Path) -> list[Path]:
         return []
 
 
-def _ids(directory: Path) -> set[str]:
+def _referenced_ids(directory: Path) -> set[str]:
     found: set[str] = set()
     for name in _RECORDS:
         with contextlib.suppress(FileNotFoundError):

@@ -16,7 +16,7 @@ def lend(paths: LabPaths, user: int) -> Path:
     """Return the path of a copy of the lab's key that this user can read. An outdated copy is replaced."""
     original = ssh_key_file(paths.secrets)
     folder, key = paths.lent, original.read_bytes()
-    if user == 0:
+    if user == 0:  # root can read the original
         return original
     folder.mkdir(parents=True, exist_ok=True)
     for directory in (folder, *folder.parents[:2]):
@@ -32,7 +32,7 @@ def lend(paths: LabPaths, user: int) -> Path:
 
 
 def take_back(paths: LabPaths) -> None:
-    """Remove all copies, and the directories above them when this was the last lab."""
+    """Remove all copies of the lab's key, and their parent directories if no other lab uses them."""
     shutil.rmtree(paths.lent, ignore_errors=True)
     with contextlib.suppress(OSError):
         for folder in paths.lent.parents[:2]:

@@ -50,18 +50,22 @@ def held(
         return
     path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
 
-    def waits() -> None:
+    def report_wait() -> None:
         if lock_timeout > 0:
-            on_wait(Text("waiting for {holder} to finish with lab {lab}", holder=_holder(path), lab=lab))
+            on_wait(
+                Text("waiting for {holder} to finish with lab {lab}", holder=_describe_holder(path), lab=lab)
+            )
 
     with contextlib.ExitStack() as stack:
         try:
             file = stack.enter_context(
-                files.locked(path, Text("exclusive access to the lab"), timeout=lock_timeout, on_wait=waits)
+                files.locked(
+                    path, Text("exclusive access to the lab"), timeout=lock_timeout, on_wait=report_wait
+                )
             )
         except TimedOut:
             raise Busy(
-                Text("Lab {lab} is in use by {holder}.", lab=lab, holder=_holder(path)),
+                Text("Lab {lab} is in use by {holder}.", lab=lab, holder=_describe_holder(path)),
                 fix=Text("wait for it to finish, or retry with --wait SECONDS"),
                 code="lab.busy",
             ) from None
@@ -69,23 +73,25 @@ def held(
         stack.callback(path.unlink, missing_ok=True)
         with contextlib.suppress(OSError):  # on a full disk, the lock works without the holder's name
             os.truncate(file, 0)
-            os.pwrite(file, json.dumps(Holder(os.getpid(), what, int(time.time()))._asdict()).encode(), 0)
+            this_process = Holder(os.getpid(), what, int(time.time()))
+            os.pwrite(file, json.dumps(this_process._asdict()).encode(), 0)
         if reentrant:
-            stack.callback(_REENTRANT.reset, _REENTRANT.set(_REENTRANT.get() | {path}))
+            token = _REENTRANT.set(_REENTRANT.get() | {path})
+            stack.callback(_REENTRANT.reset, token)
         yield
 
 
 def holder(lab: str) -> Holder | None:
-    """Return the holder of the lab's lock.
+    """Return the process that holds the lab's lock; None if the lock is free.
 
-    This does not try to take it, which could make another caller fail.
+    This does not try to take the lock, which could make another caller fail.
     """
     path = lock_file(lab)
-    found = _recorded(path)
+    found = _recorded_holder(path)
     return found if found and files.is_open_in(path, found.pid) else None
 
 
-def _recorded(path: Path) -> Holder | None:
+def _recorded_holder(path: Path) -> Holder | None:
     try:
         raw = json.loads(path.read_text())
         return Holder(int(raw["pid"]), str(raw["what"]), int(raw["since"]))
@@ -93,9 +99,9 @@ def _recorded(path: Path) -> Holder | None:
         return None
 
 
-def _holder(path: Path) -> str:
+def _describe_holder(path: Path) -> str:
     """Describe the lock's holder for a message."""
-    found = _recorded(path)
+    found = _recorded_holder(path)
     if found is None:
         return Text("another labctl process")
     minutes, seconds = divmod(max(0, int(time.time()) - found.since), 60)

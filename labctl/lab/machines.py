@@ -38,7 +38,7 @@ EMULATED_KERNEL_ARGUMENTS = (
 
 
 def nodes(lab: LabSpec) -> list[NodeSpec]:
-    """The nodes that are virtual machines."""
+    """Return the nodes that are VMs."""
     return [node for node in lab.nodes if node.runtime.engine == "libvirt"]
 
 
@@ -52,10 +52,10 @@ def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:
     from labctl.host import acceleration, capacity, vm_needs
 
     vm_needs.require()
-    guests, disks = guests_of(lab)
+    guests, disks_mib = guests_of(lab)
     may_use_kvm = hypervisor.may_have_kvm() and not acceleration.switched_off()
-    least = "kvm" if may_use_kvm else "tcg"  # under KVM, VMs need less memory
-    capacity.fit(guests, hypervisor.host(), least, disk=hypervisor.paths.root, disks_mib=disks)
+    accelerator = "kvm" if may_use_kvm else "tcg"  # under KVM, VMs need less memory
+    capacity.fit(guests, hypervisor.host(), accelerator, disk=hypervisor.paths.root, disks_mib=disks_mib)
 
 
 def guests_of(lab: LabSpec) -> tuple[list[Guest], int]:
@@ -94,34 +94,36 @@ def choose(
         pull_layer(image, store, say)
         with staged(store, say) as on_line:
             base = build_vm_image(image, store=store, on_line=on_line)
-    fast = hypervisor.detect_acceleration(base, say, factor)
-    if fast.kind != "kvm":
-        say(fast.reason)
-    guests, disks = guests_of(lab)
+    acceleration = hypervisor.detect_acceleration(base, say, factor)
+    if acceleration.kind != "kvm":
+        say(acceleration.reason)
+    guests, disks_mib = guests_of(lab)
     host = hypervisor.host()
-    fit = capacity.fit(guests, host, fast.kind, disk=hypervisor.paths.root, disks_mib=disks)
+    fit = capacity.fit(guests, host, acceleration.kind, disk=hypervisor.paths.root, disks_mib=disks_mib)
     if fit.reason:
         say(fit.reason)
-    arguments = "" if fast.kind == "kvm" else f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
+    kernel_arguments = ""
+    if acceleration.kind != "kvm":
+        kernel_arguments = f"{EMULATED_KERNEL_ARGUMENTS} {hypervisor.clock_arguments()}"
     hardware = Hardware(
         disk=base.disk,
-        kernel=base.unpacked_kernel if fast.unpacked and base.unpacked_kernel else base.kernel,
+        kernel=base.unpacked_kernel if acceleration.unpacked and base.unpacked_kernel else base.kernel,
         initramfs=base.initramfs,
-        cmdline=f"{base.cmdline} {arguments}".strip(),
-        kind=fast.kind,
-        pace=max(factor, measured_timeouts(fast, len(guests), host.processors).factor),
+        cmdline=f"{base.cmdline} {kernel_arguments}".strip(),
+        kind=acceleration.kind,
+        pace=max(factor, measured_timeouts(acceleration, len(guests), host.processors).factor),
         image=base.id,
-        reason=fast.reason,
+        reason=acceleration.reason,
         source=base.source,
         translations_mib=fit.translations_mib,
         cpu_model=load_family(lab.family).cpu_model,
     )
-    given = {guest.name: (guest.memory_mib, guest.cpus) for guest in fit.guests}
-    return fitted(lab, hardware.pace, given), hardware
+    fitted_sizes = {guest.name: (guest.memory_mib, guest.cpus) for guest in fit.guests}
+    return fitted(lab, hardware.pace, fitted_sizes), hardware
 
 
 def sizes(lab: LabSpec) -> dict[str, tuple[int, int]]:
-    """Memory (MiB) and processors of each node that is a virtual machine, by name."""
+    """Return the memory (MiB) and number of CPUs of each node that is a VM, by name."""
     return {node.name: (node.memory_mib, node.cpus) for node in nodes(lab)}
 
 
@@ -141,19 +143,19 @@ def fitted(lab: LabSpec, factor: float, given: Mapping[str, tuple[int, int]]) ->
     lab = lab.model_copy(update={"nodes": tuple(sized_nodes)})
     if factor <= EMULATED:
         return lab
-    speed = ClusterTimeouts(factor)
-    tuning = {"stonith-timeout": f"{speed.stonith_seconds}s"}
+    timeouts = ClusterTimeouts(factor)
+    tuning = {"stonith-timeout": f"{timeouts.stonith_seconds}s"}
     if not lab.has_containers:  # containers read the host's load, and have a far higher threshold already
-        tuning["load-threshold"] = speed.load_threshold
+        tuning["load-threshold"] = timeouts.load_threshold
     cluster = lab.cluster.model_copy(
         update={
-            "token_ms": lab.cluster.token_ms or speed.token_ms,
-            "op_timeout": lab.cluster.op_timeout or f"{speed.operation_seconds(DEFAULT_TIMEOUT)}s",
+            "token_ms": lab.cluster.token_ms or timeouts.token_ms,
+            "op_timeout": lab.cluster.op_timeout or f"{timeouts.operation_seconds(DEFAULT_TIMEOUT)}s",
             "properties": {**tuning, **lab.cluster.properties},
         }
     )
     # Each monitor of a fence device runs Python and ipmitool, which takes seconds of an emulated CPU.
-    monitor = lab.fencing.monitor or f"{speed.operation_seconds(FENCE_MONITOR_SECONDS)}s"
+    monitor = lab.fencing.monitor or f"{timeouts.operation_seconds(FENCE_MONITOR_SECONDS)}s"
     fencing = lab.fencing.model_copy(update={"monitor": monitor})
     return lab.model_copy(update={"cluster": cluster, "fencing": fencing})
 
@@ -184,7 +186,7 @@ def require_accelerator(lab: str, hardware: Hardware, hypervisor: Hypervisor) ->
 
 
 def uses_kvm(paths: LabPaths) -> bool:
-    """Whether the lab has virtual machines with KVM; False if its record is missing or damaged."""
+    """Whether the lab has VMs that use KVM; False if its record is missing or damaged."""
     from labctl.lab import resolved
 
     try:
@@ -218,11 +220,11 @@ def require_memory(
     """
     from labctl.host import capacity
 
-    seen = {**engine.observe(), **engine.appliances()} if runs else {}
-    memory = host_memory(lab, hardware)
-    off = {name: mib for name, mib in memory.items() if name not in seen or seen[name].state is State.OFF}
-    if off:
-        capacity.require_memory(off, hypervisor.host(), lab.name)
+    observed = {**engine.observe(), **engine.appliances()} if runs else {}
+    running = {name for name, vm in observed.items() if vm.state is not State.OFF}
+    needed_mib = {name: mib for name, mib in host_memory(lab, hardware).items() if name not in running}
+    if needed_mib:
+        capacity.require_memory(needed_mib, hypervisor.host(), lab.name)
 
 
 def host_memory(lab: LabSpec, hardware: Hardware) -> dict[str, int]:
@@ -230,4 +232,5 @@ def host_memory(lab: LabSpec, hardware: Hardware) -> dict[str, int]:
     from labctl.host import capacity
 
     overhead = capacity.DEVICES_MIB + (0 if hardware.kind == "kvm" else hardware.translations_mib)
-    return {guest.name: guest.memory_mib + overhead for guest in guests_of(lab)[0]}
+    guests, _ = guests_of(lab)
+    return {guest.name: guest.memory_mib + overhead for guest in guests}

@@ -33,7 +33,7 @@ def held_mib(paths: LabPaths) -> int:
 
 
 def require_room(record: ResolvedLab, directory: Path, freed_mib: int = 0) -> None:
-    """Raise HostLacks if an existing lab does not fit, even after freed_mib have been freed."""
+    """Raise HostLacks if the host lacks the memory to start an existing lab, even with freed_mib more."""
     lab, host = record.lab, capacity.read_host(directory).with_freed(freed_mib)
     memory = {node.name: CONTAINER_MIB for node in lab.nodes}
     if record.machines:

@@ -17,19 +17,23 @@ def converted(raw: dict[str, Any], folder: Path, lab: str) -> dict[str, Any]:
 
     Raises BadFile or UsageError for the lab file; ValueError, TypeError or KeyError for damaged state.
     """
-    asked = {key: raw[key] or None for key in ("file", "scenario", "nodes", "mode")}
-    options = LabOptions.model_validate({**asked, "overrides": raw["overrides"]})
+    given_options = {key: raw[key] or None for key in ("file", "scenario", "nodes", "mode")}
+    options = LabOptions.model_validate({**given_options, "overrides": raw["overrides"]})
     described = options.describe(lab)
-    found = settled(described, raw["family"], raw["storage"])
-    machines = None
+    resolved_lab = settled(described, raw["family"], raw["storage"])
+    hardware = None
     if (folder / MACHINES).exists():
-        machines = json.loads((folder / MACHINES).read_text())
-        memory, cpus, _ = (machines.pop(key) for key in ("memory", "cpus", "alone"))
-        found = fitted(found, machines["pace"], {name: (memory[name], cpus[name]) for name in memory})
+        hardware = json.loads((folder / MACHINES).read_text())
+        # Format 2 stores the sizes with the nodes, and has no key "alone".
+        memory, cpus = hardware.pop("memory"), hardware.pop("cpus")
+        hardware.pop("alone")
+        timeout_factor = hardware["pace"]
+        sizes = {name: (memory[name], cpus[name]) for name in memory}
+        resolved_lab = fitted(resolved_lab, timeout_factor, sizes)
     return {
         **{key: raw[key] for key in ("version", "until", "image")},
         "options": options,
         "described": described,
-        "lab": found,
-        "machines": machines,
+        "lab": resolved_lab,
+        "machines": hardware,
     }

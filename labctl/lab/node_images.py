@@ -34,65 +34,72 @@ def key_of(node: NodeSpec) -> str:
 
 
 class NodeImages:
-    """Finds or builds the nodes' images. used: the ids of those with a key_of(), for the lab's record."""
+    """Finds or builds the nodes' images.
+
+    recorded: the image ids that the lab has used so far, by key_of(). The lab keeps these images, because a
+    newer image would cause its nodes to be recreated.
+    make: build the images that are missing; False in a dry run.
+    """
 
     def __init__(
         self, recorded: Mapping[str, str], store: ImageStore, progress: UpProgress, *, make: bool = True
     ) -> None:
-        """recorded: the images that the lab has used so far. It keeps them, because a newer one would
-        recreate its nodes.  make: build the images that are missing.
-        """
         self._recorded, self._store, self._progress, self._make = recorded, store, progress, make
         self._bases: dict[str, BuiltImage | None] = {}
         self._custom: dict[tuple[str, CustomImageSpec], str] = {}
 
     @property
     def used(self) -> dict[str, str]:
+        """The ids of the base images that were looked up, by key_of(), to be stored in the lab's record."""
         return {key: image.id for key, image in self._bases.items() if image}
 
     def of_lab(self, lab: LabSpec) -> BuiltImage:
         """Return the image of the lab's family. A lab of plain nodes gets its first node's instead."""
         with self._progress.during(Text("image")):
-            first = self._base(lab.nodes[0]) if lab.is_plain else None
+            first = self._base_image(lab.nodes[0]) if lab.is_plain else None
         return first or node_image(lab.family, self._store, self._progress)
 
     def assigned(self, lab: LabSpec, of_lab: BuiltImage) -> LabSpec:
-        """Return the lab with the id of each node's image, unless that is of_lab itself."""
-        nodes = tuple(self._assigned(node, of_lab) for node in lab.nodes)
+        """Return the lab with each node's image id filled in, except where that is the image `of_lab`."""
+        nodes = tuple(self._with_image(node, of_lab) for node in lab.nodes)
         return lab.model_copy(update={"nodes": nodes})
 
-    def _assigned(self, node: NodeSpec, of_lab: BuiltImage) -> NodeSpec:
-        has_own_base = node.is_plain or node.family not in ("", of_lab.family)
-        base = self._base(node) if has_own_base else of_lab
+    def _with_image(self, node: NodeSpec, lab_image: BuiltImage) -> NodeSpec:
+        """Return the node with the id of its custom image, or of a base image other than the lab's."""
+        has_other_base = node.is_plain or node.family not in ("", lab_image.family)
+        base = self._base_image(node) if has_other_base else lab_image
         if base is None:  # in a dry run
             return node
         if node.is_plain:
             extras = node.extras.model_copy(update={"image": base.id})
             return node.model_copy(update={"extras": extras, "family": base.family, "suite": base.suite})
-        image = self._customized(node, base) or (base.id if has_own_base else "")
+        image = self._custom_image_id(node, base)
+        if not image and has_other_base:
+            image = base.id
         return node.model_copy(update={"extras": node.extras.model_copy(update={"image": image})})
 
-    def _base(self, node: NodeSpec) -> BuiltImage | None:
+    def _base_image(self, node: NodeSpec) -> BuiltImage | None:
+        """Return the plain or family image that the node starts from; None if it is missing in a dry run."""
         key = key_of(node)
         if key not in self._bases:
-            self._bases[key] = self._plain(node) if node.is_plain else self._of_family(node.family)
+            self._bases[key] = self._plain_image(node) if node.is_plain else self._family_image(node.family)
         return self._bases[key]
 
-    def _plain(self, node: NodeSpec) -> BuiltImage | None:
+    def _plain_image(self, node: NodeSpec) -> BuiltImage | None:
         recorded = self._recorded.get(key_of(node))
         kept = stored_plain_image(recorded, self._store) if recorded else None
         if kept or not self._make:
             return kept
         return plain_image(node.base_image, node.extras.packages, self._store, self._progress.say)
 
-    def _of_family(self, family: str) -> BuiltImage | None:
+    def _family_image(self, family: str) -> BuiltImage | None:
         if kept := stored_image(self._recorded.get(family, ""), family, store=self._store):
             return kept
         if self._make:
             return node_image(family, self._store, self._progress)
         return find_image(family, store=self._store)
 
-    def _customized(self, node: NodeSpec, base: BuiltImage) -> str:
+    def _custom_image_id(self, node: NodeSpec, base: BuiltImage) -> str:
         """Return the id of the node's custom image on top of `base`; "" if it has none."""
         extras = node.extras
         if not extras.needs_image:

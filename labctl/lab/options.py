@@ -63,9 +63,10 @@ class LabOptions(BasicLabOptions):
 
     @classmethod
     def checked(cls, absolute: Callable[[Path], Path] = Path.absolute, /, **given: object) -> Self:
-        """A caller's options, with absolute lab files and the family's canonical name. None means unset.
+        """Validate a caller's options, making paths absolute and the family's name canonical.
 
-        Stored options do not pass through here, so they stay readable when a family is removed.
+        A value of None or "" means that the option is not set. Stored options do not pass through here, so
+        they stay readable when a family is removed.
         Raises UsageError for an unknown choice or family, TypeError for a wrong keyword or type.
         """
         if unexpected := sorted(given.keys() - cls.keywords()):
@@ -93,12 +94,16 @@ class LabOptions(BasicLabOptions):
         If these name a lab file or scenario, the earlier number of nodes is dropped in favour of the file's.
         """
         given = self.model_dump(include=set(LabOptions.model_fields), exclude_defaults=True)
-        return before.model_copy(update={"nodes": None, **given} if self.redescribes else given)
+        if self.redescribes:
+            given.setdefault("nodes", None)
+        return before.model_copy(update=given)
 
     def words(self) -> str:
-        """The options that describe the lab as a command line, each preceded by a space."""
-        single = self.model_dump(include={*LabOptions.keywords()} - {"overrides"}, exclude_defaults=True)
-        pairs = [*single.items(), *(("override", path) for path in self.overrides)]
+        """Return the options that describe the lab as command-line arguments, each preceded by a space."""
+        single_valued = self.model_dump(
+            include={*LabOptions.keywords()} - {"overrides"}, exclude_defaults=True
+        )
+        pairs = [*single_valued.items(), *(("override", path) for path in self.overrides)]
         return "".join(f" --{name.replace('_', '-')} {shlex.quote(str(value))}" for name, value in pairs)
 
     @property
@@ -157,7 +162,7 @@ class UpOptions(LabOptions):
 
 
 class UpKeywords(TypedDict, total=False):
-    """UpOptions as the keywords of `Lab.up`. Only type checkers use it: they cannot derive it."""
+    """The fields of UpOptions as keyword arguments of `Lab.up`, for type checkers."""
 
     file: str | Path | None
     scenario: str | None
@@ -180,30 +185,31 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
     nodes = []
     for node in lab.nodes:
         if node.runtime.engine == "libvirt":
-            nodes.append(_as_virtual_machine(node, say))
+            nodes.append(_without_container_settings(node, say))
             continue
         if node.is_plain and node.extras.image:
-            words = {"node": node.name, "keys": "image"}
-            say(Text("These settings are ignored for {node}, which is a plain node: {keys}", **words))
+            values = {"node": node.name, "keys": "image"}
+            say(Text("These settings are ignored for {node}, which is a plain node: {keys}", **values))
         if node.cpus != lab.vm.cpus:
-            words = {"node": node.name, "keys": "x-lab.cpus"}
-            say(Text("These settings are ignored for {node}, which is a container: {keys}", **words))
+            values = {"node": node.name, "keys": "x-lab.cpus"}
+            say(Text("These settings are ignored for {node}, which is a container: {keys}", **values))
         nodes.append(node)
     return lab.model_copy(update={"nodes": tuple(nodes)})
 
 
-def _as_virtual_machine(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
-    fit = node.extras.for_machine()
-    ignored = [name for name, value in node.extras if value != getattr(fit, name) and name != "context"]
+def _without_container_settings(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
+    """Return a VM node without the settings that apply only to containers, and report those."""
+    vm_extras = node.extras.for_machine()
+    ignored = [name for name, value in node.extras if value != getattr(vm_extras, name) and name != "context"]
     if node.disk_mib is not None:
         ignored.append("x-lab.disk")
     if ignored:
-        words = {"node": node.name, "keys": ", ".join(ignored)}
-        say(Text("These settings are ignored for {node}, which is a virtual machine: {keys}", **words))
-    return node.model_copy(update={"extras": fit, "disk_mib": None, "memory_limit_mib": None})
+        values = {"node": node.name, "keys": ", ".join(ignored)}
+        say(Text("These settings are ignored for {node}, which is a virtual machine: {keys}", **values))
+    return node.model_copy(update={"extras": vm_extras, "disk_mib": None, "memory_limit_mib": None})
 
 
 def settled(lab: LabSpec, family: str, driver: str) -> LabSpec:
-    """The lab with this family and storage driver."""
+    """Return a copy of the lab with this family and storage driver."""
     storage = lab.storage.model_copy(update={"driver": driver})
     return lab.model_copy(update={"family": family, "storage": storage})

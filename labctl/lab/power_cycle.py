@@ -1,7 +1,7 @@
-"""Records a lab's power-off for its next boot, and that boot for the course.
+"""Records what a power-off has saved, and tells the course when a lab has booted.
 
-power-off.json lists the nodes whose volatile state is saved. Without it, the lab has lost its power, or is a
-copy of a running lab. log/boot.json exists from a boot until the open exercise or exam has been continued.
+power-off.json lists the nodes whose volatile state is saved. If it is missing, the lab has lost its power, or
+is a copy of a running lab. log/boot.json exists from a boot until the open exercise or exam is continued.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from labctl.nodes.engine.base import Engine, File, State
 
 
 class PowerOffRecord(Frozen):
-    """A node that is in neither list was already off."""
+    """The nodes whose volatile state was saved, or not. A node that is in neither list was already off."""
 
     format: Literal[1] = 1
     saved: tuple[str, ...]
@@ -29,7 +29,7 @@ class PowerOffRecord(Frozen):
 
 
 class BootRecord(Frozen):
-    """unsaved: the nodes that have lost their volatile state."""
+    """A boot during an exercise or exam. unsaved: the nodes that have lost their volatile state."""
 
     format: Literal[1] = 1
     unsaved: tuple[str, ...]
@@ -63,10 +63,10 @@ def _add_boot(paths: LabPaths, lab: LabSpec, unsaved: Sequence[str]) -> None:
 
 
 def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
-    """Let the nodes that are about to boot restore their state. Raises LabError.
+    """Mark the saved volatile state as valid in the nodes that are about to boot. Raises LabError.
 
-    A node cannot know whether the power-off followed its saving. If labctl was killed in between, the node
-    has kept running, and the saved state would undo later work.
+    A node restores its state only with this mark. If labctl was killed between saving and powering off, the
+    node has kept running, and the saved state would undo later work.
     """
     if power_off := _read(paths.power_off, PowerOffRecord):
         for name, machine in engine.observe().items():
@@ -76,7 +76,7 @@ def confirm_saved_state(paths: LabPaths, engine: Engine) -> None:
 
 
 def pending_boot(paths: LabPaths, lab: LabSpec) -> BootRecord | None:
-    """The boot that the course has not dealt with yet."""
+    """Return the record of a boot that the course has not handled yet; None if there is none."""
     if not paths.boot.exists():
         return None
     return _read(paths.boot, BootRecord) or BootRecord(unsaved=tuple(node.name for node in lab.nodes))

@@ -36,10 +36,10 @@ KEPT_ATTRIBUTES = ("#health", "fail-count-", "last-failure-", "standby", "mainte
 
 
 def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_timeout: float = 0.0) -> bool:
-    """Save the nodes' volatile state, flush the disks and end the lab's processes. True if it ran.
+    """Save the nodes' volatile state, flush the disks and end the lab's processes.
 
-    A lab that does not respond is powered off with a warning, because that is how it is repaired.
-    Raises Busy, ActionFailed.
+    Returns whether the lab was running. A lab that does not respond is powered off with a warning, because a
+    power cycle is the way to repair it. Raises Busy, ActionFailed.
     """
     paths = lab_paths(name)
     with lock.held(name, f"labctl down --keep --lab {name}", lock_timeout=lock_timeout, on_wait=say):
@@ -49,14 +49,17 @@ def power_off(name: str, *, say: ProgressCallback, warn: ProgressCallback, lock_
             except (LabError, OSError) as error:
                 reason = error.message if isinstance(error, LabError) else str(error)
                 warn(Text("Lab {lab} keeps only its disks: {reason}", lab=name, reason=reason))
-        ran = end_processes(paths)
-        if ran and paths.root.is_dir():
+        was_running = end_processes(paths)
+        if was_running and paths.root.is_dir():
             copying.flush(paths.root)  # the host is often switched off next
-        return ran
+        return was_running
 
 
 def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCallback) -> PowerOffRecord:
-    """Prepare a running lab for its power-off. The saved state is ignored unless the record is stored."""
+    """Save the volatile state of each running node, flush the caches, and return which nodes were saved.
+
+    The next boot ignores the saved state unless the caller stores the returned record.
+    """
     capture.resume_if_frozen(paths, say)
     known = resolved.known(paths)
     with closing(engine_of(paths, known)) as engine:
@@ -105,6 +108,9 @@ def kept_attributes(cib: str, spec: NodeSpec) -> dict[str, str]:
     root = xml_or_none(cib)
     records = {} if root is None else node_records(root)
     names = (spec.member_name, spec.hostname, spec.name)  # a user's cluster may use any of them
-    record = next((records[name.lower()] for name in names if name.lower() in records), None)
-    pairs = record.attributes if record else []
-    return {pair.name: pair.value for pair in pairs if pair.name.startswith(KEPT_ATTRIBUTES)}
+    for name in names:
+        if record := records.get(name.lower()):
+            return {
+                pair.name: pair.value for pair in record.attributes if pair.name.startswith(KEPT_ATTRIBUTES)
+            }
+    return {}

@@ -24,6 +24,7 @@ from labctl.nodes.engine.base import File, NodeAccess
 PATH = "/etc/profile.d/labctl-prompt-advice.sh"  # read after labctl-history.sh, which sets PROMPT_COMMAND
 SLIDES = "centos"
 SECONDS = 15.0
+ADVICE_WIDTH, ADVICE_WIDTH_HANGUL = 70, 36  # in characters; Hangul is two columns wide
 # These keys get no rule: other families have these directories too, or their equivalents cannot be used as a
 # replacement.
 NO_RULE = frozenset({"sysconfig", "postgresql_bin", "target", "target_userspace", "dbus"})
@@ -46,7 +47,7 @@ def profile(lab: LabSpec, node: NodeSpec) -> File:
 
 
 def refresh(lab: LabSpec, access: Callable[[str], NodeAccess]) -> None:
-    """Rewrite the file in the nodes that answer: a snapshot may lack it, or hold another language."""
+    """Rewrite the profile in the nodes that respond: a snapshot may lack it, or have another language."""
     nodes = {node.name: access(node.name) for node in lab.nodes}
 
     def write(node: NodeSpec) -> None:
@@ -58,12 +59,13 @@ def refresh(lab: LabSpec, access: Callable[[str], NodeAccess]) -> None:
 
 
 def _message(rule: Rule) -> str:
+    """Return the rule's translated and wrapped advice, followed by its command."""
     advice = current().translate(rule.advice)
-    width = 70 if advice.isascii() else 36  # Hangul is two columns wide
+    width = ADVICE_WIDTH if advice.isascii() else ADVICE_WIDTH_HANGUL
     rows = textwrap.wrap(advice, width, break_long_words=False, break_on_hyphens=False)
-    return "\n".join(
-        [*(f"labctl: {row}" for row in rows), *(f"    {line}" for line in rule.command.splitlines())]
-    )
+    advice_lines = [f"labctl: {row}" for row in rows]
+    command_lines = [f"    {line}" for line in rule.command.splitlines()]
+    return "\n".join([*advice_lines, *command_lines])
 
 
 def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
@@ -71,7 +73,7 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     yield from prompt_limits.rules(lab, node)
     yield from _missing_programs(family)
     yield from _failing_commands(family)
-    yield from _other_names(family, load_family(SLIDES))
+    yield from _renamed_paths_and_units(family, load_family(SLIDES))
 
 
 def _uses_apt(family: Family) -> bool:
@@ -79,6 +81,7 @@ def _uses_apt(family: Family) -> bool:
 
 
 def _missing_programs(family: Family) -> Iterator[Rule]:
+    """Yield the rules for programs that guides use, but that a node does not have."""
     install = "apt-get update && apt-get install PACKAGE" if _uses_apt(family) else "dnf install PACKAGE"
     installed = Text("Everything that the course needs is installed, so skip this step. For other packages:")
     yield Rule("missing", "dnf|yum|zypper|repoquery|pip3", installed, install)
@@ -111,6 +114,7 @@ def _missing_programs(family: Family) -> Iterator[Rule]:
 
 
 def _failing_commands(family: Family) -> Iterator[Rule]:
+    """Yield the rules for commands that exist in a node, but fail in the form that guides use."""
     firewall = family.units.get("firewalld", "firewalld.service")
     yield Rule(
         "failed",
@@ -153,20 +157,25 @@ def _failing_commands(family: Family) -> Iterator[Rule]:
     )
 
 
-def _other_names(family: Family, slides: Family) -> Iterator[Rule]:
+def _renamed_paths_and_units(family: Family, slides: Family) -> Iterator[Rule]:
     """Yield a rule for each path and unit that the family names differently than the slides do."""
-    for theirs, ours in _differences(slides.paths, family.paths):
+    for slide_name, actual_name in _differences(slides.paths, family.paths):
         # Even on success: an editor creates the missing file, which nothing reads.
-        yield Rule("always", literal(theirs), _renamed(theirs, ours))
-    theirs, ours = (
-        f"/etc/{distribution.values.get('web_server', 'httpd')}" for distribution in (slides, family)
-    )
-    if theirs != ours:  # the directory itself; the files in it have rules of their own
-        yield Rule("always", f"{literal(theirs)}(/conf)?/?([^[:alnum:]/._-].*)?$", _renamed(theirs, ours))
-    for theirs, ours in _differences(slides.units, family.units):
-        name = literal(theirs.removesuffix(".service"))
+        yield Rule("always", literal(slide_name), _renamed(slide_name, actual_name))
+    slide_name = f"/etc/{slides.values.get('web_server', 'httpd')}"
+    actual_name = f"/etc/{family.values.get('web_server', 'httpd')}"
+    if slide_name != actual_name:  # the directory itself; the files in it have rules of their own
         yield Rule(
-            "failed", rf"(systemctl|journalctl) .* {name}(\.service)?|systemd:{name}", _renamed(theirs, ours)
+            "always",
+            f"{literal(slide_name)}(/conf)?/?([^[:alnum:]/._-].*)?$",
+            _renamed(slide_name, actual_name),
+        )
+    for slide_name, actual_name in _differences(slides.units, family.units):
+        name = literal(slide_name.removesuffix(".service"))
+        yield Rule(
+            "failed",
+            rf"(systemctl|journalctl) .* {name}(\.service)?|systemd:{name}",
+            _renamed(slide_name, actual_name),
         )
 
 
@@ -175,10 +184,14 @@ def _differences(slides: Mapping[str, str], actual: Mapping[str, str]) -> Iterat
 
     A template unit such as postgresql@.service counts as equal to the plain unit, which also exists.
     """
-    for key, theirs in slides.items():
-        if key not in NO_RULE and actual.get(key, theirs).replace("@.", ".") != theirs.replace("@.", "."):
-            yield theirs, actual[key]
+    for key, slide_name in slides.items():
+        if key in NO_RULE or key not in actual:
+            continue
+        if actual[key].replace("@.", ".") != slide_name.replace("@.", "."):
+            yield slide_name, actual[key]
 
 
-def _renamed(theirs: str, ours: str) -> Text:
-    return Text("On this node, {name} of the slides is {replacement}", name=theirs, replacement=ours)
+def _renamed(slide_name: str, actual_name: str) -> Text:
+    return Text(
+        "On this node, {name} of the slides is {replacement}", name=slide_name, replacement=actual_name
+    )

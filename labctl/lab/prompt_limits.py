@@ -23,7 +23,7 @@ def rules(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     if not node.runtime.own_kernel:
         yield from _kernel_features(lab)
         yield from _shared_kernel(lab)
-    yield from _own_fencing(lab, node)
+    yield from _user_fence_devices(lab, node)
     yield from _already_built(lab)
 
 
@@ -31,7 +31,10 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
     """Yield the rules for commands that need a kernel feature that a container node lacks."""
     for feature in FEATURES:
         advice = _with_vm_lab(feature.limit)
-        for condition, patterns in (("always", _accepted(feature)), ("failed", _refused(feature))):
+        for condition, patterns in (
+            ("always", _patterns_failing_later(feature)),
+            ("failed", _patterns_failing_at_once(feature)),
+        ):
             pattern = "|".join(filter(None, patterns))
             yield Rule(condition, pattern, advice, feature.command(lab), topic="kernel")
     yield Rule(
@@ -42,7 +45,7 @@ def _kernel_features(lab: LabSpec) -> Iterator[Rule]:
     )
 
 
-def _accepted(feature: KernelFeature) -> Iterator[str]:
+def _patterns_failing_later(feature: KernelFeature) -> Iterator[str]:
     """Yield the patterns of commands that succeed without the feature, but fail later or only in a log."""
     if agents := "|".join(feature.agents):
         yield f"{CREATE}([^ ]*:)?({agents}|{agents.lower()})"
@@ -55,7 +58,7 @@ def _accepted(feature: KernelFeature) -> Iterator[str]:
         yield f"{CREATE}.*device=.?{feature.devices}"
 
 
-def _refused(feature: KernelFeature) -> Iterator[str]:
+def _patterns_failing_at_once(feature: KernelFeature) -> Iterator[str]:
     """Yield the patterns of commands that fail at once without the feature."""
     yield from feature.commands
     if feature.devices:
@@ -76,7 +79,7 @@ def _shared_kernel(lab: LabSpec) -> Iterator[Rule]:
         test="test -p /run/sysrq-trigger && ! test -e /proc/sysrq-trigger",
         topic="kernel",
     )
-    for pattern, limit in {
+    limits_by_pattern = {
         "date +(-s|--set)|hwclock|timedatectl +set-time|chronyc +(-a +)?makestep": Text(
             "A container node uses the host's clock and cannot set it"
         ),
@@ -84,7 +87,8 @@ def _shared_kernel(lab: LabSpec) -> Iterator[Rule]:
             "Of the kernel's settings, a container node can change only most of net.*"
         ),
         "modprobe|(ins|rm|ls)mod|systemd-modules-load": Text("A container node cannot load kernel modules"),
-    }.items():
+    }
+    for pattern, limit in limits_by_pattern.items():
         yield Rule("failed", pattern, _with_vm_lab(limit), vm_command(lab.name, lab.family), topic="kernel")
     yield Rule(
         "failed",
@@ -127,15 +131,15 @@ def _with_vm_lab(limit: Text) -> Text:
     return Text("{limit}. To create a lab of virtual machines, run on the host:", limit=limit)
 
 
-def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
+def _user_fence_devices(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
     """Yield the rules for users who create their own fence devices."""
-    if lab.cib_text:  # a twin does not have the lab's fence devices
+    if lab.cib_text:  # a lab with its own CIB does not have the lab's fence devices
         return
-    in_kernel = [agent for feature in FEATURES for agent in feature.agents]
+    kernel_agents = [agent for feature in FEATURES for agent in feature.agents]
     # libvirt's default network has its hypervisor at the BMCs' address, so the agent matters, too.
-    ipmi = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
-    supplements = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
-    known = "|".join([*supplements, *in_kernel, ipmi])
+    lab_bmc_pattern = f"(ipmi|idrac|ilo[345]|imm).*({literal(str(lab.bmc_address))}([^0-9]|$)|=.?[$])"
+    supplementary_agents = [agent for agent in INSUFFICIENT_AGENTS if agent not in TEST_AGENTS]
+    needs_no_advice = "|".join([*supplementary_agents, *kernel_agents, lab_bmc_pattern])
     options = fence_options(lab, node)
     yield Rule(
         "always",
@@ -147,7 +151,7 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         "pcs stonith create DEVICE fence_ipmilan lanplus=1 \\\n"
         f"  ip={options['ip']} ipport={options['ipport']} \\\n"
         f"  username={shlex.quote(options['username'])} password=PASSWORD pcmk_host_list=NODE",
-        test=f"known={shlex.quote(known)}; ! [[ $line =~ $known ]]",
+        test=f"known={shlex.quote(needs_no_advice)}; ! [[ $line =~ $known ]]",
         topic="fencing",
     )
     yield Rule(
@@ -159,7 +163,7 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
         ),
         topic="fencing",
     )
-    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else in_kernel)]
+    insufficient = [*INSUFFICIENT_AGENTS, *(() if node.runtime.own_kernel else kernel_agents)]
     script = shlex.join(["python3", "-IS", "-c", scripts.source("own_fencing.py"), *insufficient])
     yield Rule(
         "always",
@@ -177,7 +181,7 @@ def _own_fencing(lab: LabSpec, node: NodeSpec) -> Iterator[Rule]:
 def _already_built(lab: LabSpec) -> Iterator[Rule]:
     """Yield the rules for setup steps that this lab has already done, or has no machines for."""
 
-    def up(kind: str, option: str) -> str:
+    def up_command(kind: str, option: str) -> str:
         return f"labctl up --lab {name_next_to(lab.name, kind)} {option}"
 
     yield Rule(
@@ -187,7 +191,7 @@ def _already_built(lab: LabSpec) -> Iterator[Rule]:
             "This node is in a cluster already, which `pcs cluster destroy --all` would remove. For a lab"
             " without a cluster, run on the host:"
         ),
-        up("bare", "--until nodes"),
+        up_command("bare", "--until nodes"),
         test="test -s /var/lib/pacemaker/cib/cib.xml",
     )
     yield Rule(
@@ -197,12 +201,12 @@ def _already_built(lab: LabSpec) -> Iterator[Rule]:
             "This node is logged in to a target already; `iscsiadm -m session` lists the sessions. For a lab"
             " without shared disks, run on the host:"
         ),
-        up("iscsi", "--until cluster"),
+        up_command("iscsi", "--until cluster"),
         test="((status == 15))",  # ISCSI_ERR_SESS_EXISTS, iscsiadm(8)
     )
     if len(lab.clusters) == 1:
         site = Text("A recovery site is a second cluster. For a lab that has one, run on the host:")
-        yield Rule("failed", "pcs +dr +set-recovery-site", site, up("dr", "--scenario dr"))
+        yield Rule("failed", "pcs +dr +set-recovery-site", site, up_command("dr", "--scenario dr"))
     if all(node.role != "qnetd" for node in lab.nodes):
         yield Rule(
             "failed",
@@ -210,5 +214,5 @@ def _already_built(lab: LabSpec) -> Iterator[Rule]:
             Text(
                 "A quorum device needs a host outside the cluster. For a lab that has one, run on the host:"
             ),
-            up("qdevice", "--scenario qdevice"),
+            up_command("qdevice", "--scenario qdevice"),
         )

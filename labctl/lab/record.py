@@ -21,19 +21,24 @@ FORMAT_WITH_PROFILES = 6  # as format 5, with a node's family or base image
 
 
 def glance(paths: LabPaths) -> tuple[str, int, str] | None:
-    """The labctl version, node count and family of a lab, read from lab.json alone. Raises BadFile."""
+    """Return a lab's labctl version, node count and family; None without lab.json. Raises BadFile."""
     raw = read(paths.record, paths.lab)
     if raw is None:
         return None
     try:
-        lab = raw["lab"] if raw["format"] >= FORMAT else {**raw, "nodes": range(raw["nodes"])}
-        return str(raw["version"]), len(lab["nodes"]), str(lab["family"])
+        if raw["format"] >= FORMAT:
+            lab = raw["lab"]
+            node_count = len(lab["nodes"])
+        else:  # format 1 has only the options of `up`, in which "nodes" is a number
+            lab = raw
+            node_count = len(range(raw["nodes"]))  # raises TypeError for any other type
+        return str(raw["version"]), node_count, str(lab["family"])
     except (KeyError, TypeError) as error:
         raise damaged(paths.record, paths.lab, error) from None
 
 
 def has_cluster(paths: LabPaths) -> bool:
-    """False only if a readable record says that the lab file disables the cluster."""
+    """Whether the lab file enables the cluster; True if the record is missing or unreadable."""
     with contextlib.suppress(LabError, KeyError, TypeError):
         return bool((read(paths.record, paths.lab) or {})["lab"]["cluster"]["enabled"])
     return True

@@ -50,11 +50,12 @@ class ResolvedLab(Frozen):
     changes: LabChanges | None = Field(default=None, exclude=True, repr=False)
 
     def without(self, before: ResolvedLab, keys: set[str]) -> ResolvedLab:
-        """A copy in which these keys of the description have their values from `before`."""
+        """Return a copy in which the changes of these keys are reverted to their values in `before`."""
         if not keys:
             return self
-        pairs = {"described": (before.described, self.described), "lab": (before.lab, self.lab)}
-        return self.model_copy(update={name: merged(old, new, keys) for name, (old, new) in pairs.items()})
+        described = merged(before.described, self.described, keys)
+        lab = merged(before.lab, self.lab, keys)
+        return self.model_copy(update={"described": described, "lab": lab})
 
     @property
     def is_family_auto(self) -> bool:
@@ -68,13 +69,13 @@ class ResolvedLab(Frozen):
 
     @property
     def container_images(self) -> set[str]:
-        """The ids of the images that its containers are made from."""
+        """The ids of the images that the lab's containers are made from."""
         containers = [node for node in self.lab.nodes if node.runtime.engine == "podman"]
         return {node.extras.image or self.image for node in containers} - {""}
 
     @property
     def timeout_factor(self) -> float:
-        """The factor by which its timeouts are longer (labctl.nodes.engine.timeout_factor)."""
+        """The factor by which the lab's timeouts are multiplied (labctl.nodes.engine.timeout_factor)."""
         return self.machines.pace if self.machines else self.container_pace
 
 
@@ -91,12 +92,12 @@ def load(paths: LabPaths, folder: Path | None = None) -> ResolvedLab | None:
     try:
         if raw["format"] >= record.FORMAT:
             return ResolvedLab.model_validate(raw)
-        found = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
+        converted = ResolvedLab.model_validate(migrate_v1.converted(raw, path.parent, paths.lab))
     except (ValueError, TypeError, KeyError) as error:
         raise record.damaged(path, paths.lab, error) from None
     if folder is None:
-        _keep(paths, raw, found)
-    return found
+        _save_converted(paths, raw, converted)
+    return converted
 
 
 def known(paths: LabPaths) -> ResolvedLab:
@@ -110,14 +111,13 @@ def known(paths: LabPaths) -> ResolvedLab:
 
 def save(paths: LabPaths, resolved: ResolvedLab) -> None:
     """Write the state file atomically, readable only by root because it contains passwords."""
-    stored = resolved.model_copy(
-        update={"format": max(map(_least_format, (resolved.lab, resolved.described)))}
-    )
+    file_format = max(_oldest_format(resolved.lab), _oldest_format(resolved.described))
+    stored = resolved.model_copy(update={"format": file_format})
     files.write(paths.record, stored.model_dump_json(indent=1) + "\n", mode=0o600)
     (paths.root / migrate_v1.MACHINES).unlink(missing_ok=True)
 
 
-def _least_format(lab: LabSpec) -> int:
+def _oldest_format(lab: LabSpec) -> int:
     """The oldest format that holds this lab, so that older versions can open it."""
     if any(node.family or node.base_image for node in lab.nodes):
         return record.FORMAT_WITH_PROFILES
@@ -128,11 +128,11 @@ def _least_format(lab: LabSpec) -> int:
     return record.FORMAT if lab.cluster.enabled else record.FORMAT_WITHOUT_CLUSTER
 
 
-def _keep(paths: LabPaths, raw: dict[str, Any], found: ResolvedLab) -> None:
+def _save_converted(paths: LabPaths, raw: dict[str, Any], converted: ResolvedLab) -> None:
     """Save the converted state of an older lab, unless another process is changing the lab."""
     try:
         with lock.held(paths.lab, f"labctl, reading lab {paths.lab}"):
             if record.read(paths.record, paths.lab) == raw:
-                save(paths, found)
-    except (Busy, OSError):  # the next call does it
+                save(paths, converted)
+    except (Busy, OSError):  # the next load() tries again
         pass

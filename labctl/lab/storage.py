@@ -20,20 +20,22 @@ from labctl.nodes.storage.trial import trial
 
 
 def choice(lab: LabSpec) -> DriverChoice:
-    """The driver for this lab on this host. Raises HostLacks."""
+    """Choose the storage driver for this lab on this host. Raises HostLacks."""
     wanted = lab.storage.driver
     if lab.has_machines:
         return choose_for_machines(wanted, userspace_lacks() if lab.has_containers else "")
-    userspace = "" if wanted == NONE else userspace_lacks()
-    lio = Joined("; ", [lack.what for lack in _lio_lacks(lab)]) if userspace or wanted == LIO else ""
-    return choose(wanted, lio=lio, userspace=userspace)
+    userspace_obstacle = "" if wanted == NONE else userspace_lacks()
+    lio_obstacle: str = ""
+    if userspace_obstacle or wanted == LIO:  # LIO is inspected only if it may be used
+        lio_obstacle = Joined("; ", [lack.what for lack in _lio_lacks(lab)])
+    return choose(wanted, lio=lio_obstacle, userspace=userspace_obstacle)
 
 
 def candidates(lab: LabSpec) -> list[str]:
     """The lab's driver, followed by the one that `auto` can fall back to. Raises HostLacks."""
     first = choice(lab).driver
-    fallback = lab.storage.driver == "auto" and first == USERSPACE and not _lio_lacks(lab)
-    return [first, LIO] if fallback else [first]
+    can_fall_back = lab.storage.driver == "auto" and first == USERSPACE and not _lio_lacks(lab)
+    return [first, LIO] if can_fall_back else [first]
 
 
 def resolved(lab: LabSpec) -> LabSpec:
@@ -83,19 +85,19 @@ def serve(driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, image: 
 def log_out_notice(
     driver: Driver, engine: Engine, lab: LabSpec, paths: LabPaths, nodes: Sequence[NodeSpec]
 ) -> Text | None:
-    """Why these nodes must log out before the target is updated; None if their sessions can stay.
+    """Return a notice that the nodes must log out before the target is updated; None if they need not.
 
     A session keeps the credentials of its login, so after a change of CHAP it could not reconnect.
     Raises ActionFailed if the nodes must log out while a shared disk is in use.
     """
-    if going := ", ".join(disks.leaving(lab, paths)):
+    if removed_disks := ", ".join(disks.leaving(lab, paths)):
         refusal = Text(
             "Cannot remove the disks {what}: the nodes must log out of the iSCSI target first,"
             " but shared disks are in use.",
-            what=going,
+            what=removed_disks,
         )
         notice = Text(
-            "removing the disks {disks}: logging the nodes out of the iSCSI target first", disks=going
+            "removing the disks {disks}: logging the nodes out of the iSCSI target first", disks=removed_disks
         )
     elif disks.chap_changes(lab, paths):
         refusal = Text(
@@ -105,7 +107,10 @@ def log_out_notice(
         notice = Text("changing CHAP: logging the nodes out of the iSCSI target first")
     else:
         return None
-    if busy := [f"{node.name}: {use}" for node in nodes for use in driver.in_use(engine, lab, node)]:
+    busy: list[str] = []
+    for node in nodes:
+        busy += [f"{node.name}: {use}" for use in driver.in_use(engine, lab, node)]
+    if busy:
         raise ActionFailed(
             refusal,
             details="\n".join(busy),
@@ -119,37 +124,36 @@ def look(engine: Engine, lab: LabSpec, until: Until, *, try_it: bool) -> Storage
     """Collect facts about the shared disks. try_it: also test writing, reading and an unauthorised login."""
     if not until.with_storage:
         return StorageFacts(NONE, Text("the lab was started with --until {until}", until=until))
-    if (used := driver(lab, until)) is None:
+    if (lab_driver := driver(lab, until)) is None:
         return StorageFacts(NONE, reason_of(lab))
-    target = used.show(engine, lab)
+    target = lab_driver.show(engine, lab)
     if not try_it:
-        return StorageFacts(used.name, reason_of(lab), target)
-    return StorageFacts(used.name, reason_of(lab), target, trial(engine, lab, target))
+        return StorageFacts(lab_driver.name, reason_of(lab), target)
+    return StorageFacts(lab_driver.name, reason_of(lab), target, trial(engine, lab, target))
 
 
 def reason_of(lab: LabSpec) -> str:
     """Explain why the lab has its storage driver, judging by the host's current state."""
     try:
-        again = choice(settled(lab, lab.family, "auto"))
+        automatic_choice = choice(settled(lab, lab.family, "auto"))
     except LabError as error:
         return error.message
-    if again.driver == lab.storage.driver:
-        return again.reason
-    return (
-        ASKED_FOR
-        if lab.storage.driver == NONE
-        else Text("this storage driver was selected when the lab was created")
-    )
+    if automatic_choice.driver == lab.storage.driver:
+        return automatic_choice.reason
+    if lab.storage.driver == NONE:
+        return ASKED_FOR
+    return Text("this storage driver was selected when the lab was created")
 
 
 def why_none(lab: LabSpec) -> tuple[str, str]:
     """Return the reason why this host cannot provide shared disks, and a command that fixes it."""
     reason = reason_of(lab)
-    again = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
+    recreate = f"labctl down{lab_flag(lab.name)} && labctl up{lab_flag(lab.name)}"
     lacks = _lio_lacks(lab)
-    if len(lacks) == 1 and lacks[0].fix == lio_host.install_command():
-        return reason, f"{lacks[0].fix} && {again}"
-    return reason, f"modprobe -a fuse loop && {again}"
+    lacks_only_packages = len(lacks) == 1 and lacks[0].fix == lio_host.install_command()
+    if lacks_only_packages:
+        return reason, f"{lacks[0].fix} && {recreate}"
+    return reason, f"modprobe -a fuse loop && {recreate}"
 
 
 def _lio_lacks(lab: LabSpec) -> list[lio_host.Lack]:

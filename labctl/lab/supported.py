@@ -37,7 +37,7 @@ def require_supported(lab: LabSpec) -> None:
 def reachable_stage(lab: LabSpec, wanted: Until, *, is_explicit: bool) -> Until:
     """Return the stage at which `up` stops: NODES if a member lacks the cluster's software.
 
-    is_explicit: the user has named the stage, so another one is an error. Raises UsageError.
+    is_explicit: the user has given --until. Raises UsageError if that stage cannot be reached.
     """
     lacking = lab.members_without(Service.CLUSTER) if lab.cluster.enabled else []
     if lacking and is_explicit and wanted is not Until.NODES:

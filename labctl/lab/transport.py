@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from labctl.bubble.start import Bubble
     from labctl.labfile.model import LabSpec, NodeSpec
 
-# A recreated node has new host keys, and no other machine can have its address.
+# Host keys are not checked: a recreated node has new ones, and no other machine can have its address.
 UNKNOWN_HOSTS = {"StrictHostKeyChecking": "no", "UserKnownHostsFile": "/dev/null", "LogLevel": "ERROR"}
 PODMAN_FAILED, SSH_FAILED = CLIENT_FAILED = 125, 255  # exit codes for the clients' own errors
 CHECK_SECONDS = 10.0
@@ -61,8 +61,9 @@ def ssh_options(paths: LabPaths, *, shared: bool = False) -> list[str]:
         "-i", str(ssh_key_file(paths.secrets)),
         "-o", "IdentitiesOnly=yes",
         "-o", "ConnectTimeout=10",
-        *(word for name, value in UNKNOWN_HOSTS.items() for word in ("-o", f"{name}={value}")),
     ]  # fmt: skip
+    for name, value in UNKNOWN_HOSTS.items():
+        options += ["-o", f"{name}={value}"]
     if shared:
         path = f"ControlPath={paths.ssh_socket('%h')}"
         options += ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", path]
@@ -77,8 +78,8 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     Neither podman nor ssh stops a command in the node when its client goes away.
     """
     mark = os.urandom(8).hex()
-    end = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
-    return ["sh", "-c", MARKED, "sh", mark, *argv], end
+    kill_command = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
+    return ["sh", "-c", MARKED, "sh", mark, *argv], kill_command
 
 
 def lingering(argv: Sequence[str]) -> list[str]:
@@ -98,8 +99,12 @@ def podman_client(paths: LabPaths, *arguments: str) -> list[str]:
 def in_container(
     paths: LabPaths, name: str, argv: Sequence[str], *, terminal: bool = False, stdin: bool = True
 ) -> list[str]:
-    """Transport.command() for a node that is known to be a container."""
-    options = [*(["--interactive"] if stdin else []), *(["--tty"] if terminal else [])]
+    """Return the host command that runs argv as root in a container node's /root."""
+    options = []
+    if stdin:
+        options.append("--interactive")
+    if terminal:
+        options.append("--tty")
     return podman_client(paths, "exec", *options, "--workdir", "/root", name, *argv)
 
 
@@ -116,7 +121,8 @@ class Transport:
     ) -> list[str]:
         """Return the command that runs argv as root in the node's /root."""
         if node.runtime.transport == "ssh":
-            options = [*([] if stdin else ["-n"]), "-tt" if terminal else "-T"]
+            options = [] if stdin else ["-n"]
+            options.append("-tt" if terminal else "-T")
             return [*self._shared_ssh(), *options, root_at(self.lab, node), shlex.join(argv)]
         return in_container(self.paths, node.name, argv, terminal=terminal, stdin=stdin)
 
@@ -137,20 +143,23 @@ class Transport:
     def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
         """Return the command that copies a file or a directory tree."""
         if self.lab.has_machines:
-            ends = [
-                f"{root_at(self.lab, end.node)}:{end.path}" if end.node else str(Path(end.path).absolute())
-                for end in (source, target)
-            ]
             # -3: data passes through the host, so the nodes need not trust each other.
-            return [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths), *ends]
+            scp = [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths)]
+            return [*scp, self._scp_argument(source), self._scp_argument(target)]
         local = Path(target.path)
         # podman cp refuses a device or a pipe, and replaces a symlink to a file, even /dev/stdout.
-        write_through = local.exists() and not local.is_dir() and (local.is_symlink() or not local.is_file())
-        if source.node and not target.node and write_through:
+        is_existing_file = local.exists() and not local.is_dir()
+        is_special_file = is_existing_file and (local.is_symlink() or not local.is_file())
+        if source.node and not target.node and is_special_file:
             cat = podman_client(self.paths, "exec", source.node.name, "cat", "--", source.path)
             return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
         ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]
         return podman_client(self.paths, "cp", *ends)
+
+    def _scp_argument(self, endpoint: CopyEndpoint) -> str:
+        if endpoint.node:
+            return f"{root_at(self.lab, endpoint.node)}:{endpoint.path}"
+        return str(Path(endpoint.path).absolute())
 
     def reaches(self, node: NodeSpec) -> bool:
         """Whether command() can reach the node. A VM may refuse ssh while its guest agent still works.
@@ -159,11 +168,12 @@ class Transport:
         """
         if node.runtime.transport != "ssh":
             return True
-        ssh, where = self._shared_ssh(), root_at(self.lab, node)
-        if run.run([*ssh, "-O", "check", where], timeout=CHECK_SECONDS, check=False).ok:
+        ssh, destination = self._shared_ssh(), root_at(self.lab, node)
+        shared_connection = run.run([*ssh, "-O", "check", destination], timeout=CHECK_SECONDS, check=False)
+        if shared_connection.ok:
             return True
         try:
-            return run.run([*ssh, "-T", where, "true"], timeout=LOGIN_SECONDS, check=False).ok
+            return run.run([*ssh, "-T", destination, "true"], timeout=LOGIN_SECONDS, check=False).ok
         except TimedOut:
             return False
 

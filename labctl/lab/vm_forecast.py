@@ -16,7 +16,7 @@ from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS, measured_
 EMULATED_BOOT_SECONDS = 3.0  # the boot time of the emulated test VM on a server's CPU core
 # Day 3's lab takes about 450 s at a timeout factor of 19. `ci/bench.py gfs2` measures it.
 BASE_SECONDS, SECONDS_PER_FACTOR = 30, 20
-SLOW_HOST = 3
+SLOW_HOST = 3  # a slow host takes this many times as long
 
 
 @dataclass(frozen=True)
@@ -37,6 +37,7 @@ class VmForecast:
 
     @property
     def text(self) -> str:
+        """The estimate as a paragraph for the user: sizes, memory, KVM and duration."""
         nodes = [machine for machine in self.machines if machine.node]
         sizes = [
             Text(
@@ -83,12 +84,12 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
     host = capacity.read_host(directory).with_freed(freed_mib)
     guests, disks_mib = guests_of(lab)
     emulated = acceleration.Acceleration("tcg", "", EMULATED_BOOT_SECONDS)
-    known = acceleration.remembered(acceleration.cache_file())
-    if known is None and acceleration.excluded():
-        known = emulated
+    detected = acceleration.remembered(acceleration.cache_file())
+    if detected is None and acceleration.excluded():
+        detected = emulated
     # If KVM is untested, the estimate ranges from working KVM to emulation.
-    best = known or acceleration.Acceleration("kvm", "", REFERENCE_BOOT_SECONDS)
-    worst = known or emulated
+    best = detected or acceleration.Acceleration("kvm", "", REFERENCE_BOOT_SECONDS)
+    worst = detected or emulated
     fit = capacity.fit(guests, host, best.kind, disk=directory, disks_mib=disks_mib)
     overhead = capacity.DEVICES_MIB + (fit.translations_mib if best.kind == "tcg" else 0)
 
@@ -100,6 +101,6 @@ def forecast(lab: LabSpec, directory: Path, freed_mib: int = 0) -> VmForecast:
         machines=fit.guests,
         memory_mib=sum(guest.memory_mib + overhead for guest in fit.guests),
         available_mib=host.available_mib,
-        kvm=known.kind == "kvm" if known else None,
+        kvm=detected.kind == "kvm" if detected else None,
         minutes=(math.ceil(minutes(best)), math.ceil(SLOW_HOST * minutes(worst))),
     )

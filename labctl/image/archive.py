@@ -32,6 +32,7 @@ CHUNK = 4 * 1024**2
 FRAGMENT = 8 * 1024  # compressed bytes per step, kept small because they can expand 32,768-fold
 LARGEST_IMAGE = 32 * 1024**3
 LARGEST_DOCUMENT = 4 * 1024**2
+ZSTD_LEVEL = 3
 WINDOW_LOG = 27  # the largest window that zstd(1) decompresses without an option
 
 
@@ -85,7 +86,7 @@ def save(
         else:
             transfer(current, lambda images: images.save(image.tag, tar), step, say)
         parameters = zstandard.ZstdCompressionParameters.from_level(
-            3, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
+            ZSTD_LEVEL, window_log=WINDOW_LOG, enable_ldm=True, write_checksum=True, threads=2
         )
         compressor = zstandard.ZstdCompressor(compression_params=parameters).compressobj(tar.stat().st_size)
         with output_file.writing(path) as target, tar.open("rb") as source:
@@ -102,7 +103,7 @@ def load(path: Path, store: ImageStore, say: ProgressCallback) -> BuiltImage:
         tar = current.scratch / "image.tar"
         try:
             _decompress(path, tar, say)
-            node, *layers = _describe(tar)
+            node, *layers = _read_images(tar)
         except (zstandard.ZstdError, tarfile.TarError, ValueError) as error:
             raise _bad_archive(path, str(error)) from None
         image = require_usable(node.described, str(path))
@@ -119,15 +120,17 @@ def _import(current: Transaction, wanted: dict[str, _Archived], path: Path, say:
     """Import the images that the store lacks, then tag all of them. wanted: the images by their tags."""
     store = current.store
     missing = {tag: image for tag, image in wanted.items() if store.inspect(image.described["Id"]) is None}
+    temporary_names: list[str] = []  # podman takes these from the archive, but the store must not keep them
+    for tag, image in missing.items():
+        temporary_names += [name for name in image.names if name != tag]
     if missing:
-        current.begin_changes(
-            *(name for tag, image in missing.items() for name in image.names if name != tag)
-        )
+        current.begin_changes(*temporary_names)
     for image in missing.values():
         try:
             _pull(current, image.source, say)
         except CommandFailed as error:
-            if "digest" not in error.details.lower():
+            is_digest_mismatch = "digest" in error.details.lower()
+            if not is_digest_mismatch:
                 raise
             raise _bad_archive(path, pull_reason(error.details)) from None
     for tag, image in wanted.items():
@@ -140,6 +143,7 @@ def _pull(current: Transaction, source: str, say: ProgressCallback) -> None:
 
 
 def _chunks(file: IO[bytes], step: str, say: ProgressCallback) -> Iterator[bytes]:
+    """Yield a file's content in chunks, and report the progress as `step`."""
     done, total = 0, os.fstat(file.fileno()).st_size
     while chunk := file.read(CHUNK):
         done += len(chunk)
@@ -163,15 +167,15 @@ def _decompress(path: Path, tar: Path, say: ProgressCallback) -> None:
         raise _bad_archive(path, Text("The file is truncated."))
 
 
-def _describe(tar: Path) -> list[_Archived]:
-    """The node image, and the image with the kernel layer if there is one. Raises TarError, ValueError."""
+def _read_images(tar: Path) -> list[_Archived]:
+    """Return the node image, and the image with the kernel layer if any. Raises TarError, ValueError."""
     images = []
     with tarfile.open(tar, "r:") as archive:
-        entries = pydantic.TypeAdapter(list[_Entry]).validate_json(_document(archive, "manifest.json"))
+        entries = pydantic.TypeAdapter(list[_Entry]).validate_json(_read_member(archive, "manifest.json"))
         if len(entries) not in (1, 2):
             raise ValueError(f"manifest.json: {len(entries)} images")
         for index, entry in enumerate(entries):
-            raw = _document(archive, entry.config)
+            raw = _read_member(archive, entry.config)
             config, identifier = _Config.model_validate_json(raw), hashlib.sha256(raw).hexdigest()
             described = {"Id": identifier, "Architecture": config.architecture, "Labels": config.labels}
             source = f"docker-archive:{tar}" + (f":@{index}" if len(entries) > 1 else "")
@@ -179,7 +183,8 @@ def _describe(tar: Path) -> list[_Archived]:
     return images
 
 
-def _document(archive: tarfile.TarFile, name: str) -> bytes:
+def _read_member(archive: tarfile.TarFile, name: str) -> bytes:
+    """Read a JSON file from the archive, up to LARGEST_DOCUMENT bytes. Raises ValueError if it is missing."""
     member = next((member for member in archive if member.name == name and member.isfile()), None)
     file = archive.extractfile(member) if member else None
     if file is None:

@@ -82,8 +82,8 @@ def packages_tag(family: Family) -> str:
     return f"{BASES}:{family.name}-{digest[:12]}"
 
 
-def _stem(tag: str) -> str:
-    """A tag of packages_tag() without its hash."""
+def _without_hash(tag: str) -> str:
+    """Return a tag from packages_tag() without its hash."""
     return tag.rpartition("-")[0]
 
 
@@ -139,7 +139,7 @@ def pull(
 def require_repositories(
     store: ImageStore, family: Family, base: BaseImage, on_line: ProgressCallback
 ) -> None:
-    """Raises HostLacks if no mirror has the family's packages: a base image outlives its repositories.
+    """Raise HostLacks if no mirror has the family's packages. A base image can outlive its repositories.
 
     The test runs after the family's family.sh, which gives dnf the host's mirror and certificate authorities.
     A test that is slow, or fails for another reason, proves nothing, so the build then starts anyway.
@@ -179,8 +179,10 @@ def pull_reason(output: str) -> str:
     'no such host'
     """
     line = registry_answer.error_line(output)
-    if code := registry_answer.MISSING.search(line):  # the registry's own words may follow its code
-        return (line[: code.start()].rpartition(": ")[2] + line[code.start() :]).strip()
+    if code := registry_answer.MISSING.search(line):
+        # The registry's explanation may follow its error code, so the rest of the line is kept.
+        before_code, from_code = line[: code.start()], line[code.start() :]
+        return (before_code.rpartition(": ")[2] + from_code).strip()
     return line.rpartition(": ")[2].strip() or Text("podman gave no reason")
 
 
@@ -231,18 +233,22 @@ def from_packages(
     tag = bare_tag(family) if bare else packages_tag(family)
     with store.temporary_directory() as folder:
         archive = folder / "base.tar"
-        _make(store, family, suite, archive, on_line, bare=bare)
+        _run_mmdebstrap(store, family, suite, archive, on_line, bare=bare)
         on_line(Text("Importing the base image into the image store."))
         write_image(folder / "image", archive, archive.with_suffix(".tar.sum").read_text())
         pulled = store.copy_in(f"dir:{folder}/image", timeout=PULL_SECONDS)
-        former = [name for name in store.names(f"{BASES}:*") if name != tag and _stem(name) == _stem(tag)]
+        outdated = [
+            name
+            for name in store.names(f"{BASES}:*")
+            if name != tag and _without_hash(name) == _without_hash(tag)
+        ]
         store.podman("tag", pulled, tag, timeout=60)
-    if former:  # podman only untags an image that other images are based on
-        store.podman("rmi", *former, timeout=120, check=False)
+    if outdated:  # podman only untags an image that other images are based on
+        store.podman("rmi", *outdated, timeout=120, check=False)
     return BaseImage(tag, "packages")
 
 
-def _make(
+def _run_mmdebstrap(
     store: ImageStore, family: Family, suite: str, archive: Path, on_line: ProgressCallback, *, bare: bool
 ) -> None:
     """Build the root file system with mmdebstrap, and write it to `archive` and its hash to ARCHIVE.sum.
@@ -255,13 +261,13 @@ def _make(
     tree.mkdir()
     stage(input_files(sources(), family), context)
     mirrors = mirror_sources(suite) or host_mirrors(suite)
-    secure = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
+    certificates = ["--include=ca-certificates"] if any("https:" in line for line in mirrors) else []
     hook = [] if bare else [f"--customize-hook={context}/images/common/bootstrap"]
-    memory = TREE if available_memory() >= MEMORY_FOR_TREE else 0
+    tmpfs_bytes = TREE if available_memory() >= MEMORY_FOR_TREE else 0  # with 0, it is built on the disk
     # fmt: off
-    argv = ["sh", "-c", _MAKE, "sh", str(memory), str(tree), str(archive), sys.executable, _WRITE,
+    argv = ["sh", "-c", _MAKE, "sh", str(tmpfs_bytes), str(tree), str(archive), sys.executable, _WRITE,
             "mmdebstrap", "--variant=minbase", "--format=directory", "--dpkgopt=force-unsafe-io",
-            *host_access.around_hooks(archive.parent, hook), *secure,
+            *host_access.around_hooks(archive.parent, hook), *certificates,
             suite, f"{tree}/root", *mirrors]
     # fmt: on
     environment = {
@@ -314,7 +320,10 @@ def get_base(
 def instead_from_packages(
     store: ImageStore, family: Family, why: str, on_line: ProgressCallback, *, bare: bool
 ) -> BaseImage:
-    """Build the base image that could not be pulled for this reason. Raises HostLacks."""
+    """Build the base image from packages, after pulling it has failed. Raises HostLacks.
+
+    why: the reason why the pull failed, which every error of this function includes.
+    """
     missing = HostLacks(
         Text("Cannot pull the base image {base} ({failure}).", base=family.base, failure=why),
         fix=Text("check the network and try again, or use a saved image: labctl image load FILE"),

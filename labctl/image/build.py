@@ -104,7 +104,9 @@ def _build_first(family: str, store: ImageStore, on_line: ProgressCallback, *, f
         try:
             return _build(load_family(name), store, on_line, force=force)
         except (ActionFailed, HostLacks) as error:
-            command, order = f"labctl build --family {name}", auto_order.candidates(family, store)
+            command = f"labctl build --family {name}"
+            # The order is read again, because the failure may have added the family's successor to it.
+            order = auto_order.candidates(family, store)
             name, *following = order[order.index(name) + 1 :]
             on_line(
                 Text(
@@ -146,22 +148,24 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
     if not family.proven:
         on_line(Text("labctl has not been tested with {title}.", title=family.title))
     unlabelled = f"localhost/labctl/unlabelled:{family.name}"
-    files, inputs = input_files(sources(), family), inputs_hash(sources(), family)
+    files = input_files(sources(), family)
+    inputs = inputs_hash(sources(), family)
     with store.temporary_directory() as context:
         stage(files, context)
 
-        def build_on(parent: str, *target: str) -> None:
+        def build_on(parent: str, *target_options: str) -> None:
+            """Build Containerfile.node on top of the image `parent`, and tag the result as `unlabelled`."""
             cache_options = ["--no-cache"] if force else []
             options = [
-                *target, *cache_options, *ulimit_options(container_limits()),
+                *target_options, *cache_options, *ulimit_options(container_limits()),
                 "--volume", f"{store.archives()}:/var/cache/labctl",
                 "--build-arg", f"BASE={parent}", "--build-arg", f"BUNDLE={bundle_tag()}",
                 "--build-arg", f"FAMILY={MERGED}",
             ]  # fmt: skip
-            log, text = BuildLog(on_line), files["Containerfile.node"].decode()
+            log = BuildLog(on_line)
             result = store.build(
                 unlabelled,
-                text,
+                files["Containerfile.node"].decode(),
                 *options,
                 timeout=BUILD_SECONDS,
                 on_line=log.line,
@@ -180,7 +184,7 @@ def _run_steps(family: Family, store: ImageStore, on_line: ProgressCallback, *, 
             get_bundle(store, family.name, on_line, fresh=force)
             build_on(base.reference)
         labels = _labels(family, base, inputs, unlabelled, store)
-        _label(family, unlabelled, labels, store, context)
+        _add_labels(family, unlabelled, labels, store, context)
     shutil.rmtree(store.archives())
     image = _find(family, store)
     if image is None:
@@ -214,6 +218,7 @@ def _install_while_building_bundle(
 def _labels(
     family: Family, base: base_image.BaseImage, inputs: str, unlabelled: str, store: ImageStore
 ) -> dict[str, str]:
+    """Return the labels of a new node image. Its package versions and empty CIB are read from the image."""
     listing, empty_cib = store.read_files(unlabelled, *_FACTS)
     packages = dict(line.split(" ", 1) for line in listing.splitlines() if " " in line)
     return {
@@ -226,19 +231,24 @@ def _labels(
     }
 
 
-def _label(family: Family, unlabelled: str, labels: dict[str, str], store: ImageStore, context: Path) -> None:
+def _add_labels(
+    family: Family, unlabelled: str, labels: dict[str, str], store: ImageStore, context: Path
+) -> None:
     """Add an empty last layer with the labels, whose values are known only after the build."""
-    one_liner = context / "Containerfile.labels"
-    one_liner.write_text(f"FROM {unlabelled}\n")
-    words = [word for key, value in labels.items() for word in ("--label", f"{key}={value}")]
+    containerfile = context / "Containerfile.labels"
+    containerfile.write_text(f"FROM {unlabelled}\n")
+    label_options = []
+    for key, value in labels.items():
+        label_options += ["--label", f"{key}={value}"]
     # fmt: off
-    store.podman("build", "--quiet", "--isolation=chroot", *words, "--file", str(one_liner),
+    store.podman("build", "--quiet", "--isolation=chroot", *label_options, "--file", str(containerfile),
                  "--tag", node_tag(family.name), str(context), timeout=300)
     # fmt: on
     store.podman("untag", unlabelled, timeout=60, check=False)
 
 
 def _find(family: Family, store: ImageStore) -> BuiltImage | None:
+    """Return the family's node image if the store has it and it is up to date."""
     raw = store.inspect(node_tag(family.name))
     if raw is None:
         return None

@@ -25,6 +25,7 @@ _UNFETCHED = (
     re.compile(r"Error: Failed to download metadata for repo '([^']+)'"),
 )
 _OPTIONAL = "labctl: optional package "
+_TAIL_LINES = 20  # the number of output lines in an error's details
 
 
 class BuildFailed(ActionFailed):
@@ -52,11 +53,13 @@ class BuildLog:
         self._tail: list[str] = []
 
     def line(self, text: str) -> None:
+        """Forward one line of output, and record any package list or cause of failure that it names."""
         self._on_line(text)
         text = without_colours(text)
-        self._tail = [*self._tail[-19:], text]
+        self._tail = [*self._tail, text][-_TAIL_LINES:]
         if found := _GROUP.match(text):
-            self._groups |= dict.fromkeys(found[2].split(), found[1])
+            group, members = found.groups()
+            self._groups |= dict.fromkeys(members.split(), group)
         if text.startswith(_OPTIONAL):  # the errors so far concerned a package that the build can omit
             self.packages = []
             self.unfetched = ""

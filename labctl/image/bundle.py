@@ -69,13 +69,13 @@ def get_bundle(store: ImageStore, family: str, on_line: ProgressCallback, *, fre
         )
     if not result.ok:
         raise log.error(family, store.root, result.describe())
-    if former := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:
-        store.podman("rmi", *former, timeout=120, check=False)
+    if outdated := [name for name in store.names(f"{BUNDLES}:*") if name != tag]:
+        store.podman("rmi", *outdated, timeout=120, check=False)
     return tag
 
 
 def bundle_archive(store: ImageStore, tag: str) -> bytes:
-    """The bundle as a tar archive to unpack in /usr/lib/labctl, for a node that is not made from an image."""
+    """Return the bundle as a tar archive, which a VM from a cloud image unpacks in /usr/lib/labctl."""
     script = """set -e; tag=$1 out=$2; shift 2; top=$("$@" mount "$tag")
         trap '"$@" unmount "$tag"' EXIT; tar -cf "$out" -C "$top/usr/lib/labctl" iscsi"""
     with store.temporary_directory() as folder:

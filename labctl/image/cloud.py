@@ -30,7 +30,7 @@ _LIMITS = {"about": 4096, "vmlinuz": 64 * 1024**2, "initramfs": 128 * 1024**2}
 _ROOT = "root=LABEL=root"
 _ROOT_FLAGS = "rootflags=noinit_itable"  # an option of ext4
 COPY_SECONDS = 900.0
-MIB_OUT = 256
+MIB_OUT = 256  # the size of the disk to which the guest writes its kernel and initramfs
 
 
 @dataclass(frozen=True)
@@ -76,8 +76,8 @@ def find(name: str, source: Path) -> VmImage | None:
     disk, kernel, initramfs, about = (home / part for part in ("disk.img", "vmlinuz", "initramfs", _ABOUT))
     if not all(path.is_file() for path in (disk, kernel, initramfs, about)):
         return None
-    kept = json.loads(about.read_text())
-    return VmImage(name, kept["family"], disk, kernel, initramfs, kept["cmdline"], str(source))
+    metadata = json.loads(about.read_text())
+    return VmImage(name, metadata["family"], disk, kernel, initramfs, metadata["cmdline"], str(source))
 
 
 def begin(name: str, file: CloudFile) -> Work:
@@ -136,7 +136,7 @@ def taken(out: Path, target: Path) -> dict[str, str]:
     """
     try:
         with tarfile.open(out, "r:") as tar:
-            contents = {name: _member(tar, name, most) for name, most in _LIMITS.items()}
+            contents = {name: _read_member(tar, name, max_bytes) for name, max_bytes in _LIMITS.items()}
     except (tarfile.TarError, KeyError, OSError, ValueError) as error:
         raise CommandFailed(
             Text("Preparing the cloud image produced no kernel."),
@@ -145,26 +145,30 @@ def taken(out: Path, target: Path) -> dict[str, str]:
         ) from None
     for name in ("vmlinuz", "initramfs"):
         (target / name).write_bytes(contents[name])
-    lines = contents["about"].decode(errors="replace").splitlines()
-    guest = {key: value for key, _, value in (line.partition("=") for line in lines)}
-    _require(guest)
+    guest = {}
+    for line in contents["about"].decode(errors="replace").splitlines():
+        key, _, value = line.partition("=")
+        guest[key] = value
+    _require_valid_system_info(guest)
     return guest
 
 
-def _member(tar: tarfile.TarFile, name: str, most: int) -> bytes:
+def _read_member(tar: tarfile.TarFile, name: str, max_bytes: int) -> bytes:
+    """Read a regular file from the archive. Raises KeyError if it is missing, ValueError if unacceptable."""
     member = tar.getmember(name)
-    file = tar.extractfile(member) if member.isreg() and 0 < member.size <= most else None
+    is_acceptable = member.isreg() and 0 < member.size <= max_bytes
+    file = tar.extractfile(member) if is_acceptable else None
     if file is None:
         raise ValueError(f"{name} is no file, or too large")
     return file.read()
 
 
-def _require(guest: Mapping[str, str]) -> None:
+def _require_valid_system_info(guest: Mapping[str, str]) -> None:
     """Raise CommandFailed unless the system information from the guest has the expected form."""
-    forms = {"uuid": r"[0-9a-fA-F-]{8,36}", "type": "ext4|xfs", "kernel": r"[\w.+~-]+"}
-    forms["family"] = "|".join(map(re.escape, families()))
-    for key, form in forms.items():
-        if not re.fullmatch(form, guest.get(key, "")):
+    patterns = {"uuid": r"[0-9a-fA-F-]{8,36}", "type": "ext4|xfs", "kernel": r"[\w.+~-]+"}
+    patterns["family"] = "|".join(map(re.escape, families()))
+    for key, pattern in patterns.items():
+        if not re.fullmatch(pattern, guest.get(key, "")):
             raise CommandFailed(
                 Text("Preparing the cloud image returned invalid system information."),
                 details=f"{key}: {guest.get(key)!r}",

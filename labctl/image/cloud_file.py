@@ -23,8 +23,17 @@ MIB = 1024**2
 LEAST_MIB = 256
 CHECK_SECONDS = 300.0
 QCOW2 = b"QFI\xfb"
+_SECTOR_BYTES = 512
+_BOOT_CODE_BYTES = 440  # at the start of a master boot record
+_MBR_SIGNATURE = b"\x55\xaa"  # the last two bytes of a master boot record
+# The fields of a qcow2 header, from QEMU's docs/interop/qcow2.txt.
+_HEADER_BYTES = 104
+_VERSION_OFFSET = 4  # backing_file_offset follows the version
+_INCOMPATIBLE_FEATURES_OFFSET = 72
+_EXTERNAL_DATA_FILE = 1 << 2  # a bit of the incompatible features
+_LEAKED_CLUSTERS = 3  # an exit code of `qemu-img check`
 # Files that users mistake for a disk image: the first bytes, a description, and the fix.
-_OTHERS = (
+_OTHER_FORMATS = (
     (b"\xfd7zXZ", Text("compressed with {program}", program="xz"), "xz -dk {file}"),
     (b"\x1f\x8b", Text("compressed with {program}", program="gzip"), "gzip -dk {file}"),
     (b"BZh", Text("compressed with {program}", program="bzip2"), "bzip2 -dk {file}"),
@@ -69,7 +78,7 @@ def inspect(path: Path) -> CloudFile:
         )
     try:
         with path.open("rb") as file:
-            start = file.read(512)
+            start = file.read(_SECTOR_BYTES)
     except OSError as error:
         raise BadFile(
             Text("{path} cannot be read.", path=path), details=str(error), code="cloud_image.unreadable"
@@ -77,7 +86,7 @@ def inspect(path: Path) -> CloudFile:
     form = detect_format(start, path)
     if form == "qcow2":
         require_self_contained(start, path)
-    size = path.stat().st_size if form == "raw" else _qcow2(path)
+    size = path.stat().st_size if form == "raw" else _check_qcow2(path)
     require_size(size, path)
     with path.open("rb") as file:
         digest = hashlib.file_digest(file, "sha256").hexdigest()
@@ -88,14 +97,14 @@ def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
     """Detect the image's format from its first 512 bytes. Raises BadFile."""
     if start.startswith(QCOW2):
         return "qcow2"
-    for magic, what, fix in _OTHERS:
+    for magic, what, fix in _OTHER_FORMATS:
         if start.startswith(magic):
             raise BadFile(
                 Text("{path} is not a disk image: it is {form}.", path=path, form=what),
                 fix=fix.format(file=path),
                 code="cloud_image.wrong_format",
             )
-    if start[510:512] == b"\x55\xaa":
+    if start[_SECTOR_BYTES - 2 : _SECTOR_BYTES] == _MBR_SIGNATURE:
         return "raw"
     raise BadFile(
         Text("{path} is not a qcow2 image or a raw disk image with a partition table.", path=path),
@@ -105,23 +114,21 @@ def detect_format(start: bytes, path: Path) -> Literal["qcow2", "raw"]:
 
 
 def require_self_contained(start: bytes, path: Path) -> None:
-    """Raises BadFile for a qcow2 that refers to another file, before qemu-img would open that one.
-
-    See backing_file_offset and bit 2 of the incompatible features (version 3) in QEMU's
-    docs/interop/qcow2.txt.
-    """
-    start = start.ljust(104, b"\0")
-    version, backing = struct.unpack_from(">IQ", start, 4)
-    features = struct.unpack_from(">Q", start, 72)[0] if version >= 3 else 0
-    if backing:
+    """Raise BadFile if a qcow2 header refers to another file, which qemu-img would otherwise open."""
+    header = start.ljust(_HEADER_BYTES, b"\0")
+    version, backing_file_offset = struct.unpack_from(">IQ", header, _VERSION_OFFSET)
+    features = 0
+    if version >= 3:
+        (features,) = struct.unpack_from(">Q", header, _INCOMPATIBLE_FEATURES_OFFSET)
+    if backing_file_offset:
         raise _refused(path, Text("the image depends on a backing file"))
-    if features & 4:
+    if features & _EXTERNAL_DATA_FILE:
         raise _refused(path, Text("the image stores its data in an external file"))
 
 
-def _refused(path: Path, words: str) -> BadFile:
+def _refused(path: Path, reason: str) -> BadFile:
     return BadFile(
-        Text("{path} cannot be used: {reason}.", path=path, reason=words),
+        Text("{path} cannot be used: {reason}.", path=path, reason=reason),
         fix=Text("use the unmodified image from the distribution"),
         code="cloud_image.unsupported",
     )
@@ -148,19 +155,15 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
 
     Raises BadFile unless the image is an intact, unencrypted qcow2 that needs no other file.
     """
-    special = info.get("format-specific", {}).get("data", {})
-    refused = (
-        (
-            info.get("backing-filename") or info.get("full-backing-filename"),
-            Text("the image depends on a backing file"),
-        ),
-        (special.get("data-file"), Text("the image stores its data in an external file")),
-        (info.get("encrypted") or special.get("encrypt"), Text("the image is encrypted")),
-        (special.get("corrupt"), Text("the image is marked as corrupt")),
-    )
-    for found, words in refused:
-        if found:
-            raise _refused(path, words)
+    qcow2_info = info.get("format-specific", {}).get("data", {})
+    if info.get("backing-filename") or info.get("full-backing-filename"):
+        raise _refused(path, Text("the image depends on a backing file"))
+    if qcow2_info.get("data-file"):
+        raise _refused(path, Text("the image stores its data in an external file"))
+    if info.get("encrypted") or qcow2_info.get("encrypt"):
+        raise _refused(path, Text("the image is encrypted"))
+    if qcow2_info.get("corrupt"):
+        raise _refused(path, Text("the image is marked as corrupt"))
     size = info.get("virtual-size")
     if info.get("format") != "qcow2" or not isinstance(size, int):
         raise BadFile(
@@ -171,7 +174,7 @@ def judge(info: Mapping[str, Any], path: Path) -> int:
     return size
 
 
-def _qcow2(path: Path) -> int:
+def _check_qcow2(path: Path) -> int:
     """Check a qcow2 image with qemu-img, and return its virtual size. Raises BadFile."""
     arguments = ("--output=json", "-f", "qcow2", str(path))
     info = run.run(["qemu-img", "info", *arguments], timeout=CHECK_SECONDS, check=False)
@@ -183,10 +186,9 @@ def _qcow2(path: Path) -> int:
             code="cloud_image.damaged",
         )
     size = judge(json.loads(info.stdout), path)
-    # A truncated download reads as zeros, which only `qemu-img check` detects. Its exit code 3 means leaked
-    # clusters, which are harmless.
+    # A truncated download reads as zeros, which only `qemu-img check` detects. Leaked clusters are harmless.
     checked = run.run(["qemu-img", "check", *arguments], timeout=CHECK_SECONDS, check=False)
-    if checked.rc not in (0, 3):
+    if checked.rc not in (0, _LEAKED_CLUSTERS):
         raise BadFile(
             Text("{path} is damaged; the download may be incomplete.", path=path),
             details="\n".join(checked.stderr.splitlines()[:5]),
@@ -199,7 +201,7 @@ def _qcow2(path: Path) -> int:
 def require_boot_code(disk: Path, path: Path) -> None:
     """Raise HostLacks if a raw disk has no BIOS boot code in its first sector."""
     with disk.open("rb") as file:
-        if any(file.read(440)):
+        if any(file.read(_BOOT_CODE_BYTES)):
             return
     raise HostLacks(
         Text(

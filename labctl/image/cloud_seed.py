@@ -64,6 +64,7 @@ def user_data(nonce: str, family: str) -> str:
 
 
 def _proxies(environment: Mapping[str, str]) -> str:
+    """Return a shell script that exports the proxy variables of this environment."""
     names = (name for name in PROXIES if environment.get(name))
     return "".join(f"export {name}={shlex.quote(environment[name])}\n" for name in names) or "# none\n"
 
@@ -112,15 +113,16 @@ def payload(source: Path) -> bytes:
         for file in ("install", "finish", "layer", "container-masks.txt"):
             put((images / "common" / file).read_bytes(), folder / "common" / file)
         for family in families():
-            _family(load_family(family), folder / "families" / family, source)
+            _stage_family(load_family(family), folder / "families" / family, source)
         out = io.BytesIO()
         with tarfile.open(fileobj=out, mode="w", format=tarfile.GNU_FORMAT) as tar:
             for path in sorted(folder.rglob("*")):
-                tar.add(path, str(path.relative_to(folder)), recursive=False, filter=_plain)
+                tar.add(path, str(path.relative_to(folder)), recursive=False, filter=_without_host_metadata)
         return out.getvalue()
 
 
-def _family(family: Family, folder: Path, source: Path) -> None:
+def _stage_family(family: Family, folder: Path, source: Path) -> None:
+    """Write the scripts, package lists and files that a cloud image of this family needs to `folder`."""
     files = family_files(
         source, family, "family.sh", "finish.sh", "packages", "vm/prepare.sh", "vm/packages.txt"
     )
@@ -137,12 +139,13 @@ def releases() -> str:
     Each line is "ID RELEASE FAMILY". Parent families come first.
     """
     ordered = sorted(map(load_family, families()), key=lambda family: len(family.directories))
-    return "".join(
-        f"{os_id} {family.release} {family.name}\n" for family in ordered for os_id in family.os_ids
-    )
+    lines = []
+    for family in ordered:
+        lines += [f"{os_id} {family.release} {family.name}\n" for os_id in family.os_ids]
+    return "".join(lines)
 
 
-def _plain(member: tarfile.TarInfo) -> tarfile.TarInfo:
+def _without_host_metadata(member: tarfile.TarInfo) -> tarfile.TarInfo:
     """Remove the owner, time and directory mode that would differ between hosts."""
     member.uid = member.gid = member.mtime = 0
     member.uname = member.gname = ""

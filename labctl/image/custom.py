@@ -64,23 +64,24 @@ def custom_image(
     for_lab: a lab's record will name the image, so remove_unused() can tell when it is no longer needed.
     Raises BadFile if the image is of another family, and ActionFailed if it cannot be built.
     """
-    found = ""
+    image_id = ""
     repository = LAB_IMAGES if for_lab else TOOL_IMAGES
-    built = partial(_built, store=store, say=say, repository=repository, base=base, make=make)
+    find_or_build = partial(_find_or_build, store=store, say=say, repository=repository, base=base, make=make)
     if wanted.build:
-        folder = Path(wanted.context)
-        text = Path(wanted.build).read_text(encoding="utf-8", errors="replace")
-        found = built([base.id, text, *_content(folder)], text, folder)
+        context = Path(wanted.context)
+        containerfile = Path(wanted.build).read_text(encoding="utf-8", errors="replace")
+        image_id = find_or_build([base.id, containerfile, *_fingerprint(context)], containerfile, context)
     elif wanted.image:
-        found = _fetched(wanted.image, store, make=make)
-    if wanted.packages and (found or not wanted.build):
-        labels = (store.inspect(found or base.id) or {}).get("Labels") or {}
-        template = ADD_PACKAGES if FORMAT in labels else PACKAGES
-        text = template.format(base=found or base.id, packages=" ".join(wanted.packages))
-        found = built([text], text, None)
-    if found:
-        _require_family(found, wanted, base, store)
-    return found
+        image_id = _find_or_copy(wanted.image, store, make=make)
+    is_build_missing = bool(wanted.build) and not image_id
+    if wanted.packages and not is_build_missing:
+        parent = image_id or base.id
+        template = ADD_PACKAGES if FORMAT in _labels(parent, store) else PACKAGES
+        containerfile = template.format(base=parent, packages=" ".join(wanted.packages))
+        image_id = find_or_build([containerfile], containerfile, None)
+    if image_id:
+        _require_family(image_id, wanted, base, store)
+    return image_id
 
 
 def required_family(containerfile: str) -> str:
@@ -93,7 +94,7 @@ def required_family(containerfile: str) -> str:
 def remove_unused(store: ImageStore, used: Container[str]) -> None:
     """Remove the labs' custom images whose ids are not used, with the layers that only they have.
 
-    An image stays while a used one is derived from it, as `packages` is from `build`.
+    An image is kept while a used image is based on it, e.g. a `build` image with `packages` on top.
     Raises TimedOut during a build, which may be reusing those layers.
     """
     names_by_id = {str(image["id"]): image.get("names") or [] for image in store.records("images")}
@@ -124,7 +125,7 @@ def _remove_with_parents(
 
 
 def _with_ancestors(store: ImageStore, used: Container[str]) -> set[str]:
-    """The ids of the used images, and of all images whose layers are part of one."""
+    """Return the ids of the used images, and of all images that these are based on."""
     top_layers = {image["id"]: image.get("layer", "") for image in store.records("images")}
     chains = store.layer_chains()
     used_chains = [chains.get(top, []) for image, top in top_layers.items() if image in used]
@@ -132,13 +133,13 @@ def _with_ancestors(store: ImageStore, used: Container[str]) -> set[str]:
     return {image for image, top in top_layers.items() if image in used or top in layers}
 
 
-def _content(folder: Path) -> list[str]:
+def _fingerprint(folder: Path) -> list[str]:
     """A fingerprint of a directory's files that does not require reading them."""
     files = sorted(path for path in folder.rglob("*") if path.is_file())
     return [f"{path.relative_to(folder)} {path.stat().st_size} {path.stat().st_mtime_ns}" for path in files]
 
 
-def _built(
+def _find_or_build(
     inputs: Sequence[str],
     text: str,
     folder: Path | None,
@@ -180,16 +181,16 @@ def _built(
     return str(known["Id"]) if known else ""
 
 
-def _fetched(name: str, store: ImageStore, *, make: bool) -> str:
+def _find_or_copy(name: str, store: ImageStore, *, make: bool) -> str:
     """Return the id of the named image; "" if it is missing or not based on a labctl node image.
 
     With `make`, an image that only root's podman has is first copied into labctl's store.
     """
-    is_stored = _holds(store.graph_root, name)
+    is_stored = _has_image(store.graph_root, name)
     found = local_image(name, store) if is_stored or make else ""
-    if not found or FAMILY in ((store.inspect(found) or {}).get("Labels") or {}):
+    if not found or FAMILY in _labels(found, store):
         return found
-    if not is_stored:
+    if not is_stored:  # it has just been copied, but is not a node image
         store.podman("rmi", "--no-prune", found, timeout=60, check=False)
     return ""
 
@@ -199,9 +200,9 @@ def local_image(name: str, store: ImageStore) -> str:
 
     Returns "" if neither has it. Raises ActionFailed.
     """
-    if _holds(store.graph_root, name):
+    if _has_image(store.graph_root, name):
         return str((store.inspect(name) or {}).get("Id", ""))
-    if not _holds(HOST, name):
+    if not _has_image(HOST, name):
         return ""
     source = f"containers-storage:[overlay@{HOST}+/run/containers/storage]{name}"
     try:
@@ -215,20 +216,28 @@ def local_image(name: str, store: ImageStore) -> str:
         ) from None
 
 
-def _holds(storage: Path, name: str) -> bool:
+def _has_image(storage: Path, name: str) -> bool:
     """Whether a container storage has an image of this name.
 
     This reads the index instead of starting podman, because most Compose files name images that are not
     there.
     """
-    wanted = name if ":" in name.rpartition("/")[2] else f"{name}:latest"
-    names = [known for image in storage_records(storage, "images") for known in image.get("names") or ()]
-    return any(known == wanted or known.endswith(f"/{wanted}") for known in names)
+    has_tag = ":" in name.rpartition("/")[2]
+    wanted = name if has_tag else f"{name}:latest"
+    for image in storage_records(storage, "images"):
+        for known in image.get("names") or ():
+            if known == wanted or known.endswith(f"/{wanted}"):
+                return True
+    return False
 
 
-def _require_family(found: str, wanted: CustomImageSpec, base: BuiltImage, store: ImageStore) -> None:
-    labels = (store.inspect(found) or {}).get("Labels") or {}
-    if labels.get(FAMILY) != base.family:
+def _labels(image_id: str, store: ImageStore) -> Mapping[str, str]:
+    return (store.inspect(image_id) or {}).get("Labels") or {}
+
+
+def _require_family(image_id: str, wanted: CustomImageSpec, base: BuiltImage, store: ImageStore) -> None:
+    """Raise BadFile unless the image is based on a node image of the same family as `base`."""
+    if _labels(image_id, store).get(FAMILY) != base.family:
         raise BadFile(
             Text(
                 "{image} is not based on labctl's {family} node image.",

@@ -32,6 +32,8 @@ from labctl.image.watchdog import BuildStalled, watching
 MEMORY_MIB = 2048
 CPUS = 2
 LAST_LINES = 20
+_KEPT_LINES = 400
+_BOOT_OUTPUT_MARKS = ("Linux version", "] ", "Welcome to", "login:")  # printed by the kernel or user space
 
 
 @dataclass(frozen=True)
@@ -65,20 +67,20 @@ class Console:
 
     def feed(self, text: str) -> list[str]:
         """Add console output. Returns the completed lines, without control characters."""
-        *whole, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
-        fresh = [line for raw in whole if (line := plain(raw).strip())]
-        self.lines = [*self.lines, *fresh][-400:]
-        # The prefix can be in the middle of a line, after a kernel message without a newline.
-        found = [line.partition(f"{self._word} ")[2] for line in fresh if f"{self._word} " in line]
-        self.steps += found
-        return fresh
+        *complete, self._rest = (self._rest + text).replace("\r", "\n").split("\n")
+        new_lines = [line for raw in complete if (line := plain(raw).strip())]
+        self.lines = [*self.lines, *new_lines][-_KEPT_LINES:]
+        for line in new_lines:
+            # The prefix can be in the middle of a line, after a kernel message without a newline.
+            _, prefix, step = line.partition(f"{self._word} ")
+            if prefix:
+                self.steps.append(step)
+        return new_lines
 
     @property
     def spoke(self) -> bool:
         """Whether the kernel or user space has printed anything; boot loader output does not count."""
-        return bool(self.steps) or any(
-            mark in line for line in self.lines for mark in ("Linux version", "] ", "Welcome to", "login:")
-        )
+        return bool(self.steps) or any(mark in line for line in self.lines for mark in _BOOT_OUTPUT_MARKS)
 
     def said(self, step: str) -> str | None:
         """Return the text after `step` in the guest's last report of that step; None if there is none."""
@@ -96,12 +98,12 @@ def plain(text: str) -> str:
 
 
 def kinds() -> Iterator[Kind]:
-    """The accelerators to try, in order. KVM is included only if it opens and is not known to fail."""
-    tested = remembered(cache_file())
-    known = tested.kind if tested else None
-    if known != "tcg" and not excluded():
+    """Yield the accelerators to try, in order. KVM is omitted if it is unavailable or known to fail."""
+    last_test = remembered(cache_file())
+    tested_kind = last_test.kind if last_test else None
+    if tested_kind != "tcg" and not excluded():
         yield "kvm"
-    if known != "kvm":
+    if tested_kind != "kvm":
         yield "tcg"
 
 
@@ -139,7 +141,8 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
     try:
         with work.serial.open(errors="replace", newline="") as file, watching() as watchdog:
 
-            def look() -> bool:
+            def poll() -> bool:
+                """Pass on the new console output, and return whether the preparation is complete."""
                 was_preparing = bool(console.steps)
                 lines = console.feed(file.read())
                 if console.steps:
@@ -154,7 +157,7 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
                 return _judge(console, kind, limit, time.monotonic() - began)
 
             wait_until(
-                Text("the cloud image to be prepared"), look, timeout=Deadline.fixed(limit.end), every=0.5
+                Text("the cloud image to be prepared"), poll, timeout=Deadline.fixed(limit.end), every=0.5
             )
         await_exit(process, limit.begin)  # the guest has synced its disk
     except BuildStalled:
@@ -173,18 +176,18 @@ def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
         await_exit(process, KILL_SECONDS)
 
 
-def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
-    """True if the VM completed its preparation before it exited; otherwise raises."""
+def _ended(console: Console, kind: Kind, qemu_log: Path) -> bool:
+    """Check the outcome after QEMU has exited: return True if the preparation is complete, or else raise."""
     if _judge(console, kind, LIMITS[kind], 0.0):
         return True
-    text = emulator_said.read_text(errors="replace").strip()
-    if not console.spoke and text:
+    qemu_output = qemu_log.read_text(errors="replace").strip()
+    if not console.spoke and qemu_output:
         raise HostLacks(
             Text("QEMU failed to start the cloud image (accelerator {kind}).", kind=kind),
-            details=text[-2000:],
+            details=qemu_output[-2000:],
             code="vm.start_failed",
         )
-    details = f"{text}\n{console.tail}".strip()
+    details = f"{qemu_output}\n{console.tail}".strip()
     raise CommandFailed(
         Text("The VM stopped before the cloud image was fully prepared."),
         details=details,
@@ -193,7 +196,7 @@ def _ended(console: Console, kind: Kind, emulator_said: Path) -> bool:
 
 
 def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
-    """Whether the preparation is complete. Raises if it has failed or timed out."""
+    """Whether the preparation is complete, `seconds` after the start. Raises if it failed or timed out."""
     refused = console.said("refused")
     if refused is not None:
         fix = Text("use another image, or another --family")

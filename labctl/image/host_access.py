@@ -1,4 +1,4 @@
-"""Lends the host's proxy, certificate authorities and mirror to a build, without leaving them in the image.
+"""Gives a build the host's proxy, certificate authorities and mirror, without leaving them in the image.
 
 podman passes the proxy variables to RUN steps, and stores them nowhere (podman-build(1), --http-proxy).
 """
@@ -13,7 +13,7 @@ from labctl.host.authorities import host_authorities
 from labctl.host.mirror import enterprise_linux_mirror, mirror_sources
 from labctl.host.proxy import apt_proxy, host_proxy
 
-LENT = "/run/labctl-host"  # images/centos/family.sh looks here
+LENT = "/run/labctl-host"  # where a build finds the host's settings; also in images/centos/family.sh
 APT_CONF = "/etc/apt/apt.conf.d/99labctl-build"
 BUNDLE = "ca.pem"
 
@@ -38,25 +38,35 @@ def build_options(directory: Path, suite: str, *, mirrors: bool = True) -> list[
 
     directory: a private directory, to which the settings are written.
     suite: the Debian suite; "" for a family that uses dnf.
-    mirrors: also lend the user's mirrors, which serve only Debian and the families with dnf.
+    mirrors: also pass on the user's mirrors, which serve only Debian and the families with dnf.
     """
-    lent = _lend(directory)
-    settings = _trust(lent)
-    if suite and (proxy := apt_proxy()):
-        urls = {"http": proxy.http, "https": proxy.https}
-        settings += [f'Acquire::{scheme}::Proxy "{url}";' for scheme, url in urls.items() if url]
-        for host in filter(None, proxy.bypass.split(",")):
-            settings += [f'Acquire::{scheme}::Proxy::{host} "DIRECT";' for scheme in urls]
-    if mirrors and suite and (sources := mirror_sources(suite)):
-        files.write(lent / "sources.list", "\n".join(sources) + "\n")
-        settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
-    if mirrors and not suite and (url := enterprise_linux_mirror()):
-        files.write(lent / "mirror", f"{url}\n")
-    options = ["--volume", f"{lent}:{LENT}:ro"] if any(lent.iterdir()) else []
-    if suite and settings:
-        files.write(directory / "apt.conf", "\n".join(settings) + "\n", mode=0o600)
+    mounted = _create_settings_directory(directory)
+    uses_apt = bool(suite)
+    apt_settings = _apt_ca_settings(mounted)
+    if uses_apt:
+        apt_settings += _apt_proxy_settings()
+    if mirrors and uses_apt and (sources := mirror_sources(suite)):
+        files.write(mounted / "sources.list", "\n".join(sources) + "\n")
+        apt_settings += [f'Dir::Etc::SourceList "{LENT}/sources.list";', 'Dir::Etc::SourceParts "-";']
+    if mirrors and not uses_apt and (url := enterprise_linux_mirror()):
+        files.write(mounted / "mirror", f"{url}\n")
+    options = ["--volume", f"{mounted}:{LENT}:ro"] if any(mounted.iterdir()) else []
+    if uses_apt and apt_settings:
+        files.write(directory / "apt.conf", "\n".join(apt_settings) + "\n", mode=0o600)
         options += ["--volume", f"{directory}/apt.conf:{APT_CONF}:ro"]
     return options
+
+
+def _apt_proxy_settings() -> list[str]:
+    """Return the lines of apt.conf(5) that select the proxy of the host's apt, if it has one."""
+    proxy = apt_proxy()
+    if not proxy:
+        return []
+    urls = {"http": proxy.http, "https": proxy.https}
+    settings = [f'Acquire::{scheme}::Proxy "{url}";' for scheme, url in urls.items() if url]
+    for server in filter(None, proxy.bypass.split(",")):
+        settings += [f'Acquire::{scheme}::Proxy::{server} "DIRECT";' for scheme in urls]
+    return settings
 
 
 def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
@@ -64,8 +74,8 @@ def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
 
     This applies both to mmdebstrap's own apt and to the one in the new root file system.
     """
-    lent = _lend(directory)
-    if not (settings := _trust(lent)):
+    lent = _create_settings_directory(directory)
+    if not (settings := _apt_ca_settings(lent)):
         return hooks
     # apt ignores SSL_CERT_FILE. mmdebstrap(1) removes this configuration at the end.
     setting = shlex.quote(f'Acquire::https::CaInfo "{lent / BUNDLE}";')
@@ -77,7 +87,7 @@ def around_hooks(directory: Path, hooks: list[str]) -> list[str]:
     return [setup, f"--customize-hook={lend}", *hooks, f"--customize-hook={remove}"]
 
 
-def _lend(directory: Path) -> Path:
+def _create_settings_directory(directory: Path) -> Path:
     """Create the directory to mount into the build, with the host's CA bundle if one is needed.
 
     apt downloads as an unprivileged user, so everyone may read it.
@@ -91,6 +101,6 @@ def _lend(directory: Path) -> Path:
     return lent
 
 
-def _trust(lent: Path) -> list[str]:
+def _apt_ca_settings(lent: Path) -> list[str]:
     """Return the apt setting that selects the host's CA bundle, if the directory has one."""
     return [f'Acquire::https::CaInfo "{LENT}/{BUNDLE}";'] if (lent / BUNDLE).exists() else []

@@ -24,13 +24,13 @@ _LISTS = ("packages/", "vm/packages")
 
 def read_files(top: Path, *parts: str) -> Files:
     """Read the named files and directories below `top`, recursively. Missing ones are skipped."""
-    return {
-        path.relative_to(top).as_posix(): path.read_bytes()
-        for part in parts
-        for path in (top / part, *sorted((top / part).rglob("*")))
-        # pip compiles every .py file of a wheel, data included.
-        if path.is_file() and path.parent.name != "__pycache__"
-    }
+    files: Files = {}
+    for part in parts:
+        for path in (top / part, *sorted((top / part).rglob("*"))):
+            # pip compiles every .py file of a wheel, data included.
+            if path.is_file() and path.parent.name != "__pycache__":
+                files[path.relative_to(top).as_posix()] = path.read_bytes()
+    return files
 
 
 def below(files: Files, directory: str) -> Files:
@@ -47,12 +47,14 @@ def family_files(source: Path, family: Family, *parts: str) -> Files:
     merged: Files = {}
     for directory in family.directories:
         for name, content in read_files(source / directory, *parts).items():
-            if name in _SCRIPTS or name.startswith(_LISTS):
-                lines = [*merged.get(name, b"").splitlines(), *content.splitlines()]
-                kept = lines if name in _SCRIPTS else _without_removed(lines, source / directory / name)
-                merged[name] = b"".join(line + b"\n" for line in kept)
-            else:
+            is_script, is_package_list = name in _SCRIPTS, name.startswith(_LISTS)
+            if not is_script and not is_package_list:
                 merged[name] = content
+                continue
+            lines = [*merged.get(name, b"").splitlines(), *content.splitlines()]
+            if is_package_list:
+                lines = _without_removed(lines, source / directory / name)
+            merged[name] = b"".join(line + b"\n" for line in lines)
     return merged
 
 

@@ -61,27 +61,34 @@ class ImageInfo(Result):
 
 
 def stored_images(store: ImageStore, users: Mapping[str, set[str]]) -> list[ImageInfo]:
-    """All images, each before its parents. users: the ids that each lab or snapshot refers to."""
+    """Return all images, each before its parents. users: the ids that each lab or snapshot refers to."""
     records = store.records("images")
     if not records:
         return []
     answer = store.podman("images", "--all", "--format", "json", timeout=300).stdout
-    listed, chains = {raw["Id"]: raw for raw in json.loads(answer)}, store.layer_chains()
-    return [
-        ImageInfo(
-            id=raw["Id"],
-            names=list(record.get("names", ())),
-            family=(raw.get("Labels") or {}).get(FAMILY_LABEL, ""),
-            kind=_kind(record.get("names", ()), raw.get("Labels") or {}, record.get("names-history", ())),
-            size=raw["Size"],
-            created=dt.datetime.fromtimestamp(max(raw["Created"], 0), dt.UTC).isoformat(),
-            used_by=sorted(user for user, ids in users.items() if raw["Id"] in ids),
-            digest=raw.get("Digest") or "",
-            layers=tuple(layer["id"] for layer in chains.get(record.get("layer", ""), ())),
+    listed_by_id = {listed["Id"]: listed for listed in json.loads(answer)}
+    chains = store.layer_chains()
+    images = []
+    for record in reversed(records):  # the index is in the order of creation, so parents come last
+        listed = listed_by_id.get(record["id"])
+        if not listed:
+            continue
+        names, labels = record.get("names", ()), listed.get("Labels") or {}
+        layers = chains.get(record.get("layer", ""), [])
+        images.append(
+            ImageInfo(
+                id=listed["Id"],
+                names=list(names),
+                family=labels.get(FAMILY_LABEL, ""),
+                kind=_kind(names, labels, record.get("names-history", ())),
+                size=listed["Size"],
+                created=dt.datetime.fromtimestamp(max(listed["Created"], 0), dt.UTC).isoformat(),
+                used_by=sorted(user for user, ids in users.items() if listed["Id"] in ids),
+                digest=listed.get("Digest") or "",
+                layers=tuple(layer["id"] for layer in layers),
+            )
         )
-        for record in reversed(records)
-        if (raw := listed.get(record["id"]))
-    ]
+    return images
 
 
 def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequence[str]) -> Kind:
@@ -89,8 +96,11 @@ def _kind(names: Sequence[str], labels: Mapping[str, Any], former_names: Sequenc
     family = labels.get(FAMILY_LABEL, "")
     if node_tag(family) in names and family in families():
         return "current" if labels.get("labctl.inputs") == current_inputs(family) else "outdated"
-    if tags := [name for name in names if "@" not in name or not family]:
-        return _KINDS.get(tags[0].partition(":")[0], "other")
+    if family:  # a node image that has only names with a digest counts as unnamed
+        names = [name for name in names if "@" not in name]
+    if names:
+        repository = names[0].partition(":")[0]
+        return _KINDS.get(repository, "other")
     return "outdated" if node_tag(family) in former_names else "cache"
 
 

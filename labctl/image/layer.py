@@ -48,18 +48,19 @@ def write_manifest(folder: Path, layers: Sequence[tuple[str, int]]) -> None:
     manifest = {
         "schemaVersion": 2,
         "mediaType": f"{KIND}.manifest.v1+json",
-        "config": _blob(folder, "config.v1+json", json.dumps(config).encode()),
-        "layers": [_described("layer.v1.tar", size, digest) for digest, size in layers],
+        "config": _write_blob(folder, "config.v1+json", json.dumps(config).encode()),
+        "layers": [_descriptor("layer.v1.tar", size, digest) for digest, size in layers],
     }
     (folder / "manifest.json").write_text(json.dumps(manifest))
     (folder / "version").write_text("Directory Transport Version: 1.1\n")
 
 
-def _blob(folder: Path, kind: str, content: bytes) -> dict[str, object]:
+def _write_blob(folder: Path, kind: str, content: bytes) -> dict[str, object]:
+    """Write a blob to the image's directory, and return its descriptor for the manifest."""
     digest = hashlib.sha256(content).hexdigest()
     (folder / digest).write_bytes(content)
-    return _described(kind, len(content), digest)
+    return _descriptor(kind, len(content), digest)
 
 
-def _described(kind: str, size: int, digest: str) -> dict[str, object]:
+def _descriptor(kind: str, size: int, digest: str) -> dict[str, object]:
     return {"mediaType": f"{KIND}.{kind}", "size": size, "digest": f"sha256:{digest}"}

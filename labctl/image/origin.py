@@ -37,12 +37,13 @@ def public_url() -> str | None:
 
 
 def _recorded_url(package: Path) -> str:
+    """Return the URL that this labctl was cloned or installed from; "" if it is unknown."""
     if revision.is_clone(package.parent):
-        return _of_clone(package.parent)
-    return _of_installer(package.parent) or files.read(package / STAMP) or os.environ.get(VARIABLE, "")
+        return _clone_url(package.parent)
+    return _installer_url(package.parent) or files.read(package / STAMP) or os.environ.get(VARIABLE, "")
 
 
-def _of_clone(top: Path) -> str:
+def _clone_url(top: Path) -> str:
     """Return the first URL of the remote `origin`, which is the one that git fetches from.
 
     labctl.base.revision explains the option --git-dir.
@@ -53,6 +54,7 @@ def _of_clone(top: Path) -> str:
     return ""
 
 
-def _of_installer(site_packages: Path) -> str:
+def _installer_url(site_packages: Path) -> str:
+    """Return the repository URL that pip or uv has recorded; "" unless labctl was installed from one."""
     record = revision.installer_record(site_packages)
     return str(record.get("url", "")) if "vcs_info" in record else ""

@@ -48,7 +48,7 @@ CMD ["/usr/lib/labctl/container-init"]
 
 @dataclass(frozen=True)
 class Distribution:
-    """What an image's os-release(5) says. suite: its code name, if it uses apt."""
+    """The distribution of an image, from its os-release(5). suite: its code name, if it uses apt."""
 
     family: Family
     suite: str
@@ -96,6 +96,7 @@ def stored_plain_image(image_id: str, store: ImageStore) -> BuiltImage | None:
 
 
 def _layer_files() -> Files:
+    """Return the build context of the layer that turns a distribution's image into a node image."""
     shared = ("images/common/layer", "images/common/container-masks.txt", "images/centos/root/usr/lib/labctl")
     files = read_files(sources(), "images/plain", "images/node", *shared)
     excluded = tuple(f"images/node/{name}" for name in COURSE_FILES)
@@ -151,7 +152,7 @@ def _family_of_official(full_name: str) -> Family | None:
 
 
 def _distribution(name: str, image_id: str, store: ImageStore) -> Distribution:
-    """Raises BadFile if labctl cannot make a node of the image."""
+    """Identify the image's distribution, and the closest family. Raises BadFile if it cannot be a node."""
     details = store.inspect(image_id) or {}
     if details.get("Architecture") != architecture():
         reason = Text(
@@ -163,19 +164,23 @@ def _distribution(name: str, image_id: str, store: ImageStore) -> Distribution:
     if FAMILY in (details.get("Labels") or {}):
         raise _unusable(name, Text("it is a node image already; name it with the key image"))
     release = _os_release(name, image_id, store)
-    ids = [release.get("ID", ""), *release.get("ID_LIKE", "").split()]
-    relative = next((RELATIVES[word] for word in ids if word in RELATIVES), None)
+    os_id = release.get("ID", "")
+    related_ids = [os_id, *release.get("ID_LIKE", "").split()]
+    relative = next((RELATIVES[related] for related in related_ids if related in RELATIVES), None)
     if relative is None:
-        raise _unusable(name, Text("{distribution} uses neither apt nor dnf", distribution=ids[0] or "Linux"))
-    family, major = load_family(relative), release.get("VERSION_ID", "").partition(".")[0]
+        raise _unusable(name, Text("{distribution} uses neither apt nor dnf", distribution=os_id or "Linux"))
+    family = load_family(relative)
+    major_version = release.get("VERSION_ID", "").partition(".")[0]
     for candidate in map(load_family, families()):
-        if candidate.os_ids[:1] == (ids[0],) and candidate.release == major and candidate.proven:
+        is_same_release = candidate.os_ids[:1] == (os_id,) and candidate.release == major_version
+        if is_same_release and candidate.proven:
             family = candidate
-    suite = release.get("VERSION_CODENAME") or "unstable"
-    return Distribution(family, suite if family.suite else "", is_debian=ids[0] == "debian")
+    code_name = release.get("VERSION_CODENAME") or "unstable"
+    return Distribution(family, code_name if family.suite else "", is_debian=os_id == "debian")
 
 
 def _os_release(name: str, image_id: str, store: ImageStore) -> Mapping[str, str]:
+    """Return the variables of the image's os-release(5). Raises BadFile if it has no such file."""
     # /etc/os-release comes second, because it is usually a link, which may lead out of the mounted image.
     for path in ("/usr/lib/os-release", "/etc/os-release"):
         with contextlib.suppress(CommandFailed):
@@ -195,6 +200,10 @@ def _build(
     store: ImageStore,
     on_line: ProgressCallback,
 ) -> None:
+    """Build the Containerfile `text` as `tag`. name: the user's image, for messages.
+
+    Raises BadFile if the install script finds the image unusable, and ActionFailed for any other failure.
+    """
     options = ["--pull=never", *ulimit_options(container_limits())]
     options += [f"--label={key}={value}" for key, value in labels.items()]
     with store.locked(on_line), store.temporary_directory() as context:

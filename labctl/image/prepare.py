@@ -34,30 +34,34 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
     file = inspect(path)
     archive = payload(sources())
     name = cloud.identity(file, archive + bundle_tag().encode())
-    found = cloud.find(name, file.path)
-    if found is None:
+    disk = cloud.find(name, file.path)
+    if disk is None:
         with store.locked(say):
-            found = cloud.find(name, file.path)  # the lock's previous holder may have made it
-            if found is None:
-                say(
-                    Text(
-                        "preparing {file}: booting it once to install the lab's packages", file=file.path.name
-                    )
-                )
-                with staged(store, say) as on_line:
-                    work = _booted(name, file, archive, family, store=store, say=on_line)
-                try:
-                    found = cloud.finish(work, name, file.path)
-                except BaseException:
-                    _clear(work)
-                    raise
-                remove_unused(cloud.folder(), keep=name, labs=paths.labs_root())
-    require_family(found.family, family, file.path)
-    return found
+            disk = cloud.find(name, file.path)  # the lock's previous holder may have made it
+            if disk is None:
+                disk = _prepare(name, file, archive, family, store=store, say=say)
+    require_family(disk.family, family, file.path)
+    return disk
+
+
+def _prepare(
+    name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
+) -> VmImage:
+    """Make the base disk with the id `name`, and remove unused ones. The caller holds the store's lock."""
+    say(Text("preparing {file}: booting it once to install the lab's packages", file=file.path.name))
+    with staged(store, say) as on_line:
+        work = _booted(name, file, archive, family, store=store, say=on_line)
+    try:
+        disk = cloud.finish(work, name, file.path)
+    except BaseException:
+        _clear(work)
+        raise
+    remove_unused(cloud.folder(), keep=name, labs=paths.labs_root())
+    return disk
 
 
 def require_family(found: str, wanted: str, path: Path) -> None:
-    """Raises UsageError when the image is not of the family that was asked for."""
+    """Raise UsageError if the cloud image is not of the requested family."""
     if wanted not in ("auto", found):
         raise UsageError(
             Text(

@@ -74,7 +74,11 @@ def _scopes(path: Path) -> list[str]:
         keys = [key for key, entry in json.loads(path.read_text())["auths"].items() if entry]
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return []
-    return [_canonical(key.split("/")[2] if "://" in key else key) for key in keys]
+    scopes = []
+    for key in keys:
+        is_url = "://" in key  # Docker's form, such as https://index.docker.io/v1/; only its host counts
+        scopes.append(_canonical(key.split("/")[2] if is_url else key))
+    return scopes
 
 
 def _canonical(host: str) -> str:

@@ -52,10 +52,10 @@ def push(family: str, target: str, store: ImageStore, say: ProgressCallback) -> 
 
 def upload(current: Transaction, source: str, reference: Reference, name: str, say: ProgressCallback) -> None:
     """Push the stored image `source` as `name`."""
-    idle = _seconds(IDLE_SECONDS)
+    idle = _timeout_seconds(IDLE_SECONDS)
     current.begin_changes(name)
     current.store.podman("tag", source, name, timeout=60)
-    with _explained(reference, name):
+    with _registry_errors(reference, name):
         transfer(
             current,
             lambda images: drain(images.push(name, stream_logs=True)),
@@ -78,7 +78,7 @@ def download(
     """Pull the image `name` into the store. If the user's login is refused, try again without it."""
 
     def pull_with(login: dict[str, str]) -> None:
-        with _explained(reference, name):
+        with _registry_errors(reference, name):
             transfer(
                 current,
                 lambda images: drain(images.pull(name, stream_logs=True)),
@@ -104,7 +104,7 @@ def pull(family: str, source: str, store: ImageStore, say: ProgressCallback) -> 
     If `source` has no tag, the tag that matches this labctl is used. Returns the image and its name in the
     registry. Raises UsageError, BadFile, NotPermitted, TimedOut, ActionFailed.
     """
-    reference, idle = parse(source), _seconds(IDLE_SECONDS)
+    reference, idle = parse(source), _timeout_seconds(IDLE_SECONDS)
     with transaction(store, say) as current:
         return _pull_first(family, reference, current, say, idle_seconds=idle)
 
@@ -155,7 +155,10 @@ def default_timeouts() -> tuple[float, float]:
 
     Raises UsageError for an invalid setting.
     """
-    return _seconds(IDLE_SECONDS), math.inf if REPOSITORY in os.environ else _seconds(FIND_SECONDS)
+    idle_seconds = _timeout_seconds(IDLE_SECONDS)
+    is_configured = REPOSITORY in os.environ
+    find_seconds = math.inf if is_configured else _timeout_seconds(FIND_SECONDS)
+    return idle_seconds, find_seconds
 
 
 def _configured_repository() -> Reference | None:
@@ -201,7 +204,7 @@ def _pull_first(
     return fetch(last)
 
 
-def _seconds(default: int) -> int:
+def _timeout_seconds(default: int) -> int:
     """Return the timeout that the user has set, or else the default. Raises UsageError."""
     value = os.environ.get(TIMEOUT) or str(default)
     if not re.fullmatch(r"[1-9][0-9]{0,5}", value):
@@ -214,8 +217,8 @@ def _seconds(default: int) -> int:
 
 
 @contextlib.contextmanager
-def _explained(reference: Reference, name: str) -> Iterator[None]:
-    """Turns podman's failures into errors with a fix."""
+def _registry_errors(reference: Reference, name: str) -> Iterator[None]:
+    """Translate podman's failures in the block into registry errors, each with a fix."""
     host = reference.host
     try:
         yield

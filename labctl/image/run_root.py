@@ -1,4 +1,4 @@
-"""Discards what an earlier boot of the host has left in the image store's run root.
+"""Discards the state that an earlier boot of the host has left in the image store's run root.
 
 podman expects a reboot to empty its run root and tmp_dir. Since 5.1 it refuses to run if the file `alive`
 names another boot (checkBootID in libpod/runtime_linux.go). The store cannot move them to /run: podman's
@@ -26,21 +26,22 @@ def discard_earlier_boot(run_root: Path, build_lock: Path) -> None:
     labctl keeps its own record of the boot id. LXC mounts a container's own boot id over the kernel's, while
     podman, which has a new /proc, sees the kernel's.
     """
-    stamp, boot = run_root.with_name("boot_id"), boot_id()
-    if files.read(stamp) == boot:
+    boot_id_file, current_boot = run_root.with_name("boot_id"), boot_id()
+    if files.read(boot_id_file) == current_boot:
         return
     what = Text("exclusive access to {path}", path=run_root)
     with files.locked(run_root, what, timeout=DISCARD_SECONDS):
-        # An earlier release writes no stamp, and podman before 5.1 leaves `alive` empty.
-        recorded = {files.read(stamp), files.read(run_root / TMP_DIR / "alive")} - {""}
-        if recorded and boot not in recorded:
+        # An earlier release of labctl writes no boot id, and podman before 5.1 leaves `alive` empty.
+        recorded_boots = {files.read(boot_id_file), files.read(run_root / TMP_DIR / "alive")} - {""}
+        has_rebooted = bool(recorded_boots) and current_boot not in recorded_boots
+        if has_rebooted:
             try:
                 with files.locked(build_lock, what, timeout=0):
                     _empty(run_root)
             except TimedOut:  # an earlier release is building there
                 return
         try:
-            files.write(stamp, f"{boot}\n")
+            files.write(boot_id_file, f"{current_boot}\n")
         except OSError as error:
             if not is_full(error):  # `image prune` must work on a full disk
                 raise

@@ -57,22 +57,26 @@ class Sandbox:
         It starts in $TMPDIR, which is the only writable directory, and empty for each command.
         Raises HostLacks if the host refuses the sandbox, TimedOut, and CommandFailed.
         """
-        is_plain = self.layers == (jail.PLAIN,)
+        # Without namespaces the jail cannot mount a tmpfs, so it needs a real temporary directory.
+        needs_directory = self.layers == (jail.PLAIN,)
         try:
-            with (
-                tempfile.TemporaryDirectory(prefix="labctl-") if is_plain else contextlib.nullcontext()
-            ) as scratch:
-                place = [scratch or str(self.directory), ":".join(self.layers)]
-                prefix = [sys.executable, "-I", "-S", jail.__file__, *place, *self.variables]
+            with contextlib.ExitStack() as stack:
+                directory = str(self.directory)
+                if needs_directory:
+                    directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="labctl-"))
+                jail_arguments = [directory, ":".join(self.layers), *self.variables]
+                prefix = [sys.executable, "-I", "-S", jail.__file__, *jail_arguments]
                 result = run.run([*prefix, *argv], timeout=timeout, check=False, stdin=stdin)
         except TimedOut:
             late = Text("{tool} did not finish within {seconds:.0f} s.", tool=argv[0], seconds=timeout)
             raise TimedOut(late) from None
         if result.rc == jail.SETUP_FAILED and result.stderr.startswith("jail: "):
+            if self.family == HOST:
+                message = Text("Cannot run Pacemaker's tools of this host.")
+            else:
+                message = Text("Cannot run the programs of the {family} node image.", family=self.family)
             raise HostLacks(
-                Text("Cannot run Pacemaker's tools of this host.")
-                if self.family == HOST
-                else Text("Cannot run the programs of the {family} node image.", family=self.family),
+                message,
                 details=result.stderr.strip(),
                 fix="labctl doctor",
                 code="host.sandbox_failed",
@@ -92,13 +96,15 @@ def host_sandbox() -> Sandbox | None:
     variables |= {name: os.environ[name] for name in HOST_VARIABLES if os.environ.get(name)}
     # The host may itself be a cluster node. This keeps the tools from using its live CIB.
     variables["CIB_file"] = "/nonexistent"
+    assignments = tuple(f"{name}={value}" for name, value in variables.items())
     for mode in (jail.HOST, jail.PLAIN):
-        sandbox = Sandbox(HOST, HOST_SCRATCH, (mode,), (), tuple(map("=".join, variables.items())))
+        sandbox = Sandbox(HOST, HOST_SCRATCH, layers=(mode,), feature_set=(), variables=assignments)
         try:
             result = sandbox.run(["sh", "-c", PROBE], timeout=PROBE_SECONDS, check=False)
         except HostLacks:  # e.g. in a container, or under AppArmor's restriction of user namespaces
             continue
-        if not result.ok or version(result.stdout.partition("\n")[0])[:3] < OLDEST_ON_HOST:
+        pacemaker_version = version(result.stdout.partition("\n")[0])[:3]
+        if not result.ok or pacemaker_version < OLDEST_ON_HOST:
             return None
         return replace(sandbox, feature_set=_feature_set(result.stdout))
     return None

@@ -49,6 +49,8 @@ def _full_log(path: Path) -> Text:
 
 
 class _Stages:
+    """Writes the lines of a build to its log, and derives progress reports from them."""
+
     def __init__(self, directory: Path, say: ProgressCallback) -> None:
         self.log: Path | None = None  # created for the first line of a tool
         self._directory = directory
@@ -57,6 +59,7 @@ class _Stages:
         self._done: Counter[str] = Counter()
 
     def line(self, text: str) -> None:
+        """Log a line. One of labctl's messages is shown as it is, and a tool's output only as progress."""
         is_message = isinstance(text, Text)
         with contextlib.suppress(OSError):  # the build itself reports a full disk
             if not is_message and self.log is None:
@@ -65,10 +68,12 @@ class _Stages:
             if self.log and not isinstance(text, Measured):
                 with self.log.open("a", encoding="utf-8", errors="replace") as file:
                     file.write(f"{text}\n")
-        if shown := text if is_message else self._progress(without_colours(text)):
+        shown = text if is_message else self._progress(without_colours(text))
+        if shown:
             self._say(shown)
 
     def _new_log(self) -> Path:
+        """Create a log file, and remove the oldest ones so that KEPT_LOGS remain."""
         self._directory.mkdir(parents=True, exist_ok=True)
         path = self._directory / f"build-{dt.datetime.now(dt.UTC):%Y%m%d-%H%M%S-%f}.log"
         for old in sorted(self._directory.glob("build-*.log"))[: 1 - KEPT_LOGS]:
@@ -81,7 +86,8 @@ class _Stages:
         if found := _LEFT_OUT.match(line):
             return Text("The optional package {package} is not available.", package=found[1])
         if found := _APT_TOTAL.match(line):
-            self._total, self._done = int(found[1]) + int(found[2]), Counter()
+            upgraded, installed = int(found[1]), int(found[2])
+            self._total, self._done = upgraded + installed, Counter()
         for step, pattern in _NUMBERED.items():
             if found := pattern.match(line):
                 return Measured(step, int(found[1]), int(found[2]), in_bytes=False)
@@ -89,6 +95,7 @@ class _Stages:
             if line.startswith(prefix) and self._done[step] < self._total:
                 self._done[step] += 1
                 # apt configures pre-dependencies while it is still unpacking.
-                if step != CONFIGURING or self._done[UNPACKING] == self._total:
+                is_pre_dependency = step == CONFIGURING and self._done[UNPACKING] != self._total
+                if not is_pre_dependency:
                     return Measured(step, self._done[step], self._total, in_bytes=False)
         return None

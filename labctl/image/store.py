@@ -171,14 +171,14 @@ class ImageStore:
         return storage_records(self.graph_root, kind)
 
     def layer_chains(self) -> dict[str, list[dict[str, Any]]]:
-        """For each layer's id, the records of the layers from the bottom up to that one."""
+        """Return the records of each layer's ancestors and of the layer itself, bottom first, by its id."""
         chains: dict[str, list[dict[str, Any]]] = {}
         for layer in self.records("layers"):  # in the order of creation, so parents come first
             chains[layer["id"]] = [*chains.get(layer.get("parent", ""), []), layer]
         return chains
 
     def names(self, pattern: str) -> list[str]:
-        """The names of the images that fit a pattern (podman-images(1), the filter reference)."""
+        """Return the image names that match a pattern (the filter `reference` in podman-images(1))."""
         arguments = ("images", "--filter", f"reference={pattern}", "--format", "{{.Repository}}:{{.Tag}}")
         return self.podman(*arguments, timeout=60).stdout.split()
 
@@ -217,7 +217,7 @@ class ImageStore:
         return folder
 
     def clear_leftovers(self) -> None:
-        """Remove what killed builds left: working containers, directories. The caller must hold the lock."""
+        """Remove the containers and directories of killed builds. The caller must hold the store's lock."""
         listed = self.podman("ps", "--all", "--external", "--quiet", timeout=60, check=False)
         left = listed.stdout.split()
         if left:

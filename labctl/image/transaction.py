@@ -1,4 +1,4 @@
-"""Makes a transfer to or from the image store leave nothing behind, however it ends (docs/adr/0027).
+"""Cleans up the image store after a transfer, even an interrupted or killed one (docs/adr/0027).
 
 A journal records the images of the store and the names that the transfer uses temporarily. The same cleanup
 reads it after success, after an error, in a separate process after kill -9, and at the next transfer after a
@@ -28,6 +28,8 @@ PODMAN_SECONDS = 300.0
 
 @dataclass(frozen=True)
 class Transaction:
+    """One transfer to or from the store, while it holds the store's lock."""
+
     store: ImageStore
 
     @property
@@ -88,7 +90,8 @@ class Transaction:
         used = {record.get("layer") for record in (*store.records("images"), *store.records("containers"))}
         used |= {layer.get("parent") for layer in store.records("layers")}
         for top, chain in store.layer_chains().items():
-            if top in used or not all("diff-digest" in layer for layer in chain):
+            is_complete = all("diff-digest" in layer for layer in chain)
+            if top in used or not is_complete:
                 continue
             self.scratch.mkdir()
             sizes = [(layer["diff-digest"].partition(":")[2], layer["diff-size"]) for layer in chain]

@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 DEADLINE_SECONDS = 4 * 3600
 DEADLINE_REACHED = 124  # timeout(1)
 POLL_SECONDS = 0.1
+_READ_BYTES = 1 << 16
+_KEPT_MESSAGES = 20
 IDLE_BYTES = 16 * 1024  # Go's runtime reads a few bytes to wake its threads, even while it waits
 _BAR = re.compile(r"Copying blob (\w+) (?:.*?([\d.]+) ?(\w+) / ([\d.]+) ?(\w+)|done|skipped)")
 _UNITS = {"KiB": 1024, "MiB": 1024**2, "GiB": 1024**3}
@@ -45,6 +47,7 @@ class Output:
         self._rest = b""
 
     def feed(self, data: bytes) -> None:
+        """Parse more of podman's output into progress, and into messages for an error's details."""
         *lines, self._rest = (self._rest + data).split(b"\n")
         for raw in lines:
             line = without_colours(raw.decode(errors="replace")).strip()
@@ -55,7 +58,7 @@ class Output:
             if bar := _BAR.match(line):
                 self._read_bar(bar)
             elif line and not line.startswith(_ROUTINE):
-                self.messages = [*self.messages[-19:], line]
+                self.messages = [*self.messages, line][-_KEPT_MESSAGES:]
 
     def _read_bar(self, bar: re.Match[str]) -> None:
         """Record the copied and total bytes of the blob that a progress bar describes."""
@@ -93,37 +96,39 @@ def transfer(
     from python_on_whales import DockerClient, DockerException
 
     store, output = current.store, Output()
-    marker = f"TMPDIR={current.scratch}"
+    marker = f"TMPDIR={current.scratch}"  # this argument also identifies the transfer's processes
     variables = {**run.CLEAN_LOCALE, **store.environment, **(env or {})}
     with contextlib.ExitStack() as stack:
-        ours, theirs = os.openpty()
-        for end in (ours, theirs):
-            stack.callback(os.close, end)
-        termios.tcsetwinsize(theirs, (200, 200))
+        # podman's stderr is a pseudo-terminal, because only then does it show progress bars.
+        reader, terminal = os.openpty()
+        for descriptor in (reader, terminal):
+            stack.callback(os.close, descriptor)
+        termios.tcsetwinsize(terminal, (200, 200))
         prefix = stack.enter_context(_with_environment(variables)) + store.isolated(
             "env", marker,
             # The shell stays as PID 1: recent versions of timeout(1) fail in that role.
-            "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(theirs),
+            "sh", "-c", '"$@" </dev/null 2>"$0"; exit $?', os.ttyname(terminal),
             "timeout", "--kill-after=10", str(DEADLINE_SECONDS), *store.podman_argv(),
         )  # fmt: skip
         client = DockerClient(client_call=prefix, client_type="podman")
         copying = stack.enter_context(ThreadPool(1)).submit(call, client.image)
         stack.callback(_stop, copying, marker)
-        read, active = 0, time.monotonic()
-        while (readable := select.select([ours], [], [], POLL_SECONDS)[0]) or not copying.done():
-            if readable:
-                output.feed(os.read(ours, 1 << 16))
+        last_bytes_read, last_active = 0, time.monotonic()
+        while (has_output := _is_readable(reader, POLL_SECONDS)) or not copying.done():
+            if has_output:
+                output.feed(os.read(reader, _READ_BYTES))
             say(output.progress(step))
             if time.monotonic() - output.searching_since > find_seconds:
                 raise _no_data(find_seconds)
-            if time.monotonic() - active < 1:
+            if time.monotonic() - last_active < 1:  # an active transfer is measured only once a second
                 continue
-            if abs((now_read := _bytes_read(marker)) - read) > IDLE_BYTES:
-                read, active = now_read, time.monotonic()
-            elif time.monotonic() - active > idle_seconds:
+            bytes_read = _bytes_read(marker)
+            if abs(bytes_read - last_bytes_read) > IDLE_BYTES:
+                last_bytes_read, last_active = bytes_read, time.monotonic()
+            elif time.monotonic() - last_active > idle_seconds:
                 raise _no_data(idle_seconds)
-        if select.select([ours], [], [], 0)[0]:  # written between the last poll and the exit
-            output.feed(os.read(ours, 1 << 16))
+        if _is_readable(reader, 0):  # written between the last poll and the exit
+            output.feed(os.read(reader, _READ_BYTES))
     try:
         copying.result()
     except DockerException as error:
@@ -152,12 +157,18 @@ def _with_environment(variables: Mapping[str, str]) -> Iterator[list[str]]:
         yield ["sh", "-c", '. "$0" && exec "$@"', f"/proc/{os.getpid()}/fd/{file.fileno()}"]
 
 
+def _is_readable(descriptor: int, timeout: float) -> bool:
+    readable, _, _ = select.select([descriptor], [], [], timeout)
+    return bool(readable)
+
+
 def _no_data(seconds: float) -> TimedOut:
     message = Text("No data was transferred for {seconds:g} s.", seconds=seconds)
     return TimedOut(message, code="image.transfer_timed_out")
 
 
 def _failure(current: Transaction, code: int, messages: str) -> Exception:
+    """Return the error for a transfer that exited with this code and these messages."""
     if code == DEADLINE_REACHED:
         values = {"tool": "podman", "seconds": DEADLINE_SECONDS}
         return TimedOut(

@@ -31,8 +31,8 @@ BUILD_SECONDS = 1800.0
 DISK_MIB = 16384
 # The free space for the layer and the disk, both mostly unpacked packages.
 NEEDS = 5 * 1024**3
-# The kernel's command line. A console on the serial port, interfaces named eth0, eth1, … in the order of
-# their devices, and no feature that would only slow down an emulated CPU.
+# The kernel's command line. It puts the console on the serial port, names the interfaces eth0, eth1, … in the
+# order of their devices, and disables features that would only slow down an emulated CPU.
 CMDLINE = (
     "root=LABEL=root rw rootflags=noinit_itable fsck.mode=skip console=ttyS0 net.ifnames=0 "
     "init=/usr/lib/labctl/vm-init quiet mitigations=off security=none audit=0 nowatchdog "
@@ -77,7 +77,7 @@ def vm_tag(family: str) -> str:
 def find_vm_image(image: BuiltImage, *, store: ImageStore) -> VmImage | None:  # noqa: ARG001 (as build_vm_image)
     """The disk for this node image if it exists and is up to date, else None. Builds nothing."""
     identity = image_id(image.id, sources(), image.family)
-    return _at(paths.vm_images() / image.family / identity, image.family)
+    return _image_in(paths.vm_images() / image.family / identity, image.family)
 
 
 def build_vm_image(
@@ -125,7 +125,7 @@ def build_vm_image(
         on_line(Text("Creating the base disk for virtual machines."))
         _pack(store, image.family, folder / identity, source)
         remove_unused(folder, keep=identity, labs=paths.labs_root())
-    made = _at(folder / identity, image.family)
+    made = _image_in(folder / identity, image.family)
     if made is None:
         raise CommandFailed(
             Text("The VM disk image in {path} is incomplete.", path=folder / identity),
@@ -203,18 +203,18 @@ def stage_additions(source: Path, family: str, target: Path) -> None:
 
 def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
     """Build the disk under a temporary name, so that a killed build leaves no incomplete one."""
-    aside = folder.with_name(f".{folder.name}.partial")
-    extra = aside / "extra"
+    partial = folder.with_name(f".{folder.name}.partial")
+    additions = partial / "extra"
     try:
-        extra.mkdir(parents=True)
-        stage_additions(source, family, extra)
-        pack(store, vm_tag(family), aside, size_mib=DISK_MIB, extra=extra)
-        shutil.rmtree(extra)
-        complete(aside)
+        additions.mkdir(parents=True)
+        stage_additions(source, family, additions)
+        pack(store, vm_tag(family), partial, size_mib=DISK_MIB, extra=additions)
+        shutil.rmtree(additions)
+        complete(partial)
     except BaseException:
-        shutil.rmtree(aside, ignore_errors=True)  # the partial disk may have filled the file system
+        shutil.rmtree(partial, ignore_errors=True)  # the partial disk may have filled the file system
         raise
-    publish(aside, folder)
+    publish(partial, folder)
 
 
 def complete(folder: Path) -> None:
@@ -234,7 +234,7 @@ def publish(made: Path, folder: Path) -> None:
     made.rename(folder)
 
 
-def _at(folder: Path, family: str) -> VmImage | None:
+def _image_in(folder: Path, family: str) -> VmImage | None:
     """Return the base disk in this directory; None if one of its files is missing."""
     disk, kernel, initramfs = folder / _DISK, folder / _KERNEL, folder / _INITRAMFS
     if not (disk.is_file() and kernel.is_file() and initramfs.is_file()):
@@ -243,7 +243,7 @@ def _at(folder: Path, family: str) -> VmImage | None:
 
 
 def clear_partial(folder: Path) -> None:
-    """Remove what killed builds left. The caller must hold the store's lock."""
+    """Remove the incomplete disks of killed builds. The caller must hold the store's lock."""
     for left in folder.glob(".*.partial"):
         shutil.rmtree(left, ignore_errors=True)
 

@@ -17,6 +17,8 @@ _SETUP_SECTS, _MAGIC, _PAYLOAD = 0x1F1, 0x202, 0x248
 _PHYS32_ENTRY = 18
 _PT_NOTE = 4
 _NOTE_HEADER_BYTES = 12
+_SECTOR_BYTES = 512
+_DEFAULT_SETUP_SECTS = 4  # applies if the header's field is 0
 
 
 def startable(bzimage: bytes) -> bytes | None:
@@ -26,7 +28,8 @@ def startable(bzimage: bytes) -> bytes | None:
     """
     try:
         kernel = _unpacked(_payload(bzimage))
-        return kernel if kernel is not None and _PHYS32_ENTRY in set(_xen_notes(kernel)) else None
+        has_pvh_entry = kernel is not None and _PHYS32_ENTRY in set(_xen_notes(kernel))
+        return kernel if has_pvh_entry else None
     except (ValueError, struct.error, lzma.LZMAError, zlib.error):
         return None
 
@@ -36,16 +39,17 @@ def _payload(bzimage: bytes) -> bytes:
     if bzimage[_MAGIC : _MAGIC + 4] != b"HdrS":
         raise ValueError("not a bzImage")
     offset, length = struct.unpack_from("<II", bzimage, _PAYLOAD)
-    start = ((bzimage[_SETUP_SECTS] or 4) + 1) * 512 + offset
+    setup_sectors = bzimage[_SETUP_SECTS] or _DEFAULT_SETUP_SECTS
+    start = (1 + setup_sectors) * _SECTOR_BYTES + offset  # the boot sector precedes the setup code
     return bzimage[start : start + length]
 
 
 def _unpacked(payload: bytes) -> bytes | None:
     """Decompress the payload. Returns None if its format is unsupported or it is truncated."""
     decoder: lzma.LZMADecompressor | zlib._Decompress
-    if payload.startswith((b"\xfd7zXZ\x00", b"\x5d\x00\x00")):
+    if payload.startswith((b"\xfd7zXZ\x00", b"\x5d\x00\x00")):  # xz, lzma
         decoder = lzma.LZMADecompressor()
-    elif payload.startswith(b"\x1f\x8b"):
+    elif payload.startswith(b"\x1f\x8b"):  # gzip
         decoder = zlib.decompressobj(wbits=31)
     else:
         return None

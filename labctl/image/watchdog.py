@@ -20,6 +20,7 @@ SAMPLES = 60  # within IDLE_SECONDS
 # A program that only waits stays below these amounts of I/O and CPU time within IDLE_SECONDS. They are not
 # zero, because Go's runtime and apt wake up on timers.
 IDLE_BYTES, IDLE_CPU_SHARE = 64 * 1024, 0.01
+_TAIL_LINES = 20
 
 
 class BuildStalled(TimedOut):
@@ -49,6 +50,7 @@ class ProcessUsage:
 
 
 def usage(pid: int) -> ProcessUsage:
+    """Return the I/O and CPU time that a process and its descendants have used so far."""
     import psutil
 
     transferred, cpu_seconds, in_io = 0, 0.0, False
@@ -56,7 +58,7 @@ def usage(pid: int) -> ProcessUsage:
         top = psutil.Process(pid)
         for process in (top, *top.children(recursive=True)):
             with contextlib.suppress(psutil.Error):  # it has exited, and counts for its parent
-                cpu_seconds += sum(process.cpu_times()[:4])
+                cpu_seconds += sum(process.cpu_times()[:4])  # user and system time, also of its children
                 states = [psutil.Process(thread.id).status() for thread in process.threads()]
                 in_io |= psutil.STATUS_DISK_SLEEP in states
             with contextlib.suppress(psutil.Error, AttributeError):  # a kernel without I/O accounting
@@ -79,7 +81,7 @@ class Watchdog:
         self._pool.submit(self._watch, process)
 
     def line(self, text: str) -> None:
-        self.tail = [*self.tail[-19:], text]
+        self.tail = [*self.tail, text][-_TAIL_LINES:]
         self._lines += 1
 
     def _watch(self, process: run.Process) -> None:
@@ -88,7 +90,8 @@ class Watchdog:
         while not self.finished.wait(IDLE_SECONDS / SAMPLES):
             latest = usage(process.pid)
             idle_samples += 1
-            if self._lines != lines or latest.shows_progress(earlier):
+            has_printed = self._lines != lines
+            if has_printed or latest.shows_progress(earlier):
                 earlier, lines, idle_samples = latest, self._lines, 0
             elif idle_samples >= SAMPLES:
                 self.fired = True
@@ -98,7 +101,7 @@ class Watchdog:
 
 @contextlib.contextmanager
 def watching() -> Iterator[Watchdog]:
-    """Raises BuildStalled if the watchdog has fired, in place of the killed process's own error."""
+    """Yield a Watchdog. If it kills its process, raise BuildStalled instead of the block's error."""
     with ThreadPool(1) as pool:
         watchdog = Watchdog(pool)
         try:

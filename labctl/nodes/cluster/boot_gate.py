@@ -14,7 +14,7 @@ from labctl.pacemaker.idle import dc_is_busy
 
 log = logging.getLogger(__name__)
 
-# Multiplied by the lab's timeout factor. Afterwards the node starts, whatever the cluster says.
+# These are multiplied by the lab's timeout factor. After them the node starts, whatever the cluster's state.
 FENCING_SECONDS = 60.0
 RECOVERY_SECONDS = 15.0
 SHORT_POLL_SECONDS = 0.3
@@ -52,13 +52,13 @@ class BootGate:
         self._last_error = ""
 
     def delay(self) -> float:
-        """The seconds to wait before asking again, or 0 if the node may start.
+        """Return the seconds to wait before asking again, or 0 if the node may start.
 
         An error of the engine keeps the gate closed until the deadline.
         """
         is_overdue = self._deadline.expired
         try:
-            peer, is_member = _witness(self._running_peers(), self._addresses)
+            peer, is_member = _peer_to_ask(self._running_peers(), self._addresses)
         except LabError as error:
             if str(error) != self._last_error:
                 log.warning("%s: cannot list the other nodes before starting it: %s", self._name, error)
@@ -72,18 +72,20 @@ class BootGate:
             self._recovery_deadline = Deadline(self._recovery_seconds, self._timeout_factor)
         if not self._recovery_deadline.expired and dc_is_busy(peer):
             return SHORT_POLL_SECONDS
-        return POLL_SECONDS if not is_overdue and _is_fencing(peer) else 0
+        if not is_overdue and _is_fencing(peer):
+            return POLL_SECONDS
+        return 0
 
     def _running_peers(self) -> list[NodeAccess]:
-        return [
-            self._engine.node(name)
-            for name, machine in self._engine.observe().items()
-            if name != self._name and machine.state is State.ON
-            if self._peers is None or name in self._peers
-        ]
+        peers = []
+        for name, machine in self._engine.observe().items():
+            is_peer = name != self._name and (self._peers is None or name in self._peers)
+            if is_peer and machine.state is State.ON:
+                peers.append(self._engine.node(name))
+        return peers
 
 
-def _witness(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[NodeAccess | None, bool]:
+def _peer_to_ask(peers: Sequence[NodeAccess], addresses: frozenset[str]) -> tuple[NodeAccess | None, bool]:
     """Return the peer to ask about the node's cluster, and whether it lists the node as a corosync member.
 
     That is the first peer that has ever known one of the node's addresses; nodes of other clusters have not.

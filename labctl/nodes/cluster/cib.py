@@ -41,13 +41,13 @@ def first_cib(lab: LabSpec, empty: str) -> str:
         defaults = option_set("meta_attributes", "op-defaults", {"timeout": lab.cluster.op_timeout})
         child(configuration, "op_defaults").append(defaults)
     if lab.fencing.enabled:
-        _fence_devices(lab, configuration)
+        _add_fence_devices(lab, configuration)
     ET.indent(cib)
     return ET.tostring(cib, encoding="unicode") + "\n"
 
 
 def cluster_properties(lab: LabSpec) -> dict[str, str]:
-    """The properties that the lab's description asks for."""
+    """Return the cluster properties of the lab: labctl's defaults, overridden by those of the lab file."""
     return {
         # Nodes start together, so the first election need not wait the default 20 s for more of them.
         "dc-deadtime": lab.cluster.dc_deadtime,
@@ -63,7 +63,7 @@ def fence_devices(lab: LabSpec, without_level: frozenset[str] = frozenset()) -> 
     without_level: the names in the cluster of the nodes whose fencing levels must not change.
     """
     configuration = ET.Element("configuration")
-    _fence_devices(lab, configuration)
+    _add_fence_devices(lab, configuration)
     topology = child(configuration, "fencing-topology")
     topology[:] = [level for level in topology if level.get("target") not in without_level]
     return ET.tostring(configuration, encoding="unicode")
@@ -72,7 +72,7 @@ def fence_devices(lab: LabSpec, without_level: frozenset[str] = frozenset()) -> 
 def remote_fence_device(lab: LabSpec, node: NodeSpec, configuration: ET.Element) -> None:
     """Add the device of a remote node, which is not in the first CIB (labctl.lab.remotes)."""
     sections = (child(configuration, name) for name in ("resources", "constraints", "fencing-topology"))
-    _fence_device(lab, node, *sections)
+    _add_fence_device(lab, node, *sections)
 
 
 def fence_monitor(lab: LabSpec, node: NodeSpec) -> str:
@@ -94,16 +94,17 @@ def fence_options(lab: LabSpec, node: NodeSpec) -> dict[str, str]:
     }
 
 
-def _fence_devices(lab: LabSpec, configuration: ET.Element) -> None:
+def _add_fence_devices(lab: LabSpec, configuration: ET.Element) -> None:
+    """Add the fence devices of all nodes to the configuration, with their constraints and fencing levels."""
     resources, constraints = child(configuration, "resources"), child(configuration, "constraints")
     topology = ET.SubElement(configuration, "fencing-topology")
     for node in lab.nodes:
-        _fence_device(lab, node, resources, constraints, topology)
+        _add_fence_device(lab, node, resources, constraints, topology)
         if lab.is_large:
-            _without_probes(fence_device(node), constraints)
+            _disable_probes(fence_device(node), constraints)
 
 
-def _without_probes(device: str, constraints: ET.Element) -> None:
+def _disable_probes(device: str, constraints: ET.Element) -> None:
     """Add a constraint that disables probes of a fence device.
 
     Probing every device on every node takes a third of the start of 16 nodes, and finds nothing, because only
@@ -113,9 +114,10 @@ def _without_probes(device: str, constraints: ET.Element) -> None:
     constraints.append(rule_location(f"no-probes-{device}", device, "#uname defined", discovery="never"))
 
 
-def _fence_device(
+def _add_fence_device(
     lab: LabSpec, node: NodeSpec, resources: ET.Element, constraints: ET.Element, topology: ET.Element
 ) -> None:
+    """Add a node's fence device, a constraint that keeps it off that node, and its fencing level."""
     name = fence_device(node)
     monitor = {"id": fence_monitor(lab, node), "interval": lab.fencing.monitor or MONITOR, "name": "monitor"}
     resources.append(

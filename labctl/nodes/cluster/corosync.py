@@ -55,6 +55,7 @@ def corosync_conf(lab: LabSpec, *, cluster_uuid: str, logfile: str, legacy: bool
 
 
 def _totem(lab: LabSpec, cluster_uuid: str, *, legacy: bool) -> list[tuple[str, object]]:
+    """Return the options of the totem section. Those of the lab file take precedence."""
     options: dict[str, object] = {
         "version": 2,
         "cluster_name": lab.cluster.name,
@@ -77,6 +78,7 @@ def _totem(lab: LabSpec, cluster_uuid: str, *, legacy: bool) -> list[tuple[str, 
 
 
 def _link_timers(lab: LabSpec) -> list[tuple[str, object]]:
+    """Return the knet timers of each link: the ping interval, and a timeout if the default is too short."""
     ping_ms = max(lab.cluster.token_ms or 0, TOKEN_MS) // PINGS_PER_TOKEN
     timers: list[tuple[str, object]] = [("knet_ping_interval", ping_ms)]
     default_ping_timeout_ms = _effective_token_ms(lab) // 2
@@ -94,6 +96,7 @@ def _effective_token_ms(lab: LabSpec) -> int:
 
 
 def _quorum(lab: LabSpec) -> list[tuple[str, object]]:
+    """Return the options of the quorum section. Those of the lab file take precedence."""
     options: dict[str, object] = {"provider": "corosync_votequorum"}
     if len(lab.nodes) == 2:
         options["two_node"] = 1

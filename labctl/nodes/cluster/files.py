@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -97,15 +97,15 @@ def hosts_with(lab: LabSpec, present: str) -> File:
     present: the file's current content.
     """
     lab_names = set(lab.hosts_table().lower().split())
-    added = []
+    user_lines = []
     for line in filter(str.strip, present.splitlines()):
         address, *names = line.partition("#")[0].split() or [""]
         user_names = [name for name in names if name.lower() not in lab_names]
-        if user_names == names:
-            added.append(line)
-        elif user_names:  # a cluster may depend on them
-            added.append(" ".join([address, *user_names]))
-    return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in added))
+        if user_names == names:  # a comment, or an entry without any of the lab's names
+            user_lines.append(line)
+        elif user_names:  # the user has added aliases to one of the lab's entries; a cluster may need them
+            user_lines.append(" ".join([address, *user_names]))
+    return _text("/etc/hosts", lab.hosts_table() + "".join(f"{line}\n" for line in user_lines))
 
 
 def chrony_conf(lab: LabSpec, node: NodeSpec) -> str:
@@ -126,16 +126,14 @@ def chrony_conf(lab: LabSpec, node: NodeSpec) -> str:
 def pcs_token_files(
     lab: LabSpec, secrets: Secrets, names: Mapping[str, NodeSpec] = {}, present: Mapping[str, bytes] = {}
 ) -> list[File]:
-    """Return the files that `pcs host auth` writes: a token for each host, and the token that is accepted.
+    """Return the files that `pcs host auth` writes: the token to send to each node, and the one to accept.
 
     names: additional names for the lab's machines.
     present: the content of the node's PCS_FILES. Their other entries are kept.
     """
     before = _json(present.get(KNOWN_HOSTS), dict)
     hosts = dict(before["known_hosts"]) if isinstance(before.get("known_hosts"), dict) else {}
-    known_as = {name: node for node in lab.nodes for name in lab.host_names(node) if name in hosts}
-    described = {name: node for node in lab.nodes for name in (node.hostname, node.member_name)}
-    for name, node in {**described, **known_as, **names}.items():
+    for name, node in {**_nodes_by_pcs_name(lab, hosts), **names}.items():
         hosts[name] = {
             "dest_list": [{"addr": node.hostname, "port": pcs.PCSD_PORT}],
             "token": secrets.pcs_token,
@@ -150,17 +148,31 @@ def pcs_token_files(
     ]
 
 
+def _nodes_by_pcs_name(lab: LabSpec, known_names: Container[str]) -> dict[str, NodeSpec]:
+    """Return each node by its host name, its name in the cluster, and any alias that pcs already knows."""
+    nodes = {}
+    for node in lab.nodes:
+        nodes[node.hostname] = node
+        nodes[node.member_name] = node
+    for node in lab.nodes:
+        for name in lab.host_names(node):
+            if name in known_names:
+                nodes[name] = node
+    return nodes
+
+
 def pcs_files(lab: LabSpec, secrets: Secrets, cluster: LabSpec | None = None) -> list[File]:
     """Return pcsd's token files, and its list of clusters and permissions.
 
     cluster: the view of the lab for the node's cluster; None for a machine that belongs to no cluster.
     """
+    clusters = []
+    if cluster:
+        clusters.append({"name": cluster.cluster.name, "nodes": [node.member_name for node in cluster.nodes]})
     settings = {
         "format_version": 2,
         "data_version": 1,
-        "clusters": [{"name": cluster.cluster.name, "nodes": [node.member_name for node in cluster.nodes]}]
-        if cluster
-        else [],
+        "clusters": clusters,
         "permissions": {
             "local_cluster": [{"type": "group", "name": "haclient", "allow": ["grant", "read", "write"]}]
         },

@@ -26,27 +26,39 @@ def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.El
     The lab file's properties take precedence over the CIB's, and those over labctl's defaults.
     """
     configuration = CibConfiguration(element)
-    forced = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live} | dict(lab.cluster.properties)
+    _set_properties(configuration, lab, live)
+    if lab.cluster.op_timeout:
+        timeout = {"timeout": lab.cluster.op_timeout}
+        configuration.add_set(configuration.section("op_defaults"), "meta_attributes", "op-defaults", timeout)
+    _set_nodes(configuration, lab)
+    return element
+
+
+def _set_properties(configuration: CibConfiguration, lab: LabSpec, live: Mapping[str, str]) -> None:
+    """Set the properties of the running cluster and the lab file, and add the defaults that are missing."""
+    overrides = {name: live[name] for name in OF_RUNNING_CLUSTER if name in live}
+    overrides |= dict(lab.cluster.properties)
     section = configuration.section("crm_config")
-    configuration.remove(set(configuration.property_pairs(*forced)))
+    configuration.remove(set(configuration.property_pairs(*overrides)))
     present = configuration.declared(section, PROPERTIES)
-    missing = {name: value for name, value in cluster_properties(lab).items() if name not in present} | forced
+    defaults = {name: value for name, value in cluster_properties(lab).items() if name not in present}
     # pcs reads and writes only this set.
     bootstrap = section.find("cluster_property_set[@id='cib-bootstrap-options']")
     if bootstrap is None:
         bootstrap = configuration.add(section, "cluster_property_set", "cib-bootstrap-options")
-    for name, value in missing.items():
+    for name, value in (defaults | overrides).items():
         configuration.add(bootstrap, "nvpair", f"cib-bootstrap-options-{name}", name=name, value=value)
-    if lab.cluster.op_timeout:
-        timeout = {"timeout": lab.cluster.op_timeout}
-        configuration.add_set(configuration.section("op_defaults"), "meta_attributes", "op-defaults", timeout)
-    nodes = configuration.section("nodes")
+
+
+def _set_nodes(configuration: CibConfiguration, lab: LabSpec) -> None:
+    """List every member of the lab in the nodes section, with its corosync id and its name in the cluster."""
+    section = configuration.section("nodes")
     listed = {name.lower(): node for name, node in configuration.nodes().items()}
     for member in lab.members:
         node = listed.get(member.member_name.lower())
-        node = ET.SubElement(nodes, "node") if node is None else node
+        if node is None:
+            node = ET.SubElement(section, "node")
         node.attrib.update(id=str(member.corosync_id), uname=member.member_name)
-    return element
 
 
 def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
@@ -57,9 +69,10 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
     """
     configuration = CibConfiguration(copy.deepcopy(element))
     configuration.add(configuration.section("crm_config"), PROPERTIES, AWAITING)
-    top_level = {
-        member: top for top in configuration.section("resources") for member in configuration.members(top)
-    }
+    top_level = {}  # the outermost group or clone of each resource, or the resource itself, by its id
+    for outermost in configuration.section("resources"):
+        for member in configuration.members(outermost):
+            top_level[member] = outermost
     has_real_agents = False
     for node in node_records(cib).values():
         for resource in node.resources:
@@ -82,6 +95,7 @@ def stages(element: ET.Element, cib: ET.Element) -> list[ET.Element]:
 
 
 def _starts_early(agent: ResourceAgent) -> bool:
+    """Whether this is a remote connection or a fence device, which stay managed in the first stage."""
     return agent == REMOTE_AGENT or agent.standard == "stonith"
 
 

@@ -1,4 +1,4 @@
-"""The passwords of root and hacluster in a node, where the lab file changes those of the image."""
+"""Sets the passwords of root and hacluster in a node, if the lab file overrides those of the image."""
 
 from __future__ import annotations
 
@@ -32,9 +32,13 @@ def passwords_of(lab: LabSpec, node: NodeSpec) -> dict[str, str]:
 
 
 def first_boot_files(lab: LabSpec, node: NodeSpec) -> list[File]:
-    """Let the node set its passwords before it accepts logins, so that an interrupted `up` cannot skip it."""
+    """Return the files with which a node sets its passwords at its first boot, before it accepts logins.
+
+    The node does this itself, so that an interrupted `up` cannot skip it.
+    """
     wanted = passwords_of(lab, node)
-    if set(wanted.values()) <= {IMAGE_PASSWORD, ""}:
+    keeps_image_passwords = set(wanted.values()) <= {IMAGE_PASSWORD, ""}
+    if keeps_image_passwords:
         return []
     return [
         File(PENDING, _chpasswd_input(wanted).encode(), mode=0o600),

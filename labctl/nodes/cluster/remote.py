@@ -55,7 +55,11 @@ def ask(node: NodeAccess, timeout_factor: float) -> RemoteDaemonState:
     lines = node.run(["sh", "-c", ASK, "sh", seconds], timeout=ASK_SECONDS).stdout.splitlines()
     key = next((line.removeprefix("key").strip() for line in lines if line.startswith("key")), "")
     return RemoteDaemonState(
-        key, *(word in lines for word in ("installed", "enabled", "running", "connected"))
+        key=key,
+        installed="installed" in lines,
+        enabled="enabled" in lines,
+        running="running" in lines,
+        connected="connected" in lines,
     )
 
 
@@ -77,8 +81,11 @@ def additions(
     name, added = node.member_name, ET.Element("configuration")
     resources, constraints = ET.SubElement(added, "resources"), ET.SubElement(added, "constraints")
     fencing, settings = parse_cib(configuration), parse_configuration(configuration)
-    covered = {host.lower() for device in (fencing.devices if fencing else ()) for host in device.hosts}
-    if lab.fencing.enabled and name.lower() not in covered:
+    fenceable_nodes: set[str] = set()
+    if fencing:
+        for device in fencing.devices:
+            fenceable_nodes.update(target.lower() for target in device.hosts)
+    if lab.fencing.enabled and name.lower() not in fenceable_nodes:
         remote_fence_device(lab, node, added)
     options = {"server": node.hostname, "reconnect_interval": f"{lengthen(RECONNECT_SECONDS)}s"}
     timeout = f"{lengthen(TIMEOUT_SECONDS)}s"
@@ -87,7 +94,7 @@ def additions(
         for action, interval in (("start", 0), ("monitor", lengthen(MONITOR_SECONDS)))
     ]
     resources.append(primitive(name, REMOTE_AGENT, options, operations))
-    if settings and settings.is_opt_in:  # there, a resource runs only where a constraint allows it
+    if settings and settings.is_opt_in:  # in an opt-in cluster, a resource needs a constraint to run
         for resource in resources:
             added_id = resource.get("id", "")
             constraints.append(rule_location(f"location-{added_id}-members", added_id, "#kind eq cluster"))

@@ -39,16 +39,16 @@ class Secrets:
     def of_cluster(self, name: str) -> Secrets:
         """Return the secrets of another cluster, derived from the lab's. "" names the main cluster."""
 
-        def own(key: bytes, length: int) -> bytes:
+        def derive(key: bytes, length: int) -> bytes:
             return hashlib.shake_256(key + name.encode()).digest(length)
 
         if not name:
             return self
         return replace(
             self,
-            corosync_key=own(self.corosync_key, KEY_BYTES),
-            pacemaker_key=own(self.pacemaker_key, KEY_BYTES),
-            cluster_uuid=own(self.cluster_uuid.encode(), 16).hex(),
+            corosync_key=derive(self.corosync_key, KEY_BYTES),
+            pacemaker_key=derive(self.pacemaker_key, KEY_BYTES),
+            cluster_uuid=derive(self.cluster_uuid.encode(), 16).hex(),
         )
 
 
@@ -80,6 +80,7 @@ def ssh_key_file(folder: Path) -> Path:
 
 
 def _make(folder: Path, lab: str) -> Secrets:
+    """Generate new secrets, and write the private SSH key to its file in `folder`."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     private, public = _ssh_pair(f"labctl {lab}")
     files.write(ssh_key_file(folder), private, mode=0o600)
@@ -97,6 +98,7 @@ def _make(folder: Path, lab: str) -> Secrets:
 
 
 def _ssh_pair(comment: str) -> tuple[str, str]:
+    """Generate an SSH key pair. Returns the private and the public key, in OpenSSH's formats."""
     from cryptography.hazmat.primitives import serialization
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 

@@ -44,16 +44,18 @@ def ask_until(node: NodeAccess, done: Callable[[NodeFacts], bool], only: Iterabl
     deadline = Deadline(WAIT_SECONDS, node)
     while True:
         began = monotonic()
-        member = ask(node, only=only)
-        if member.failure or done(member) or deadline.expired:
-            return member
-        pause = min(PAUSE_PER_ANSWER_TIME * (monotonic() - began), LONGEST_POLL_SECONDS)
+        facts = ask(node, only=only)
+        if facts.failure or done(facts) or deadline.expired:
+            return facts
+        answer_seconds = monotonic() - began
+        pause = min(PAUSE_PER_ANSWER_TIME * answer_seconds, LONGEST_POLL_SECONDS)
         cancellation().sleep(max(pause, poll_interval(POLL_SECONDS, node)))
 
 
 def membership(node: NodeAccess) -> Membership | None:
     """Return what one machine knows about its cluster, or None if it does not answer. Cheaper than ask()."""
-    return None if (facts := ask(node, only=["crm_mon"])).failure else facts.membership
+    facts = ask(node, only=["crm_mon"])
+    return None if facts.failure else facts.membership
 
 
 def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, ClusterView]]:
@@ -63,7 +65,8 @@ def cluster_views(engine: Engine, names: Iterable[str]) -> Iterator[tuple[str, C
     except LabError:
         return
     for name in names:
-        if name in machines and machines[name].state is State.ON and (view := ask(engine.node(name)).cluster):
+        is_on = name in machines and machines[name].state is State.ON
+        if is_on and (view := ask(engine.node(name)).cluster):
             yield name, view
 
 

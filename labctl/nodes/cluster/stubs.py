@@ -18,7 +18,10 @@ PLAIN = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,199}")
 
 
 def agent_files(lab: LabSpec) -> list[File]:
-    """lab: the whole lab. Empty unless it has its own CIB."""
+    """Return the stub agents, fence_labctl and its settings for a lab that has its own CIB; else nothing.
+
+    lab: the whole lab, not the view of one cluster.
+    """
     if not lab.cib_text:
         return []
     bmcs = "".join(f"{node.member_name} {lab.bmc_address} {node.bmc_port}\n" for node in lab.nodes)
@@ -35,7 +38,10 @@ def agent_files(lab: LabSpec) -> list[File]:
 
 @functools.lru_cache(maxsize=1)  # every node gets the same
 def _stubs(cib_text: str) -> tuple[File, ...]:
-    """Each stub declares the parameters that the CIB gives it, because pcs refuses undeclared ones."""
+    """Return a script for each ocf:stub agent that the CIB names.
+
+    Each stub declares the parameters that the CIB gives it, because pcs refuses undeclared ones.
+    """
     configuration = CibConfiguration(parse_xml(cib_text))
     parameters: dict[str, set[str]] = {}
     for primitive in configuration.primitives():
@@ -43,11 +49,8 @@ def _stubs(cib_text: str) -> tuple[File, ...]:
         if agent.provider == STUB_PROVIDER and PLAIN.fullmatch(agent.type):
             names = filter(PLAIN.fullmatch, configuration.declared(primitive, "instance_attributes"))
             parameters.setdefault(agent.type, {"note"}).update(names)  # OCF requires one parameter
-    return tuple(
-        File(
-            f"{PROVIDER}/{name}",
-            f"#!/bin/sh\nAGENT={name}\nPARAMETERS='{' '.join(sorted(names))}'\n. {BODY}\n".encode(),
-            mode=0o755,
-        )
-        for name, names in parameters.items()
-    )
+    files = []
+    for agent_type, declared in parameters.items():
+        script = f"#!/bin/sh\nAGENT={agent_type}\nPARAMETERS='{' '.join(sorted(declared))}'\n. {BODY}\n"
+        files.append(File(f"{PROVIDER}/{agent_type}", script.encode(), mode=0o755))
+    return tuple(files)

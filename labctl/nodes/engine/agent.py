@@ -1,9 +1,9 @@
-"""Commands inside a virtual machine, through its QEMU guest agent and libvirt.
+"""Runs commands inside a VM, through its QEMU guest agent and libvirt.
 
 This needs neither a network nor an account, so it also works if a learner has closed the node's
 firewall.  https://www.qemu.org/docs/master/interop/qemu-ga-ref.html
 
-Large input and output pass in chunks through files in the machine's memory, which has space when its disk is
+Large input and output pass in chunks through files in the VM's memory, which has space when its disk is
 full. There are three limits:
 
 - A request must fit the socket's send buffer, usually 208 KiB. libvirt forgets a partial write and repeats it
@@ -32,14 +32,14 @@ ENVIRONMENT = [
     "HOME=/root",
     "LC_ALL=C.UTF-8",
 ]
-# The pause between two polls for a command's exit. A poll costs an emulated machine as much as a small
+# The pause between two polls for a command's exit. A poll costs an emulated VM as much as a small
 # program, so the longest pause grows with the timeout factor.
 POLL_SECONDS, MAX_POLL_SECONDS, MAX_POLL_PER_FACTOR = 0.03, 0.5, 0.1
 
 CHUNK_BYTES = 1024 * 1024  # one of stdout and one of stderr fit a response in base64
 INPUT_CHUNK_BYTES = 64 * 1024
 CHUNK_SECONDS = 60.0
-SPOOL = "/dev/shm"  # noqa: S108 (in the machine, under a random name)
+SPOOL = "/dev/shm"  # noqa: S108 (in the VM, under a random name)
 # $0 is the prefix of the files. The first chunk of each stream is passed on directly; one extra byte
 # announces that a file holds the rest. If that byte is null, `read` stores nothing and %c prints a null byte.
 # The umask is set because the agent's depends on its unit.
@@ -84,10 +84,16 @@ def execute(
         code, out, err = _guest_exec(ask, wrapped, stdin, timeout, timeout_factor, program=argv[0])
         if max(len(out), len(err)) > CHUNK_BYTES:
             cleanup.callback(remove_files)
-        return code, _whole(transfer, out, f"{prefix}.out"), _whole(transfer, err, f"{prefix}.err")
+        return (
+            code,
+            _complete_output(transfer, out, f"{prefix}.out"),
+            _complete_output(transfer, err, f"{prefix}.err"),
+        )
 
 
 def _write_file(ask: Ask, path: str, data: bytes) -> None:
+    """Append data to a file in the VM, in chunks that fit a request."""
+
     def call(command: str, **arguments: Any) -> Any:
         return ask({"execute": f"guest-file-{command}", "arguments": arguments})
 
@@ -101,8 +107,11 @@ def _write_file(ask: Ask, path: str, data: bytes) -> None:
             call("close", handle=handle)
 
 
-def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
-    """Return a command's complete stream. A beginning longer than a chunk means that `file` has the rest."""
+def _complete_output(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: str) -> bytes:
+    """Return all of a command's stdout or stderr, given the beginning that the agent has captured.
+
+    If the beginning is longer than a chunk, the rest is read from `file` in the VM (see WRAPPER).
+    """
     if len(beginning) <= CHUNK_BYTES:
         return beginning
     chunks: list[bytes] = []
@@ -113,6 +122,7 @@ def _whole(transfer: Callable[[Sequence[str]], bytes], beginning: bytes, file: s
 
 
 def _transfer(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
+    """Run a command that handles the files in SPOOL, and return its stdout. Raises ActionFailed."""
     code, out, err = _guest_exec(ask, argv, b"", scaled(CHUNK_SECONDS, timeout_factor), timeout_factor)
     if code != 0:
         raise ActionFailed(
@@ -127,6 +137,10 @@ def _transfer(ask: Ask, timeout_factor: float, argv: Sequence[str]) -> bytes:
 def _guest_exec(
     ask: Ask, argv: Sequence[str], stdin: bytes, timeout: float, timeout_factor: float, *, program: str = ""
 ) -> tuple[int, bytes, bytes]:
+    """Start a command with guest-exec, and poll until it exits. Returns its exit code, stdout and stderr.
+
+    program: the command's name in messages, if that is not argv[0].
+    """
     arguments: dict[str, Any] = {
         "path": argv[0],
         "arg": list(argv[1:]),

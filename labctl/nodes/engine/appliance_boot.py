@@ -18,7 +18,7 @@ Requires=labctl-appliance.service
 Wants=labctl-agent.service systemd-journald.service systemd-journal-flush.service
 AllowIsolate=yes
 """
-# The machine has one port, whose number depends on its other devices. $$ is systemd's way to write $.
+# The VM has one virtio port, whose number depends on its other devices. $$ is systemd's way to write $.
 # The other settings are those of qemu-guest-agent.service in images/vm.
 AGENT_UNIT = """\
 [Unit]
@@ -56,7 +56,7 @@ UNUSED_GENERATORS = (
 
 
 def appliance_files(appliance: Appliance) -> list[File]:
-    """The appliance's name, and the units that give it its address and run its program."""
+    """Return the appliance's /etc/hostname, and the units that set its address and run its program."""
     program_unit = PROGRAM_UNIT.format(
         name=appliance.name,
         address=f"{appliance.address}/{appliance.prefix}",

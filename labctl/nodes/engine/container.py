@@ -40,24 +40,24 @@ def of_node(
         for interface in node.interfaces
     }
     extras, common = node.extras, _common(node.name, node.hostname, image, limits)
-    named = [
-        {"Name": f"lab-{volume.source}" if volume.source else "", "Dest": volume.target,
-         "Options": ["ro"] if volume.read_only else []}
-        for volume in extras.volumes
-        if volume.type == "volume"
-    ]  # fmt: skip
+    volumes = _podman_volumes(extras.volumes)
+    journal_directories = []
+    if journal:
+        journal_directories.append((str(journal), JOURNAL))
+    else:
+        # In a systemd container podman mounts a tmpfs here unless something else is mounted, but the journal
+        # must survive fencing. An anonymous volume is removed with the container.
+        volumes.insert(0, {"Dest": JOURNAL})
     return {
         **common,
         "env": {**common["env"], **extras.environment},
         "sysctl": dict(extras.sysctls),
         "networks": nics,
-        "mounts": [*_binds([(str(journal), JOURNAL)] if journal else []), *_mounts(extras.volumes)],
+        "mounts": [*_binds(journal_directories), *_mounts(extras.volumes)],
         "labels": {**_BLANKED, LABEL_LAB: name, LABEL_SPEC: node.spec_hash(lab)},
         "systemd": "always",
         "stop_signal": SIGRTMIN_3,
-        # In a systemd container podman mounts a tmpfs here unless something else is mounted, but the journal
-        # must survive fencing. An anonymous volume is removed with the container.
-        "volumes": named if journal else [{"Dest": JOURNAL}, *named],
+        "volumes": volumes,
     }
 
 
@@ -85,7 +85,7 @@ def of_appliance(name: str, appliance: Appliance, image: str, limits: Limits) ->
 
 
 def of_network(network: Network) -> dict[str, Any]:
-    """A lab's network as a file of podman's network_config_dir (containers.conf(5)) describes it."""
+    """Describe a lab's network, in the format of a file in network_config_dir (containers.conf(5))."""
     name = network_name(network.name)
     return {
         "name": name,
@@ -104,6 +104,7 @@ def of_network(network: Network) -> dict[str, Any]:
 
 
 def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, Any]:
+    """Return the settings that the containers of nodes and appliances share."""
     return {
         "name": name,
         "image": image,
@@ -127,7 +128,7 @@ def _common(name: str, hostname: str, image: str, limits: Limits) -> dict[str, A
 
 
 def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
-    """Bind mounts: /proc/sys read-only except for net, then these host directories."""
+    """Return the bind mounts of /proc/sys (read-only except for net), and of these host directories."""
     binds = [("/proc/sys", "/proc/sys", "ro"), ("/proc/sys/net", "/proc/sys/net", "rw")]
     binds += [(source, inside, "rw") for source, inside in folders]
     return [
@@ -136,18 +137,30 @@ def _binds(folders: Sequence[tuple[str, str]]) -> list[dict[str, Any]]:
     ]
 
 
+def _podman_volumes(volumes: Sequence[Volume]) -> list[dict[str, Any]]:
+    """Return the node's named and anonymous volumes from the lab file."""
+    described = []
+    for volume in volumes:
+        if volume.type == "volume":
+            name = f"lab-{volume.source}" if volume.source else ""
+            options = ["ro"] if volume.read_only else []
+            described.append({"Name": name, "Dest": volume.target, "Options": options})
+    return described
+
+
 def _mounts(volumes: Sequence[Volume]) -> list[dict[str, Any]]:
-    """The node's bind and tmpfs mounts from the lab file."""
-    return [
-        {
-            "type": volume.type,
-            "source": volume.source or "tmpfs",
-            "destination": volume.target,
-            "options": [*(["rbind"] if volume.type == "bind" else []), "ro" if volume.read_only else "rw"],
-        }
-        for volume in volumes
-        if volume.type != "volume"
-    ]
+    """Return the node's bind and tmpfs mounts from the lab file."""
+    mounts = []
+    for volume in volumes:
+        if volume.type == "volume":
+            continue
+        options = ["rbind"] if volume.type == "bind" else []
+        options.append("ro" if volume.read_only else "rw")
+        source = volume.source or "tmpfs"
+        mounts.append(
+            {"type": volume.type, "source": source, "destination": volume.target, "options": options}
+        )
+    return mounts
 
 
 def bridge_name(network: str) -> str:

@@ -27,13 +27,14 @@ FILES_SERIAL = "labctl-files"  # vm-init in images/vm finds the disk by this ser
 SYSTEM_DISK = "sda"
 SWITCHED_ON = "-- switched on --"  # precedes each boot in the console's log
 APPLIANCE_TARGET = "labctl-appliance.target"
+_MAX_INTERFACE_NAME = 15  # characters
 
 
 @dataclass(frozen=True)
 class Hardware:
     """The hardware and image that all virtual machines of a lab share.
 
-    disk: the raw base of every machine's overlay, and image its id. kernel, initramfs and cmdline boot it.
+    disk: the raw base disk of every VM's overlay.  image: its id.  kernel, initramfs and cmdline boot it.
     kind: "kvm", or "tcg" for emulation; reason says why.  pace: the timeout factor.
     source: the file of the cloud image, or "" for the family's disk.
     translations_mib: the size of the emulator's cache of translated code.
@@ -53,13 +54,13 @@ class Hardware:
 
     @property
     def is_emulated(self) -> bool:
-        """Whether the VMs are emulated, and not the tests' stand-in for KVM, which has slowed clocks."""
+        """Whether the VMs are emulated. False with slowed clocks, which tests use to stand in for KVM."""
         return self.kind != "kvm" and clock_slowdown() == 1
 
 
 @dataclass(frozen=True)
 class DomainNic:
-    """A network interface: the bridge that it is attached to, and its name in the machine."""
+    """A network interface: the bridge that it is attached to, and its name in the VM."""
 
     bridge: str
     name: str
@@ -109,19 +110,19 @@ def of_appliance(appliance: Appliance, image: str, folder: Path) -> DomainSpec:
     )
 
 
-def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
+def document(vm: DomainSpec, hardware: Hardware) -> ET.Element:
     """The domain's XML for the lab's private libvirtd."""
     domain = ET.Element("domain", type="kvm" if hardware.kind == "kvm" else "qemu")
-    _add(domain, "name", machine.name)
-    _add(domain, "memory", str(machine.memory_mib), unit="MiB")
-    _add(domain, "vcpu", str(machine.cpus))
-    about = {"role": machine.role, "spec": machine.spec, "image": machine.image}
+    _add(domain, "name", vm.name)
+    _add(domain, "memory", str(vm.memory_mib), unit="MiB")
+    _add(domain, "vcpu", str(vm.cpus))
+    about = {"role": vm.role, "spec": vm.spec, "image": vm.image}
     ET.SubElement(_add(domain, "metadata"), f"{{{NAMESPACE}}}machine", about)
     system = _add(domain, "os")
     _add(system, "type", "hvm", arch="x86_64", machine=MACHINE_TYPE)
     _add(system, "kernel", str(hardware.kernel))
     _add(system, "initrd", str(hardware.initramfs))
-    _add(system, "cmdline", f"{hardware.cmdline} {machine.kernel_arguments}".strip())
+    _add(system, "cmdline", f"{hardware.cmdline} {vm.kernel_arguments}".strip())
     features = _add(domain, "features")
     _add(features, "acpi")
     if hardware.kind == "kvm":
@@ -131,15 +132,15 @@ def document(machine: DomainSpec, hardware: Hardware) -> ET.Element:
         cpu = _add(domain, "cpu", mode="custom", match="exact", check="none")
         _add(cpu, "model", hardware.cpu_model, fallback="forbid")
     _add(domain, "clock", offset="utc")
-    # As on real hardware, a crashed machine stays on until it is fenced.
+    # As on real hardware, a crashed VM stays on until it is fenced.
     for event, action in (("on_poweroff", "destroy"), ("on_reboot", "restart"), ("on_crash", "preserve")):
         _add(domain, event, action)
     devices = _add(domain, "devices")
-    _disks(devices, machine)
-    for nic in machine.nics:
-        _add_nic(devices, machine.name, nic)
+    _add_disks(devices, vm)
+    for nic in vm.nics:
+        _add_nic(devices, vm.name, nic)
     serial = _add(devices, "serial", type="pty")
-    _add(serial, "log", file=str(machine.console), append="on")
+    _add(serial, "log", file=str(vm.console), append="on")
     _add(serial, "target", port="0")
     channel = _add(devices, "channel", type="unix")
     _add(channel, "target", type="virtio", name=AGENT)
@@ -167,7 +168,7 @@ def about(document: str) -> dict[str, str]:
 
 
 def memory_only(document: str, file: str) -> str:
-    """The description of a snapshot of a domain's memory, without any of its disks."""
+    """Return the XML of a snapshot that saves a domain's memory to `file`, and none of its disks."""
     snapshot = ET.Element("domainsnapshot")
     _add(snapshot, "memory", snapshot="external", file=file)
     disks = _add(snapshot, "disks")
@@ -176,20 +177,21 @@ def memory_only(document: str, file: str) -> str:
     return ET.tostring(snapshot, encoding="unicode")
 
 
-def _disks(devices: ET.Element, machine: DomainSpec) -> None:
+def _add_disks(devices: ET.Element, vm: DomainSpec) -> None:
+    """Add the VM's system disk, and the read-only disk with the files that it unpacks at boot."""
     # The system's disk is sda, so that the shared ones are sdb, sdc and sdd, as in the course.
     _add(devices, "controller", type="scsi", model="virtio-scsi")
-    # Flushed writes reach the host's page cache, so they survive a killed machine. Only the appliance, which
+    # Flushed writes reach the host's page cache, so they survive a killed VM. Only the appliance, which
     # has the shared disks, also flushes them to the host's disk.
-    cache = "writeback" if machine.role == APPLIANCE else "unsafe"
-    disk = _disk(devices, machine.disk, SYSTEM_DISK, "scsi", type="qcow2", cache=cache, discard="unmap")
+    cache = "writeback" if vm.role == APPLIANCE else "unsafe"
+    disk = _add_disk(devices, vm.disk, SYSTEM_DISK, "scsi", type="qcow2", cache=cache, discard="unmap")
     _add(disk, "serial", "root")
-    files = _disk(devices, machine.files, "vda", "virtio", type="raw")
+    files = _add_disk(devices, vm.files, "vda", "virtio", type="raw")
     _add(files, "readonly")
     _add(files, "serial", FILES_SERIAL)
 
 
-def _disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -> ET.Element:
+def _add_disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -> ET.Element:
     disk = _add(devices, "disk", type="file", device="disk")
     _add(disk, "source", file=str(file))
     _add(disk, "driver", name="qemu", **driver)
@@ -197,11 +199,11 @@ def _disk(devices: ET.Element, file: Path, name: str, bus: str, **driver: str) -
     return disk
 
 
-def _add_nic(devices: ET.Element, machine: str, nic: DomainNic) -> None:
+def _add_nic(devices: ET.Element, vm: str, nic: DomainNic) -> None:
     interface = _add(devices, "interface", type="bridge")
-    _add(interface, "mac", address=mac(machine, nic.name))
+    _add(interface, "mac", address=mac(vm, nic.name))
     _add(interface, "source", bridge=nic.bridge)
-    _add(interface, "target", dev=port_name(machine, nic))
+    _add(interface, "target", dev=port_name(vm, nic))
     _add(interface, "model", type="virtio")
     _add(interface, "driver", name="qemu")  # the host may lack vhost_net
 
@@ -225,13 +227,16 @@ def relinked(document: str, network: str, state: str) -> list[str]:
     return changed
 
 
-def port_name(machine: str, nic: DomainNic) -> str:
+def port_name(vm: str, nic: DomainNic) -> str:
     """The name of a VM's interface on the bridge, at most 15 characters.
 
     A longer name is shortened and made unique with the end of the MAC address.
     """
-    name = f"{machine}-{nic.name}"
-    return name if len(name) <= 15 else f"{machine[:8]}-{mac(machine, nic.name)[9:].replace(':', '')}"
+    name = f"{vm}-{nic.name}"
+    if len(name) <= _MAX_INTERFACE_NAME:
+        return name
+    last_mac_bytes = mac(vm, nic.name).split(":")[3:]
+    return f"{vm[:8]}-{''.join(last_mac_bytes)}"
 
 
 def _add(parent: ET.Element, tag: str, text: str = "", **attributes: str) -> ET.Element:

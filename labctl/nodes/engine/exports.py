@@ -27,7 +27,7 @@ PROGRAM = "qemu-storage-daemon"
 SYSTEM, FILES = "system", "files"
 ANSWER_SECONDS = 60.0
 GONE_SECONDS = 10.0
-LOOK = 0.05  # the interval in seconds between checks whether an export is gone
+POLL_SECONDS = 0.05  # the interval in seconds between checks whether an export is gone
 
 Disks = Mapping[str, Mapping[str, Any]]
 
@@ -59,30 +59,30 @@ def program() -> Path:
     return found
 
 
-def export_name(machine: str, disk: str) -> str:
+def export_name(vm: str, disk: str) -> str:
     """The NBD export name of a VM's disk. disk: SYSTEM or FILES."""
-    return f"{disk}-{machine}"
+    return f"{disk}-{vm}"
 
 
-def serve(paths: LabPaths, machine: str, *, careful: bool) -> None:
+def serve(paths: LabPaths, vm: str, *, careful: bool) -> None:
     """Export the current disk files of a VM that is off. Raises ActionFailed.
 
     careful: pass the guest's flushes on to the host's disk.
     """
-    folder = paths.vms / machine
+    folder = paths.vms / vm
     # Even with no-flush, a flush writes the daemon's own cache, so killing it leaves a consistent file.
     cache = {"direct": False, "no-flush": not careful}
     disk = {"driver": "file", "filename": str(folder / "disk.qcow2"), "cache": cache, "discard": "unmap"}
     files = {"driver": "file", "filename": str(folder / "files.tar"), "read-only": True}
-    _ask(paths, machine, {
+    _replace_exports(paths, vm, {
         SYSTEM: {"driver": "qcow2", "file": disk, "cache": cache, "discard": "unmap"},
         FILES: {"driver": "raw", "file": files, "read-only": True},
     })  # fmt: skip
 
 
-def forget(paths: LabPaths, machine: str) -> None:
-    """Close the files of a machine that is off, if they are served. Raises ActionFailed."""
-    _ask(paths, machine, {})
+def forget(paths: LabPaths, vm: str) -> None:
+    """Remove the exports of a VM that is off, and close their files. Raises ActionFailed."""
+    _replace_exports(paths, vm, {})
 
 
 def served(paths: LabPaths) -> set[str]:
@@ -100,17 +100,16 @@ def served(paths: LabPaths) -> set[str]:
         return set()
 
 
-def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
+def _replace_exports(paths: LabPaths, vm: str, disks: Disks) -> None:
+    """Make the daemon replace the exports of a VM with these disks. Raises ActionFailed."""
     from qemu.qmp import QMPError
 
     try:
         with locked(paths.remote):
-            asyncio.run(asyncio.wait_for(_serve(paths.remote / "qmp", machine, disks), ANSWER_SECONDS))
+            asyncio.run(asyncio.wait_for(_serve(paths.remote / "qmp", vm, disks), ANSWER_SECONDS))
     except (QMPError, OSError, TimeoutError, TimedOut) as error:
         raise ActionFailed(
-            Text(
-                "Cannot share the disks of {machine} with the remote host that runs its VM.", machine=machine
-            ),
+            Text("Cannot share the disks of {machine} with the remote host that runs its VM.", machine=vm),
             details=str(error) or type(error).__name__,
             fix=Text(
                 "labctl up --lab {lab}; for details, see the log {value}",
@@ -122,17 +121,23 @@ def _ask(paths: LabPaths, machine: str, disks: Disks) -> None:
         ) from None
 
 
-async def _serve(socket: Path, machine: str, disks: Disks) -> None:
+async def _serve(socket: Path, vm: str, disks: Disks) -> None:
     """Replace the exports of one VM with these disks. The exports of other VMs are not affected."""
     async with _connected(socket) as client:
-        await _close(client, [export_name(machine, disk) for disk in (SYSTEM, FILES)])
+        await _close(client, [export_name(vm, disk) for disk in (SYSTEM, FILES)])
         for disk, about in disks.items():
-            name = export_name(machine, disk)
-            await client.execute("blockdev-add", {"node-name": _node(name), **about})
+            name = export_name(vm, disk)
+            await client.execute("blockdev-add", {"node-name": _block_node_name(name), **about})
             writable = not about.get("read-only", False)
             await client.execute(
                 "block-export-add",
-                {"type": "nbd", "id": name, "name": name, "node-name": _node(name), "writable": writable},
+                {
+                    "type": "nbd",
+                    "id": name,
+                    "name": name,
+                    "node-name": _block_node_name(name),
+                    "writable": writable,
+                },
             )
 
 
@@ -159,6 +164,7 @@ async def _connected(socket: Path) -> AsyncIterator[QMPClient]:
 
 
 async def _close(client: QMPClient, names: list[str]) -> None:
+    """Delete these exports, wait until they are gone, and then close their block nodes."""
     served = await _ids(client, "query-block-exports", "id")
     for name in served.intersection(names):
         await client.execute("block-export-del", {"id": name, "mode": "hard"})
@@ -166,18 +172,19 @@ async def _close(client: QMPClient, names: list[str]) -> None:
     while (await _ids(client, "query-block-exports", "id")).intersection(names):
         if asyncio.get_running_loop().time() > deadline:
             raise TimeoutError(f"{', '.join(names)} are still in use")
-        await asyncio.sleep(LOOK)
+        await asyncio.sleep(POLL_SECONDS)
     known = await _ids(client, "query-named-block-nodes", "node-name")
     for name in names:
-        if _node(name) in known:
-            await client.execute("blockdev-del", {"node-name": _node(name)})
+        if _block_node_name(name) in known:
+            await client.execute("blockdev-del", {"node-name": _block_node_name(name)})
 
 
 async def _ids(client: QMPClient, query: str, field: str) -> set[str]:
+    """Run a QMP query, and return the values of one field in its results."""
     found = await client.execute(query)
     return {str(entry[field]) for entry in found} if isinstance(found, list) else set()
 
 
-def _node(name: str) -> str:
+def _block_node_name(name: str) -> str:
     """Return an export's block node name. It is a hash, because such names have at most 31 characters."""
     return f"d{hashlib.sha256(name.encode()).hexdigest()[:24]}"

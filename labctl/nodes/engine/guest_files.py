@@ -113,7 +113,7 @@ def identity_files() -> list[File]:
 
     machine-id(5); sshd(8), FILES.
     """
-    # Imported late, because the lab's daemon creates no machines.
+    # Imported late, because the lab's daemon creates no VMs.
     from cryptography.hazmat.primitives.asymmetric import ec, ed25519
     from cryptography.hazmat.primitives.serialization import (
         Encoding,
@@ -150,14 +150,14 @@ def timeout_files(timeout_factor: float) -> list[File]:
     """The files that lengthen the timeouts of a slow node's services and logins; none for a fast node."""
     if timeout_factor <= EMULATED:
         return []
-    limit = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
+    bus_seconds = f"{scaled(SYSTEMD_SECONDS, timeout_factor):.0f}"
+    unit_seconds = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
     keys = ("DefaultTimeoutStartSec", "DefaultTimeoutStopSec", "DefaultDeviceTimeoutSec")
-    units = f"{max(IMAGE_SECONDS, scaled(SYSTEMD_SECONDS, timeout_factor)):.0f}"
-    manager = "[Manager]\n" + "".join(f"{word}={units}\n" for word in keys)
+    manager = "[Manager]\n" + "".join(f"{key}={unit_seconds}\n" for key in keys)
     # Agents call systemctl. Without a reply within 25 s (sd_bus_set_method_call_timeout(3)), nfsserver
     # reports that its program is not installed, and the service leaves the node.
-    manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={limit}\n"
-    logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={limit}\n"  # sshd_config(5)
+    manager += f"DefaultEnvironment=SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"
+    logins = f"SetEnv SYSTEMD_BUS_TIMEOUT={bus_seconds}\n"  # sshd_config(5)
     return [
         # The last file by name wins (systemd-system.conf(5)), and the image has a vm.conf.
         File("/etc/systemd/system.conf.d/zz-vm-pace.conf", manager.encode()),
@@ -213,7 +213,9 @@ def _profile(lab: LabSpec, node: NodeSpec, interface: Interface) -> File:
     address = f"{interface.address}/{network.subnet.prefixlen}"
     connection = [f"id={name}", f"uuid={uuid.uuid5(uuid.NAMESPACE_DNS, f'{name} {address}')}"]
     connection += ["type=ethernet", f"interface-name={name}", "autoconnect=true"]
-    ethernet = [f"mac-address={mac(node.name, name)}", *([f"mtu={network.mtu}"] if network.mtu else [])]
+    ethernet = [f"mac-address={mac(node.name, name)}"]
+    if network.mtu:
+        ethernet.append(f"mtu={network.mtu}")
     if network.internal:
         ipv4 = ["method=manual", f"address1={address}", "never-default=true"]
     else:

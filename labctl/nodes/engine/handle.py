@@ -48,17 +48,17 @@ class EngineNode:
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | bytes | None = None
     ) -> RunResult:
-        """Run a command as root. The node itself enforces the scaled timeout, so nothing stays behind."""
+        """Run a command as root. The scaled timeout applies inside the node, so it ends the command too."""
         limit = scaled(timeout, self.engine)
         data = stdin if isinstance(stdin, bytes) else (stdin or "").encode(errors="replace")
         host_limit = WallSeconds(limit + scaled(self.grace_seconds, self.engine))
-        limited = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
+        argv_with_timeout = ["timeout", "-k", "2", f"{limit:.1f}", *argv]
         began = monotonic()
-        rc, out, err = self.engine.execute(self.name, limited, data, host_limit)
-        texts = (out.decode(errors="replace"), err.decode(errors="replace"))
+        rc, out, err = self.engine.execute(self.name, argv_with_timeout, data, host_limit)
+        stdout, stderr = out.decode(errors="replace"), err.decode(errors="replace")
         # A power cut, or a timeout(1) in the command itself, causes these exit codes earlier.
         timed_out = rc in TIMEOUT_CODES and monotonic() - began >= round(limit, 1)
-        result = RunResult((f"[{self.name}]", *argv), rc, *texts, timed_out)
+        result = RunResult((f"[{self.name}]", *argv), rc, stdout, stderr, timed_out)
         if check and timed_out:
             raise TimedOut(
                 Text(

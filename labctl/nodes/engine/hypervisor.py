@@ -88,7 +88,7 @@ class Hypervisor:
     def define_all(self, boots: Sequence[Path]) -> None:
         """Define all VMs of the lab in libvirt, after the bubble has started. Raises LabError.
 
-        boots: their kernel and initramfs.
+        boots: the paths of the kernel and the initramfs that they boot.
         """
 
     def end(self) -> bool:
@@ -102,7 +102,7 @@ class Hypervisor:
         """Whether the VMs of a running lab have lost access to their disks."""
         return False
 
-    # -- machines -------------------------------------------------------------------------
+    # -- VMs ------------------------------------------------------------------------------
 
     def connect(self) -> Any:
         """A connection to libvirt. Raises ActionFailed, HostLacks, NotPermitted."""
@@ -125,12 +125,12 @@ class Hypervisor:
         lines = tail(self.paths.logs / "libvirtd.log", CONSOLE_BYTES).splitlines()
         return [line for line in lines if ": error : " in line][-LOGGED_ERRORS:]
 
-    def title(self, machine: str) -> str:
+    def title(self, vm: str) -> str:
         """The domain name of a VM."""
-        return machine
+        return vm
 
     def about(self, found: Any) -> dict[str, str]:
-        """domain.about() of a domain; empty if it is not the lab's, or no longer exists."""
+        """Return labctl's metadata of a domain; empty if it is not the lab's, or no longer exists."""
         api = binding()
         try:
             return domain.about(found.XMLDesc())
@@ -139,36 +139,36 @@ class Hypervisor:
                 raise  # otherwise a lost connection would look as if the lab had no VMs
             return {}
 
-    def find(self, connection: Any, machine: str) -> Any:
+    def find(self, connection: Any, vm: str) -> Any:
         """A VM's domain. Raises libvirtError if there is none, ActionFailed if it belongs to another lab."""
-        return connection.lookupByName(machine)
+        return connection.lookupByName(vm)
 
-    def define(self, connection: Any, machine: domain.DomainSpec, hardware: domain.Hardware) -> None:
+    def define(self, connection: Any, vm: domain.DomainSpec, hardware: domain.Hardware) -> None:
         """Define a new VM, whose disks already exist in its directory."""
-        connection.defineXML(domain.text(domain.document(machine, hardware)))
+        connection.defineXML(domain.text(domain.document(vm, hardware)))
 
-    def start_lock(self, machine: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt has a lock)
+    def start_lock(self, vm: str) -> AbstractContextManager[object]:  # noqa: ARG002 (libvirt has a lock)
         """Prevent others, such as the VM's BMC, from starting the VM concurrently."""
         return contextlib.nullcontext()
 
-    def serve(self, found: Any, machine: str) -> None:
+    def serve(self, found: Any, vm: str) -> None:
         """Make a VM's disks available to its host before it starts. Raises ActionFailed."""
 
-    def remove(self, machine: str) -> None:
+    def remove(self, vm: str) -> None:
         """Release the host resources of a deleted VM."""
 
     def memory_file(self, file: Path) -> str:
-        """The path that libvirt must use to save a machine's memory in this file. Raises ActionFailed."""
+        """The path that libvirt must use to save a VM's memory in this file. Raises ActionFailed."""
         return str(file)
 
-    def console(self, machine: str) -> str:
+    def console(self, vm: str) -> str:
         """The end of a VM's console log."""
-        return tail(self._console(machine), CONSOLE_BYTES)
+        return tail(self._console(vm), CONSOLE_BYTES)
 
-    def add_to_console(self, machine: str, text: str) -> None:
+    def add_to_console(self, vm: str, text: str) -> None:
         """Append to a VM's console log; write errors are ignored."""
-        with contextlib.suppress(OSError), self._console(machine).open("a") as log:
+        with contextlib.suppress(OSError), self._console(vm).open("a") as log:
             log.write(text)
 
-    def _console(self, machine: str) -> Path:
-        return self.paths.vms / machine / "console.log"
+    def _console(self, vm: str) -> Path:
+        return self.paths.vms / vm / "console.log"

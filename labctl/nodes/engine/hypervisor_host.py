@@ -33,7 +33,7 @@ from labctl.nodes.engine.libvirt_uri import socket_folder
 
 DESCRIPTION = "domain.xml"
 QEMU = "http://libvirt.org/schemas/domain/qemu/1.0"
-FIRST_SLOT = 0x10  # on the machine's PCI bus, after the slots that libvirt assigns
+FIRST_SLOT = 0x10  # on the VM's PCI bus, after the slots that libvirt assigns
 LONGEST_WIRE = "x" * 15 + "@" + "x" * 15  # the longest socket name: PORT@BRIDGE
 
 
@@ -44,7 +44,7 @@ class HostHypervisor(Hypervisor):
         super().__init__(paths)
         self.uri = uri
         self.owner = str(paths.root)
-        # QEMU creates the sockets of the machines' network cards here.
+        # QEMU creates the sockets of the VMs' network cards here.
         self.folder: PurePath = paths.wires
 
     @property
@@ -61,8 +61,8 @@ class HostHypervisor(Hypervisor):
         self._require_short_path()
         with self._visited() as (connection, _):
             account = self._look(connection)
-        above = next(folder for folder in self.paths.root.parents if folder.is_dir())
-        libvirt_host.require_reachable(above, account)
+        existing_parent = next(folder for folder in self.paths.root.parents if folder.is_dir())
+        libvirt_host.require_reachable(existing_parent, account)
 
     def _require_short_path(self) -> None:
         if len(os.fsencode(self.paths.wires / LONGEST_WIRE)) > SOCKET_PATH_MAX:
@@ -80,11 +80,12 @@ class HostHypervisor(Hypervisor):
 
     @contextlib.contextmanager
     def _visited(self) -> Iterator[tuple[Any, trial_domain.PrepareGuest]]:
-        """A temporary connection, and the function that prepares the files of a test VM."""
+        """Yield a temporary connection to libvirt, and the function that prepares the files of a test VM."""
         with libvirt_host.closing(libvirt_host.connect(self.uri)) as connection:
             yield connection, trial_domain.here
 
     def _look(self, connection: Any) -> QemuAccount:
+        """Return the account that this libvirtd runs QEMU as. Raises HostLacks if its QEMU is too old."""
         return libvirt_host.look(connection, self.uri, socket_folder(self.uri))
 
     def _account(self, connection: Any) -> QemuAccount:
@@ -113,9 +114,9 @@ class HostHypervisor(Hypervisor):
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
         with libvirt_host.closing(self.connect()) as connection:
             # A VM without its XML file is incomplete, and `up` creates it again.
-            described = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
-            self._hand_over(self._look(connection), [file.parent for file in described])
-            for file in described:
+            xml_files = sorted(self.paths.vms.glob(f"*/{DESCRIPTION}"))
+            self._hand_over(self._look(connection), [file.parent for file in xml_files])
+            for file in xml_files:
                 document = file.read_text()
                 self._wire(file.parent.name, document)
                 try:
@@ -136,7 +137,7 @@ class HostHypervisor(Hypervisor):
         try:
             ran = self._end_all()
         except (HostLacks, CommandFailed, TimedOut, binding().libvirtError) as error:
-            # Machines may then still be using the lab's disks.
+            # The VMs may then still be using the lab's disks.
             raise HostLacks(
                 Text(
                     "Cannot stop the VMs of lab {lab}: {refused}",
@@ -151,6 +152,7 @@ class HostHypervisor(Hypervisor):
         return ran
 
     def _end_all(self) -> bool:
+        """Stop and undefine all of the lab's domains. Returns whether any was running."""
         with libvirt_host.closing(self.connect()) as connection:
             ran = [_end(found) for found in connection.listAllDomains() if self.about(found)]
             return any(ran)
@@ -167,20 +169,20 @@ class HostHypervisor(Hypervisor):
         for folder in self.paths.vms.glob("*/"):
             libvirt_host.forget_log(self.title(folder.name))
 
-    # -- machines -------------------------------------------------------------------------
+    # -- VMs ------------------------------------------------------------------------------
 
     def connect(self) -> Any:
         return libvirt_host.connect(self.address, self.uri)
 
-    def title(self, machine: str) -> str:
-        return f"labctl-{self.paths.lab}-{machine}"
+    def title(self, vm: str) -> str:
+        return f"labctl-{self.paths.lab}-{vm}"
 
     def about(self, found: Any) -> dict[str, str]:
         about = super().about(found)
         return about if about.get("folder") == self.owner else {}
 
-    def find(self, connection: Any, machine: str) -> Any:
-        title = self.title(machine)
+    def find(self, connection: Any, vm: str) -> Any:
+        title = self.title(vm)
         found = connection.lookupByName(title)
         if domain.about(found.XMLDesc()).get("folder") != self.owner:
             raise ActionFailed(
@@ -199,45 +201,44 @@ class HostHypervisor(Hypervisor):
             )
         return found
 
-    def define(self, connection: Any, machine: domain.DomainSpec, hardware: domain.Hardware) -> None:
+    def define(self, connection: Any, vm: domain.DomainSpec, hardware: domain.Hardware) -> None:
         """Define the VM, and store its XML as completed by libvirt."""
         account = self._account(connection)
-        self._hand_over(account, [machine.folder])
-        file, text = machine.folder / DESCRIPTION, domain.text(self.document(machine, hardware, account))
+        self._hand_over(account, [vm.folder])
+        file, text = vm.folder / DESCRIPTION, domain.text(self.document(vm, hardware, account))
         file.write_text(text)  # first, so that every defined VM has this file, even after kill -9
-        self._wire(machine.name, text)
-        api, made = binding(), connection.defineXML(text)
-        files.write(file, str(made.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
+        self._wire(vm.name, text)
+        api = binding()
+        defined = connection.defineXML(text)
+        files.write(file, str(defined.XMLDesc(api.VIR_DOMAIN_XML_INACTIVE | api.VIR_DOMAIN_XML_SECURE)))
 
-    def document(
-        self, machine: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount
-    ) -> ET.Element:
+    def document(self, vm: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount) -> ET.Element:
         """The domain XML, with the name, network interfaces and QEMU account adapted to this libvirtd."""
-        document = domain.document(machine, hardware)
-        domain.part(document, "name").text = self.title(machine.name)
-        ours = {"name": machine.name, "lab": self.paths.lab, "folder": self.owner}
-        domain.part(document, domain.ABOUT).attrib.update(ours)
+        document = domain.document(vm, hardware)
+        domain.part(document, "name").text = self.title(vm.name)
+        metadata = {"name": vm.name, "lab": self.paths.lab, "folder": self.owner}
+        domain.part(document, domain.ABOUT).attrib.update(metadata)
         devices = domain.part(document, "devices")
         for bridged in devices.findall("interface"):
             devices.remove(bridged)
-        self._add_cards(document, machine)
+        self._add_cards(document, vm)
         libvirt_host.confine(document, account)
         return document
 
-    def _add_cards(self, document: ET.Element, machine: domain.DomainSpec) -> None:
+    def _add_cards(self, document: ET.Element, vm: domain.DomainSpec) -> None:
         """Add network cards on Unix sockets, which libvirt's XML supports only for passt.
 
         QEMU listens on them, so that the relay (labctl.bubble.wires) can reconnect after a restart.
         """
         line = ET.SubElement(document, f"{{{QEMU}}}commandline")
-        for number, nic in enumerate(machine.nics):
-            path = str(self.folder / wire_name(machine.name, nic))
+        for number, nic in enumerate(vm.nics):
+            path = str(self.folder / wire_name(vm.name, nic))
             address = {"type": "unix", "path": path}
             netdev = {"type": "stream", "id": f"wire{number}", "server": True, "addr": address}
             card = {
                 "driver": "virtio-net-pci",
                 "netdev": f"wire{number}",
-                "mac": mac(machine.name, nic.name),
+                "mac": mac(vm.name, nic.name),
                 "romfile": "",
                 "addr": f"{FIRST_SLOT + number:#x}",
             }
@@ -245,31 +246,31 @@ class HostHypervisor(Hypervisor):
                 ET.SubElement(line, f"{{{QEMU}}}arg", value=option)
                 ET.SubElement(line, f"{{{QEMU}}}arg", value=json.dumps(value))
 
-    def _wire(self, machine: str, document: str) -> None:
-        """Prepare a VM's files before it starts."""
+    def _wire(self, vm: str, document: str) -> None:
+        """Prepare a VM's network sockets and console log. Only a remote hypervisor has anything to do."""
 
-    def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
+    def _hand_over(self, account: QemuAccount, vms: Sequence[Path]) -> None:
         """Give libvirt's QEMU access to the disks in these VMs' directories, and to nothing else.
 
         root keeps the directories, so that QEMU's account cannot create a link where root writes. That
         account owns only the directory of the sockets.
         """
         self.paths.wires.mkdir(mode=0o700, exist_ok=True)
-        if account.uid == 0 or not machines:
+        if account.uid == 0 or not vms:
             return
-        for folder in (self.paths.root, self.paths.vms, *machines):
+        for folder in (self.paths.root, self.paths.vms, *vms):
             os.chown(folder, 0, account.gid)
             folder.chmod(0o710)
-        for folder in machines:
+        for folder in vms:
             (folder / "console.log").touch(mode=0o600)  # the program that writes it may not run as root
             for name in ("disk.qcow2", "files.tar", "console.log"):
                 os.chown(folder / name, account.uid, account.gid, follow_symlinks=False)
         os.chown(self.paths.wires, account.uid, account.gid)
 
 
-def wire_name(machine: str, nic: domain.DomainNic) -> str:
+def wire_name(vm: str, nic: domain.DomainNic) -> str:
     """The socket name of one interface, which labctl.bubble.wires parses."""
-    return f"{domain.port_name(machine, nic)}@{nic.bridge}"
+    return f"{domain.port_name(vm, nic)}@{nic.bridge}"
 
 
 def _end(found: Any) -> bool:

@@ -30,7 +30,7 @@ from labctl.nodes.engine.ssh import FOLDER, SshConnection, temporary_connection
 
 GROUP = "group"  # the file that stores the GID of the remote directory
 DISKS = "nbd"  # the name of the NBD socket on both hosts
-BRING_SECONDS = 900.0
+UPLOAD_SECONDS = 900.0
 
 
 class RemoteHypervisor(HostHypervisor):
@@ -90,17 +90,17 @@ class RemoteHypervisor(HostHypervisor):
         return {**super().services(), "exports": exports.command(exports.program(), self.paths)}
 
     def define_all(self, boots: Sequence[Path]) -> None:
-        self._link()
+        self._ensure_ssh()
         folder = str(self.folder)
         with libvirt_host.closing(self.connect()) as connection:
             group = self.ssh.make_folder(folder, self._look(connection).gid)
         (self.paths.remote / GROUP).write_text(str(group))
-        self.ssh.send(boots, folder, timeout=BRING_SECONDS)
+        self.ssh.send(boots, folder, timeout=UPLOAD_SECONDS)
         self.ssh.shell('cd -- "$1" && shift && chmod 640 "$@"', folder, *(file.name for file in boots))
         self.ssh.offer(f"{folder}/{DISKS}", self.paths.remote / DISKS)
         super().define_all(boots)
 
-    def _link(self) -> None:
+    def _ensure_ssh(self) -> None:
         """Open the SSH connection and forward libvirt's socket, if necessary. Raises HostLacks."""
         if not self.ssh.alive or not self.ssh.libvirt.exists():
             self.ssh.open()
@@ -108,13 +108,13 @@ class RemoteHypervisor(HostHypervisor):
 
     def _end_all(self) -> bool:
         try:
-            self._link()
+            self._ensure_ssh()
             ran = super()._end_all()
             self.ssh.remove_folder(str(self.folder))
             if self.ssh.at.kind == "system":
-                # Its libvirt keeps a log of each machine forever, which only root can remove.
-                machines = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
-                logs = [f"{libvirt_host.LOGS}/{machine}.log" for machine in machines]
+                # Its libvirt keeps a log of each VM forever, which only root can remove.
+                titles = [self.title(folder.name) for folder in self.paths.vms.glob("*/")]
+                logs = [f"{libvirt_host.LOGS}/{title}.log" for title in titles]
                 self.ssh.shell('for log; do rm -f -- "$log" "$log".*; done 2>/dev/null || :', *logs)
             self.ssh.close()
             return ran
@@ -142,7 +142,7 @@ class RemoteHypervisor(HostHypervisor):
         served = exports.served(self.paths)
         return not served or any(exports.export_name(name, exports.SYSTEM) not in served for name in names)
 
-    # -- machines -------------------------------------------------------------------------
+    # -- VMs ------------------------------------------------------------------------------
 
     def connect(self) -> Any:
         try:
@@ -161,53 +161,51 @@ class RemoteHypervisor(HostHypervisor):
                 code="remote.connection_lost",
             ) from None
 
-    def document(
-        self, machine: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount
-    ) -> ET.Element:
+    def document(self, vm: domain.DomainSpec, hardware: domain.Hardware, account: QemuAccount) -> ET.Element:
         """The domain XML, with every file that QEMU opens moved to the remote directory."""
-        document = super().document(machine, hardware, account)
+        document = super().document(vm, hardware, account)
         for tag, file in (("kernel", hardware.kernel), ("initrd", hardware.initramfs)):
             domain.part(document, f"os/{tag}").text = str(self.folder / file.name)
-        domain.part(document, "devices/serial/log").set("file", self._log(machine.name))
+        domain.part(document, "devices/serial/log").set("file", self._log(vm.name))
         for disk, name in zip(
             document.iterfind("devices/disk"), (exports.SYSTEM, exports.FILES), strict=True
         ):
             disk.set("type", "network")
             source, driver = domain.part(disk, "source"), domain.part(disk, "driver")
-            source.attrib = {"protocol": "nbd", "name": exports.export_name(machine.name, name)}
+            source.attrib = {"protocol": "nbd", "name": exports.export_name(vm.name, name)}
             ET.SubElement(source, "host", transport="unix", socket=str(self.folder / DISKS))
             driver.set("type", "raw")
             if driver.get("cache"):
                 driver.set("cache", "writeback")  # the export daemon decides whether to honour flushes
         return document
 
-    def _wire(self, machine: str, document: str) -> None:
+    def _wire(self, vm: str, document: str) -> None:
         """Forward the VM's network sockets, and create a readable console log."""
-        self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(machine))
-        for name in self._wires_in(document):
+        self.ssh.shell('touch "$1" && chmod 660 "$1"', self._log(vm))
+        for name in self._socket_names(document):
             self.ssh.reach(self.paths.wires / name, f"{self.folder}/{name}")
 
-    def _wires_in(self, document: str) -> list[str]:
+    def _socket_names(self, document: str) -> list[str]:
         """Return the names of the network card sockets in a VM's domain XML."""
         return sorted(set(re.findall(re.escape(f"{self.folder}/") + r"([\w.-]+@[\w.-]+)", document)))
 
-    def _hand_over(self, account: QemuAccount, machines: Sequence[Path]) -> None:
+    def _hand_over(self, account: QemuAccount, vms: Sequence[Path]) -> None:
         """Do nothing: the remote QEMU opens no file on this host."""
 
-    def start_lock(self, machine: str) -> contextlib.AbstractContextManager[object]:
+    def start_lock(self, vm: str) -> contextlib.AbstractContextManager[object]:
         """Lock the VM: exporting its disks again would disconnect a VM that its BMC has just started."""
-        return exports.locked(self.paths.vms / machine)
+        return exports.locked(self.paths.vms / vm)
 
-    def serve(self, found: Any, machine: str) -> None:
-        careful = domain.about(found.XMLDesc()).get("role") == domain.APPLIANCE
-        exports.serve(self.paths, machine, careful=careful)
+    def serve(self, found: Any, vm: str) -> None:
+        is_appliance = domain.about(found.XMLDesc()).get("role") == domain.APPLIANCE
+        exports.serve(self.paths, vm, careful=is_appliance)
 
-    def remove(self, machine: str) -> None:
-        exports.forget(self.paths, machine)
+    def remove(self, vm: str) -> None:
+        exports.forget(self.paths, vm)
         with contextlib.suppress(FileNotFoundError):  # its creation was interrupted
-            for name in self._wires_in((self.paths.vms / machine / DESCRIPTION).read_text()):
+            for name in self._socket_names((self.paths.vms / vm / DESCRIPTION).read_text()):
                 self.ssh.unreach(self.paths.wires / name, f"{self.folder}/{name}")
-        self.ssh.shell('rm -f -- "$1"', self._log(machine))
+        self.ssh.shell('rm -f -- "$1"', self._log(vm))
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)
         raise ActionFailed(
@@ -215,13 +213,13 @@ class RemoteHypervisor(HostHypervisor):
             code="vm.memory_save_unsupported",
         )
 
-    def console(self, machine: str) -> str:
-        return self.ssh.read(self._log(machine), CONSOLE_BYTES)
+    def console(self, vm: str) -> str:
+        return self.ssh.read(self._log(vm), CONSOLE_BYTES)
 
-    def add_to_console(self, machine: str, text: str) -> None:
+    def add_to_console(self, vm: str, text: str) -> None:
         with contextlib.suppress(LabError):
-            self.ssh.append(self._log(machine), text)
+            self.ssh.append(self._log(vm), text)
 
-    def _log(self, machine: str) -> str:
+    def _log(self, vm: str) -> str:
         """The remote path of a VM's console log."""
-        return str(self.folder / f"{machine}.console")
+        return str(self.folder / f"{vm}.console")

@@ -15,7 +15,7 @@ def hypervisor_of(paths: LabPaths) -> Hypervisor:
         uri, *token = paths.libvirt_uri_file.read_text().splitlines()
     except FileNotFoundError:
         return Hypervisor(paths)
-    return _other(paths, uri, *token)
+    return _hypervisor_at(paths, uri, *token)
 
 
 def new_hypervisor(paths: LabPaths, uri: str | None) -> Hypervisor:
@@ -23,10 +23,12 @@ def new_hypervisor(paths: LabPaths, uri: str | None) -> Hypervisor:
     if not uri:
         return hypervisor_of(paths)
     # Labs of several hosts may share a libvirtd and have the same directory; a token distinguishes them.
-    return _other(paths, absolute(uri), *([secrets.token_hex(4)] if is_remote(uri) else []))
+    token = secrets.token_hex(4) if is_remote(uri) else ""
+    return _hypervisor_at(paths, absolute(uri), token)
 
 
-def _other(paths: LabPaths, uri: str, token: str = "") -> Hypervisor:
+def _hypervisor_at(paths: LabPaths, uri: str, token: str = "") -> Hypervisor:
+    """Return the hypervisor for a --libvirt-uri. Only a remote one has a token."""
     # Only labs with --libvirt-uri need these, and the asyncio that they import.
     from labctl.nodes.engine.hypervisor_host import HostHypervisor
     from labctl.nodes.engine.hypervisor_remote import RemoteHypervisor

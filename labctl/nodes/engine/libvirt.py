@@ -1,6 +1,6 @@
 """Nodes as virtual machines, through the lab's hypervisor (libvirt-python).
 
-Each machine's disk is an overlay over the family's base (docs/adr/0013-vm-image.md). A running machine
+Each VM's disk is an overlay over the family's base (docs/adr/0013-vm-image.md). A running VM
 receives files through its guest agent. If it is off, they go to a second disk, which it unpacks at boot.
 """
 
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
 
 AGENT_SECONDS = 20.0  # for a reply of the guest agent itself, at factor 1
-DISK_MIB = 16384  # the overlay's size; the machine's file system grows into it
+DISK_MIB = 16384  # the overlay's size; the VM's file system grows into it
 CONSOLE_LINES = 30
 
 
@@ -56,7 +56,7 @@ class LibvirtEngine(LibvirtConnection):
         self._hardware = hardware
         self.timeout_factor = hardware.pace if hardware else timeout_factor
 
-    # -- machines -------------------------------------------------------------------------
+    # -- VMs ------------------------------------------------------------------------------
 
     def observe(self) -> Mapping[str, ObservedMachine]:
         return self._machines(domain.NODE)
@@ -65,58 +65,63 @@ class LibvirtEngine(LibvirtConnection):
         return self._machines(domain.APPLIANCE)
 
     def _machines(self, role: str) -> Mapping[str, ObservedMachine]:
+        """Return the lab's VMs that have this role (domain.NODE or domain.APPLIANCE), by name."""
         machines = {}
         with self._errors(Text("libvirt failed to list the VMs.")):
             for found in self._connection().listAllDomains():
                 about = self._hypervisor.about(found)
                 if about.get("role") == role:
-                    name, started = about.get("name", found.name()), found.ID()
+                    name = about.get("name", found.name())
+                    domain_id = found.ID()  # it changes at each start, and is -1 while the VM is off
                     machines[name] = ObservedMachine(
                         name=name,
                         state=self._state_of(found),
                         image=about["image"],
                         spec_hash=about["spec"],
-                        started=str(started) if started >= 0 else "",
+                        started=str(domain_id) if domain_id >= 0 else "",
                         labels=about,
                     )
         return machines
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
-        machine = domain.of_node(lab, node, image, self._folder(node.name))
+        vm = domain.of_node(lab, node, image, self._folder(node.name))
         tuning = timeout_files(self.timeout_factor)
         if lab.cluster.enabled:
             tuning += [*cluster_timeout_files(self.timeout_factor), *peer_files()]
         if self._hardware and self._hardware.is_emulated:
-            tuning += [long_time_slices(), *(preloaded_pcs.files() if lab.cluster.enabled else [])]
-        self._create(machine, [*identity_files(), *network_files(lab, node), *tuning, *files])
+            tuning.append(long_time_slices())
+            if lab.cluster.enabled:
+                tuning += preloaded_pcs.files()
+        self._create(vm, [*identity_files(), *network_files(lab, node), *tuning, *files])
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
-        machine = domain.of_appliance(appliance, image, self._folder(appliance.name))
+        vm = domain.of_appliance(appliance, image, self._folder(appliance.name))
         self._create(
-            machine,
+            vm,
             [*identity_files(), *appliance_files(appliance), *timeout_files(self.timeout_factor), *files],
         )
 
-    def _create(self, machine: domain.DomainSpec, files: Sequence[File]) -> None:
+    def _create(self, vm: domain.DomainSpec, files: Sequence[File]) -> None:
+        """Create a VM's overlay disk and its disk with these files, and define it in libvirt."""
         hardware = self._hardware
         if hardware is None:
             raise ActionFailed(
-                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=machine.name),
+                Text("Cannot create {node}: the lab has no VM hardware configuration.", node=vm.name),
                 code="vm.not_configured",
             )
-        if self._found(machine.name) is not None:
-            raise ActionFailed(Text("A VM named {node} already exists.", node=machine.name), code="vm.exists")
-        shutil.rmtree(machine.folder, ignore_errors=True)
-        machine.folder.mkdir(mode=0o700, parents=True)
-        (machine.folder / "base").write_text(f"{hardware.disk}\n")
+        if self._found(vm.name) is not None:
+            raise ActionFailed(Text("A VM named {node} already exists.", node=vm.name), code="vm.exists")
+        shutil.rmtree(vm.folder, ignore_errors=True)
+        vm.folder.mkdir(mode=0o700, parents=True)
+        (vm.folder / "base").write_text(f"{hardware.disk}\n")
         # fmt: off
         run(["qemu-img", "create", "-q", "-f", "qcow2", "-F", "raw", "-b", hardware.disk,
-             machine.disk, f"{DISK_MIB}M"], timeout=60)
+             vm.disk, f"{DISK_MIB}M"], timeout=60)
         # fmt: on
-        pending.add(machine.files, files)
+        pending.add(vm.files, files)
         connection = self._connection()
-        with self._errors(Text("libvirt failed to create {node}.", node=machine.name)):
-            self._hypervisor.define(connection, machine, hardware)
+        with self._errors(Text("libvirt failed to create {node}.", node=vm.name)):
+            self._hypervisor.define(connection, vm, hardware)
 
     def start(self, name: str) -> None:
         found = self._domain(name)
@@ -186,6 +191,7 @@ class LibvirtEngine(LibvirtConnection):
             self._domain(name).suspend()
 
     def thaw(self, name: str) -> None:
+        """Resume a paused VM. Raises HostLacks if a full disk on the host would pause it again."""
         self._require_free_space(name)
         found = self._domain(name)
         with self._errors(Text("libvirt failed to resume {node}.", node=name)):
@@ -221,7 +227,7 @@ class LibvirtEngine(LibvirtConnection):
             found.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
 
     def keep_memory(self, name: str, file: Path) -> None:
-        """Save a paused machine's memory and device state to a file. It stays paused.
+        """Save a paused VM's memory and device state to a file. It stays paused.
 
         https://libvirt.org/formatsnapshot.html, memory of kind external.
         """
@@ -236,7 +242,7 @@ class LibvirtEngine(LibvirtConnection):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
     def wake(self, name: str, file: Path) -> None:
-        """Load the file of keep_memory() into a machine that is off. It is paused afterwards.
+        """Load the file of keep_memory() into a VM that is off. It is paused afterwards.
 
         Its disk must be in the state that it had when the file was saved.
         """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import shlex
+import stat
 import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -74,6 +75,7 @@ def connect(uri: str, named: str = "") -> Any:
 
 
 def _refusal(uri: str, error: Any) -> LabError:
+    """Return the error for a failed connection: NotPermitted if access was denied, otherwise HostLacks."""
     api = binding()
     denied = {getattr(api, f"VIR_ERR_{name}", None) for name in (
         "AUTH_FAILED", "AUTH_CANCELLED", "AUTH_UNAVAILABLE", "ACCESS_DENIED", "OPERATION_DENIED",
@@ -120,7 +122,10 @@ def look(connection: Any, uri: str, folder: Path) -> QemuAccount:
 
 
 def account_of(capabilities: str, folder: Path) -> QemuAccount:
-    """The QEMU account from libvirt's capabilities XML. folder: the directory of the daemon's socket."""
+    """Read the QEMU account from libvirt's capabilities XML.
+
+    folder: the directory of the daemon's socket. Its owner is assumed if the XML names no account.
+    """
     owner = folder.stat() if folder.exists() else None
     uid, gid = (owner.st_uid, owner.st_gid) if owner else (0, 0)
     models = []
@@ -159,9 +164,14 @@ def require_reachable(path: Path, account: QemuAccount) -> None:
     if account.uid == 0:
         return
     for folder in [path, *path.parents]:
-        about = folder.stat()
-        bit = 0o100 if about.st_uid == account.uid else 0o010 if about.st_gid == account.gid else 0o001
-        if not about.st_mode & bit:
+        status = folder.stat()
+        if status.st_uid == account.uid:
+            search_permission = stat.S_IXUSR
+        elif status.st_gid == account.gid:
+            search_permission = stat.S_IXGRP
+        else:
+            search_permission = stat.S_IXOTH
+        if not status.st_mode & search_permission:
             raise HostLacks(
                 Text(
                     "libvirt runs VMs as UID {uid}, which has no permission to enter {folder}.",

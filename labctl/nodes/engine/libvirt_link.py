@@ -17,8 +17,8 @@ from labctl.host.libvirt_binding import binding
 from labctl.nodes.engine.base import State
 from labctl.nodes.engine.hypervisor import Hypervisor
 
-MIN_FREE_BYTES = 64 * 1024**2  # bytes that must be free before a machine continues
-STOPS_AGAIN = 2.0  # s; a write that found no free space is repeated as soon as the machine continues
+MIN_FREE_BYTES = 64 * 1024**2  # the free space on the host that a VM needs to start or resume
+PAUSE_AGAIN_SECONDS = 2.0  # a resumed VM pauses again within this time if the host's disk is still full
 
 
 class LibvirtConnection:
@@ -39,11 +39,11 @@ class LibvirtConnection:
 
     def _connection(self) -> Any:
         with self._lock:
-            if self._connected is None or not self._answers():
+            if self._connected is None or not self._is_alive():
                 self._connected = self._hypervisor.connect()
             return self._connected
 
-    def _answers(self) -> bool:
+    def _is_alive(self) -> bool:
         """Whether the connection still works. isAlive() detects a closed one only after another call."""
         try:
             return bool(self._connected.isAlive() and self._connected.getLibVersion())
@@ -51,6 +51,7 @@ class LibvirtConnection:
             return False
 
     def _found(self, name: str) -> Any | None:
+        """Return a VM's domain, or None if it does not exist."""
         api, connection = binding(), self._connection()
         try:
             return self._hypervisor.find(connection, name)
@@ -60,6 +61,7 @@ class LibvirtConnection:
             raise self._failed(Text("libvirt failed to look up {node}.", node=name), error) from None
 
     def _domain(self, name: str) -> Any:
+        """Return a VM's domain. Raises ActionFailed if it does not exist."""
         found = self._found(name)
         if found is None:
             raise ActionFailed(
@@ -74,6 +76,7 @@ class LibvirtConnection:
         return self._state_of(self._domain(name)) is not State.OFF
 
     def _state_of(self, found: Any) -> State:
+        """Translate the state of a libvirt domain into a power state."""
         api = binding()
         with self._errors(Text("libvirt failed to report the state of a VM.")):
             state, reason = found.state()
@@ -104,7 +107,7 @@ class LibvirtConnection:
         folder = self._paths.vms / name
         free = shutil.disk_usage(folder if folder.is_dir() else self._paths.root).free
         if free < MIN_FREE_BYTES:
-            raise self._full(name)
+            raise self._disk_full_error(name)
 
     def _require_running(self, found: Any, name: str) -> None:
         """Raise HostLacks if the resumed VM pauses again: QEMU retries the failed write immediately."""
@@ -112,12 +115,12 @@ class LibvirtConnection:
             wait_until(
                 Text("{node} to pause", node=name),
                 lambda: self._state_of(found) is State.FROZEN,
-                timeout=Deadline.fixed(STOPS_AGAIN),
+                timeout=Deadline.fixed(PAUSE_AGAIN_SECONDS),
                 every=0.1,
             )
-            raise self._full(name)
+            raise self._disk_full_error(name)
 
-    def _full(self, name: str) -> LabError:
+    def _disk_full_error(self, name: str) -> LabError:
         return HostLacks(
             Text("The host's file system is full, so the VM {node} will pause at its next write.", node=name),
             details=Text("The VM's disk image is in {path}.", path=self._paths.vms / name),

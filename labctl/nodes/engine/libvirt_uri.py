@@ -62,19 +62,20 @@ def require_usable(uri: str) -> None:
         parts = urlsplit(uri)
         host = parts.hostname or ""
     except ValueError:
-        raise _no_uri(uri) from None
+        raise _invalid_uri(uri) from None
     driver, _, transport = parts.scheme.partition("+")
     if driver != "qemu":
-        raise _no_uri(uri)
-    if host or transport not in ("", "unix"):
+        raise _invalid_uri(uri)
+    is_local = not host and transport in ("", "unix")
+    if not is_local:
         parse(uri)
         return
     socket = _socket(uri)
     if parts.path not in KINDS or (socket and not socket.startswith("/")):
-        raise _no_uri(uri)
+        raise _invalid_uri(uri)
 
 
-def _no_uri(uri: str) -> UsageError:
+def _invalid_uri(uri: str) -> UsageError:
     return UsageError(
         Text("{uri!r} is not a valid libvirt URI for QEMU.", uri=uri),
         details=Text(
@@ -101,7 +102,7 @@ def parse(uri: str) -> RemoteUri:
         user, port = parts.username or "", parts.port or 0
         # parts.hostname is lowercased, but host names in ssh_config(5) are case-sensitive.
         host = parts.netloc.rpartition("@")[2].lstrip("[")[: len(parts.hostname or "")]
-        asked = parse_qs(parts.query, strict_parsing=bool(parts.query))
+        parameters = parse_qs(parts.query, strict_parsing=bool(parts.query))
     except ValueError:
         raise _refused(uri, Text("The URI is malformed.")) from None
     if parts.scheme != SCHEME:
@@ -114,7 +115,7 @@ def parse(uri: str) -> RemoteUri:
         )
     if not host or host.startswith("-") or user.startswith("-"):
         raise _refused(uri, Text("The URI contains no valid hostname."))
-    if unknown := set(asked) - PARAMETERS:
+    if unknown := set(parameters) - PARAMETERS:
         raise _refused(
             uri,
             Text(
@@ -122,7 +123,7 @@ def parse(uri: str) -> RemoteUri:
                 names=", ".join(sorted(unknown)),
             ),
         )
-    values = {name: found[0] for name, found in asked.items()}
+    values = {name: occurrences[0] for name, occurrences in parameters.items()}
     if parts.path not in KINDS:
         raise _refused(uri, Text("The URI's path must be /system or /session."))
     if any(not value.startswith("/") or "\n" in value for value in values.values()):

@@ -18,76 +18,76 @@ class MixedEngine:
     def __init__(self, containers: Engine, machines: Engine, names: Collection[str]) -> None:
         """names: the names of the virtual machines, including the iSCSI target."""
         self._containers = containers
-        self._machines = machines
-        self._names = frozenset(names)
+        self._vms = machines
+        self._vm_names = frozenset(names)
 
-    def _of(self, name: str) -> Engine:
-        return self._machines if name in self._names else self._containers
+    def _engine_for(self, name: str) -> Engine:
+        return self._vms if name in self._vm_names else self._containers
 
     @property
     def timeout_factor(self) -> float:
-        return max(self._containers.timeout_factor, self._machines.timeout_factor)
+        return max(self._containers.timeout_factor, self._vms.timeout_factor)
 
     def observe(self) -> Mapping[str, ObservedMachine]:
-        return {**self._containers.observe(), **self._machines.observe()}
+        return {**self._containers.observe(), **self._vms.observe()}
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
-        return {**self._containers.appliances(), **self._machines.appliances()}
+        return {**self._containers.appliances(), **self._vms.appliances()}
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
-        self._of(node.name).create(lab, node, image, files)
+        self._engine_for(node.name).create(lab, node, image, files)
 
     def create_appliance(self, appliance: Appliance, image: str, files: Sequence[File]) -> None:
-        self._of(appliance.name).create_appliance(appliance, image, files)
+        self._engine_for(appliance.name).create_appliance(appliance, image, files)
 
     def start(self, name: str) -> None:
-        self._of(name).start(name)
+        self._engine_for(name).start(name)
 
     def stop(self, name: str, *, timeout: float) -> None:
-        self._of(name).stop(name, timeout=timeout)
+        self._engine_for(name).stop(name, timeout=timeout)
 
     def remove(self, name: str) -> None:
-        self._of(name).remove(name)
+        self._engine_for(name).remove(name)
 
     def is_on(self, name: str) -> bool:
-        return self._of(name).is_on(name)
+        return self._engine_for(name).is_on(name)
 
     def power_off(self, name: str) -> None:
-        self._of(name).power_off(name)
+        self._engine_for(name).power_off(name)
 
     def power_on(self, name: str) -> None:
-        self._of(name).power_on(name)
+        self._engine_for(name).power_on(name)
 
     def freeze(self, name: str) -> None:
-        self._of(name).freeze(name)
+        self._engine_for(name).freeze(name)
 
     def thaw(self, name: str) -> None:
-        self._of(name).thaw(name)
+        self._engine_for(name).thaw(name)
 
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
-        self._of(name).set_carrier(name, network, present=present)
+        self._engine_for(name).set_carrier(name, network, present=present)
 
     def port(self, name: str, interface: str, network: str) -> str | None:
-        return self._of(name).port(name, interface, network)
+        return self._engine_for(name).port(name, interface, network)
 
     def create_ports(self, name: str) -> None:
-        self._of(name).create_ports(name)
+        self._engine_for(name).create_ports(name)
 
     def has_disk(self, name: str) -> bool:
-        return self._of(name).has_disk(name)
+        return self._engine_for(name).has_disk(name)
 
     def set_disk_stalled(self, name: str, *, stalled: bool) -> None:
-        self._of(name).set_disk_stalled(name, stalled=stalled)
+        self._engine_for(name).set_disk_stalled(name, stalled=stalled)
 
     def node(self, name: str) -> NodeAccess:
-        return self._of(name).node(name)
+        return self._engine_for(name).node(name)
 
     def writable_layer(self, name: str) -> Path | None:
-        return self._of(name).writable_layer(name)
+        return self._engine_for(name).writable_layer(name)
 
     def console(self, name: str) -> str:
-        return self._of(name).console(name)
+        return self._engine_for(name).console(name)
 
     def close(self) -> None:
         self._containers.close()
-        self._machines.close()
+        self._vms.close()

@@ -25,12 +25,12 @@ from labctl.guest.initiator import loop_devices
 
 DIRECTORY = "node-disks"  # in the lab's directory
 MOUNTS = Path("/run/labctl-disks")
-INSIDE = Path("/")
+INSIDE = Path("/")  # the bubble's root directory for a process that runs in the bubble
 SECONDS = 60.0
 UNAVAILABLE = "node_disk.unavailable"
 # linux/fs.h and linux/ext4.h
 FIFREEZE, FITHAW, EXT4_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
-WITHOUT_LOG_FLUSH = struct.pack("I", 2)
+WITHOUT_LOG_FLUSH = struct.pack("I", 2)  # EXT4_GOING_FLAGS_NOLOGFLUSH
 FEATURES = (
     "has_journal,ext_attr,dir_index,filetype,extent,flex_bg,sparse_super,large_file,huge_file,dir_nlink,"
     "extra_isize,metadata_csum"
@@ -83,7 +83,7 @@ class NodeDisk:
     def create(self, settings: DiskSettings) -> None:
         """Create and mount an empty disk, in place of any earlier one.
 
-        Raises HostLacks with the code UNAVAILABLE if this host cannot, and leaves nothing then.
+        If the host does not support such disks, this cleans up and raises HostLacks (code UNAVAILABLE).
         """
         if shutil.which("mke2fs") is None:
             raise _unavailable(
@@ -102,10 +102,12 @@ class NodeDisk:
                 (self._directory / PROTECTED_CACHE).touch()
         except (CommandFailed, OSError, loop_devices.NoLoopDevice) as error:
             self.remove()
-            reason = (
-                error.details.strip().splitlines()[-1] if isinstance(error, CommandFailed) else str(error)
-            )
-            if reported_full_disk(reason) or (isinstance(error, OSError) and is_full(error)):
+            if isinstance(error, CommandFailed):
+                reason = error.details.strip().splitlines()[-1]
+            else:
+                reason = str(error)
+            is_host_disk_full = reported_full_disk(reason) or (isinstance(error, OSError) and is_full(error))
+            if is_host_disk_full:
                 raise
             raise _unavailable(reason, Text("run {command}", command="modprobe -a loop ext4")) from None
 
@@ -152,7 +154,7 @@ class NodeDisk:
 
     @contextlib.contextmanager
     def reserve_released(self) -> Iterator[None]:
-        """Free some space for the block, in which the container's overlay is mounted.
+        """Delete the reserve file during the `with` block, in which the container's overlay is mounted.
 
         Without space for its work directory, an overlay is read-only (ovl_make_workdir() in Linux), and a
         node with a full disk would not boot. Files that were put into the node while it was off are synced.
@@ -163,7 +165,8 @@ class NodeDisk:
         try:
             yield
         finally:
-            with contextlib.suppress(OSError), reserve.open("wb") as file:  # it takes what is left
+            # On a nearly full disk, the new reserve takes the remaining space.
+            with contextlib.suppress(OSError), reserve.open("wb") as file:
                 os.posix_fallocate(file.fileno(), 0, RESERVE_BYTES)
             self.flush()
 
@@ -177,7 +180,8 @@ class NodeDisk:
         try:
             self._ioctl(FIFREEZE if stalled else FITHAW)
         except OSError as error:
-            if error.errno != (errno.EBUSY if stalled else errno.EINVAL):  # it has that state already
+            already_in_state = errno.EBUSY if stalled else errno.EINVAL
+            if error.errno != already_in_state:
                 raise
 
     def cut_power(self) -> None:
@@ -207,6 +211,7 @@ class NodeDisk:
             self._run("umount", "--lazy", self.mount_point)
 
     def _ioctl(self, request: int, argument: bytes | int = 0) -> None:
+        """Send an ioctl to the disk's file system. Raises OSError, with EINVAL if it is not mounted."""
         # Without the mount, the request would reach the bubble's /run.
         if not self._directory.is_mount():
             raise OSError(errno.EINVAL, os.strerror(errno.EINVAL), str(self._directory))
@@ -217,9 +222,11 @@ class NodeDisk:
             os.close(directory)
 
     def _run(self, *argv: str | Path) -> None:
+        """Run a command inside the bubble, entering its namespaces if this process is outside."""
         namespaces = self.root / "proc/1/ns"  # umount needs the PID namespace for /proc/self
         enter = ["nsenter", f"--mount={namespaces}/mnt", f"--pid={namespaces}/pid", "--"]
-        run([*(() if self.root == INSIDE else enter), *argv], timeout=SECONDS)
+        prefix = [] if self.root == INSIDE else enter
+        run([*prefix, *argv], timeout=SECONDS)
 
 
 def image_of(lab_directory: Path, node: str) -> Path:
@@ -255,7 +262,7 @@ def await_release(lab_directory: Path) -> None:
 
 
 def fallback_warning(error: HostLacks) -> Text:
-    """Say what a lab lacks because NodeDisk.create() has raised this error."""
+    """Return the warning that the nodes get no disks. error: the one that NodeDisk.create() has raised."""
     return Text(
         "The nodes get no disks of their own: {reason}. They write to the host's file system without a limit,"
         " and the faults full-disk and stall-disk are refused. To fix this, {fix}, and create the lab again.",
@@ -266,7 +273,7 @@ def fallback_warning(error: HostLacks) -> Text:
 
 @contextlib.contextmanager
 def _released(image: Path) -> Iterator[int]:
-    """Yield the open and locked image. Raises TimedOut, OSError."""
+    """Wait until no loop device has the image locked, and yield its descriptor. Raises TimedOut, OSError."""
     image.stat()  # files.locked() would create it
     with files.locked(
         image, Text("the disk of {node} to be unmounted", node=image.stem), timeout=SECONDS

@@ -43,6 +43,7 @@ def find(disk: Path, path: str) -> bytes | None:
 
 
 def _newest(archives: Sequence[bytes], path: str) -> tuple[tarfile.TarInfo | None, bytes | None]:
+    """Return the path's entry in the newest archive that has it, and its content if it is a regular file."""
     for archive in reversed(archives):
         with tarfile.open(fileobj=io.BytesIO(archive)) as inner, contextlib.suppress(KeyError):
             entry = inner.getmember(path.lstrip("/"))
@@ -52,6 +53,7 @@ def _newest(archives: Sequence[bytes], path: str) -> tuple[tarfile.TarInfo | Non
 
 
 def _archives(disk: Path) -> Iterator[bytes]:
+    """Yield the archives on the disk, oldest first."""
     if disk.exists():
         with tarfile.open(disk) as outer:
             for member in outer:

@@ -47,13 +47,16 @@ if TYPE_CHECKING:
 
 MODULE_OF_PID1 = "labctl.bubble.init"
 PEER_SECONDS = 4  # per node of a large lab: the longest that Pacemaker waits for the others at boot
-MAKING = "_making"  # the suffix of a container's name until it has its files; invalid in a host name
+# The suffix of a container's name until it has its files. It is invalid in a host name.
+INCOMPLETE_SUFFIX = "_making"
 # Once an exec is attached, podman reports its errors as output (hijackWriteError in libpod/util.go). pcs's
 # errors have the same prefix, but it exits with 1; podman's codes are in libpod/define/exec_codes.go.
 PODMAN_ERROR, PODMAN_CODES = b"Error: ", (125, 126, 127)
 RUNTIME_ERROR = re.compile(rb"\AError: .*(conmon|OCI )")
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 INITIALIZED = "initialized"  # after podman-init(1): it has its network, but runs nothing yet
+# HTTP statuses of libpod's API. It answers NOT_MODIFIED if the container already has the requested state.
+OK, NOT_MODIFIED, BAD_REQUEST, NOT_FOUND, CONFLICT, SERVER_ERROR = 200, 304, 400, 404, 409, 500
 
 
 class PodmanEngine:
@@ -70,8 +73,9 @@ class PodmanEngine:
         proc: Callable[[], Path | None] = lambda: None,
         default_disk: DiskSettings | None = None,
     ) -> None:
-        """limits: resource limits of new nodes, (soft, hard) by name (nofile, nproc); -1 is unlimited.
+        """Create the engine of a lab whose podman service listens on `socket`.
 
+        limits: resource limits of new nodes, (soft, hard) by name (nofile, nproc); -1 is unlimited.
         blame: called if podman cannot start a node or a command; returns an error if the host is the cause.
         timeout_factor: multiplies every timeout (labctl.nodes.engine.timeout_factor).
         proc: finds the /proc of podman's PID namespace.
@@ -85,6 +89,7 @@ class PodmanEngine:
         self._limits = dict(limits or {})
         self._blame = functools.cache(blame)
         self._blaming = threading.Lock()
+        # This calls proc() once, and shares its result between threads.
         self._proc = functools.partial(SharedResults[Path | None]().get, None, proc)
         self._pids: dict[str, int] = {}  # of each container's init, as last listed
         self._creating = threading.Lock()
@@ -99,11 +104,13 @@ class PodmanEngine:
         return self._machines(appliances=True)
 
     def _machines(self, *, appliances: bool) -> Mapping[str, ObservedMachine]:
+        """Return the lab's appliances, or else its nodes, by name. Incomplete containers are omitted."""
         machines = {}
-        for item in self._listed():
+        for item in self._list_containers():
             name = item["Names"][0]
             labels = item.get("Labels") or {}
-            if (LABEL_APPLIANCE in labels) is not appliances or name.endswith(MAKING):
+            is_appliance = LABEL_APPLIANCE in labels
+            if is_appliance != appliances or name.endswith(INCOMPLETE_SUFFIX):
                 continue
             machines[name] = ObservedMachine(
                 name=name,
@@ -129,13 +136,13 @@ class PodmanEngine:
         self._create(document, [*tuning, *files], disk)
 
     def _create_disk(self, node: NodeSpec) -> NodeDisk | None:
-        """Create the disk of a new node, if it is to have one. A host that cannot mount it gets a warning."""
+        """Create the disk of a new node. Returns None if it needs none, or if the host cannot mount it."""
         if self._inspect(node.name):
             raise ActionFailed(
                 Text("A container named {node} already exists.", node=node.name), code="podman.refused"
             )
         if left_behind := self._disk(node.name):
-            self.remove(f"{node.name}{MAKING}")
+            self.remove(f"{node.name}{INCOMPLETE_SUFFIX}")
             left_behind.remove()
         settings = self._default_disk if node.disk_mib is None else DiskSettings(node.disk_mib)
         if settings is None or not settings.size_mib:
@@ -166,26 +173,26 @@ class PodmanEngine:
         start.
         """
         name = str(document["name"])
-        aside = f"{name}{MAKING}"
+        temporary_name = f"{name}{INCOMPLETE_SUFFIX}"
         with self._creating:
-            self.remove(aside)
-            self._api.call("POST", "/containers/create", document={**document, "name": aside})
+            self.remove(temporary_name)
+            self._api.call("POST", "/containers/create", document={**document, "name": temporary_name})
             if disk:
-                layer = self._layer_directories(aside)
+                layer = self._layer_directories(temporary_name)
                 disk.take_over(Path(layer["UpperDir"]), Path(layer["WorkDir"]))
             if files:
-                self.put(aside, files)
-            self._api.call("POST", f"/containers/{aside}/rename", params={"name": name})
+                self.put(temporary_name, files)
+            self._api.call("POST", f"/containers/{temporary_name}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
         if self._state(name) == "paused":
             self.thaw(name)
             return
         if disk := self._provided_disk(name):
-            with disk.reserve_released():  # the start reports a refusal
-                self._api.call("POST", f"/containers/{name}/init", accept=(304, 500))
-        answer = self._api.call("POST", f"/containers/{name}/start", accept=(304, 500))
-        if answer.status_code == 500:
+            with disk.reserve_released():  # if this fails, so does the start, which reports the error
+                self._api.call("POST", f"/containers/{name}/init", accept=(NOT_MODIFIED, SERVER_ERROR))
+        answer = self._api.call("POST", f"/containers/{name}/start", accept=(NOT_MODIFIED, SERVER_ERROR))
+        if answer.status_code == SERVER_ERROR:
             raise (
                 self._limit_out_of_reach(name)
                 or self._diagnose()
@@ -197,6 +204,7 @@ class PodmanEngine:
             )
 
     def _limit_out_of_reach(self, name: str) -> LabError | None:
+        """Return an error if the container has a resource limit that the host can no longer grant."""
         ulimits = (self._inspect(name) or {}).get("HostConfig", {}).get("Ulimits") or ()
         return out_of_reach(name, {limit["Name"]: limit["Hard"] for limit in ulimits})
 
@@ -209,7 +217,7 @@ class PodmanEngine:
             f"/containers/{name}/stop",
             params={"timeout": int(scaled(timeout, self))},
             timeout=timeout + 20,
-            accept=(304,),
+            accept=(NOT_MODIFIED,),
         )
 
     def remove(self, name: str) -> None:
@@ -220,7 +228,7 @@ class PodmanEngine:
             "DELETE",
             f"/containers/{name}",
             params={"force": "true", "timeout": 0, "volumes": "true"},
-            accept=(404,),
+            accept=(NOT_FOUND,),
         )
         if disk:
             disk.remove()
@@ -265,6 +273,7 @@ class PodmanEngine:
         return self._container(name, STATES)
 
     def _container(self, name: str, states: Collection[str]) -> RunningContainer | None:
+        """Return the container's current boot if podman reports one of these states; otherwise None."""
         document = self._inspect(name)
         if document is None or document["State"]["Status"] not in states:
             return None
@@ -283,9 +292,13 @@ class PodmanEngine:
     def _kill_init(self, name: str) -> None:
         """Kill the node's PID 1. The kernel then kills its whole PID namespace, even if it is frozen."""
         answer = self._api.call(
-            "POST", f"/containers/{name}/kill", params={"signal": "KILL"}, accept=(404, 409, 500)
+            "POST",
+            f"/containers/{name}/kill",
+            params={"signal": "KILL"},
+            accept=(NOT_FOUND, CONFLICT, SERVER_ERROR),
         )
-        document = self._inspect(name) if answer.status_code >= 400 else None
+        was_refused = answer.status_code >= BAD_REQUEST
+        document = self._inspect(name) if was_refused else None
         if document and document["State"]["Status"] == "paused":
             # podman refuses to signal a paused container, and unpausing it would let it write again.
             self._kill_frozen(name, int(document["State"]["Pid"]))
@@ -337,19 +350,25 @@ class PodmanEngine:
     def create_ports(self, name: str) -> None:
         disk = self._provided_disk(name)
         with disk.reserve_released() if disk else contextlib.nullcontext():
-            self._api.call("POST", f"/containers/{name}/init", accept=(304,))
+            self._api.call("POST", f"/containers/{name}/init", accept=(NOT_MODIFIED,))
 
     # -- inside ---------------------------------------------------------------------------
 
     def node(self, name: str) -> EngineNode:
-        return EngineNode(self, name, 5, functools.partial(self._run_directory, name))
+        return EngineNode(
+            self, name, grace_seconds=5, run_directory=functools.partial(self._run_directory, name)
+        )
 
     def _run_directory(self, name: str) -> Path | None:
-        if (proc := self._proc()) is None:
+        """Return the host's path to a container's /run; None if the container is not running."""
+        proc = self._proc()
+        if proc is None:
             return None
-        if not (proc / str(self._pids.get(name))).exists():
-            self._listed()
-        return proc / f"{pid}/root/run" if (pid := self._pids.get(name)) else None
+        is_pid_current = (proc / str(self._pids.get(name))).exists()
+        if not is_pid_current:
+            self._list_containers()  # this updates self._pids
+        pid = self._pids.get(name)
+        return proc / f"{pid}/root/run" if pid else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
         self._provided_disk(name)
@@ -362,10 +381,13 @@ class PodmanEngine:
 
     def get(self, name: str, path: str) -> bytes:
         self._provided_disk(name)
-        answer = self._api.call("GET", f"/containers/{name}/archive", params={"path": path}, accept=(404,))
-        if answer.status_code == 404 and self._inspect(name) is None:
+        answer = self._api.call(
+            "GET", f"/containers/{name}/archive", params={"path": path}, accept=(NOT_FOUND,)
+        )
+        is_container_missing = answer.status_code == NOT_FOUND and self._inspect(name) is None
+        if is_container_missing:
             raise self._api.refused("GET", f"/containers/{name}/archive", reason_of(answer))
-        content = first_file(answer.content) if answer.status_code == 200 else None
+        content = first_file(answer.content) if answer.status_code == OK else None
         if content is None:
             raise ActionFailed(
                 Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
@@ -409,6 +431,7 @@ class PodmanEngine:
     def _execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float
     ) -> tuple[int, bytes, bytes]:
+        """Create an exec session, run it to its end, and return its exit code, stdout and stderr."""
         document = {
             "AttachStdin": bool(stdin),
             "AttachStdout": True,
@@ -452,15 +475,16 @@ class PodmanEngine:
             "GET",
             f"/containers/{name}/logs",
             params={"stdout": "true", "stderr": "true", "tail": "30"},
-            accept=(404,),
+            accept=(NOT_FOUND,),
         )
-        out, err = Frames().split(answer.content if answer.status_code == 200 else b"")
+        out, err = Frames().split(answer.content if answer.status_code == OK else b"")
         return (out + err).decode(errors="replace")
 
     def close(self) -> None:
         self._api.close()
 
-    def _listed(self) -> list[dict[str, Any]]:
+    def _list_containers(self) -> list[dict[str, Any]]:
+        """Return podman's list of the lab's containers, and record the process ids of the running ones."""
         filters = json.dumps({"label": [f"{LABEL_LAB}={self._lab}"]})
         listed: list[dict[str, Any]] | None = self._api.call(
             "GET", "/containers/json", params={"all": "true", "filters": filters}
@@ -470,8 +494,8 @@ class PodmanEngine:
         return listed or []
 
     def _inspect(self, name: str) -> dict[str, Any] | None:
-        answer = self._api.call("GET", f"/containers/{name}/json", accept=(404,))
-        return answer.json() if answer.status_code == 200 else None
+        answer = self._api.call("GET", f"/containers/{name}/json", accept=(NOT_FOUND,))
+        return answer.json() if answer.status_code == OK else None
 
     def _state(self, name: str) -> str:
         document = self._inspect(name)

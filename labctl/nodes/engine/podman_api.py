@@ -71,17 +71,22 @@ class Api:
             answer = send(path, params=params, headers=headers, timeout=timeout, **payload)
         except requests.exceptions.RequestException as error:
             self.close()
-            if not any(isinstance(cause, TimeoutError) for cause in _causes(error)):
-                raise self.unreachable(repr(_causes(error)[-1]), f"{method} {path}") from None
-            late = timed_out(method, path, timeout, what)
+            causes = _causes(error)
+            is_timeout = any(isinstance(cause, TimeoutError) for cause in causes)
+            if not is_timeout:
+                raise self.unreachable(repr(causes[-1]), f"{method} {path}") from None
+            timeout_error = timed_out(method, path, timeout, what)
             # A command may hang because of its node; any other request depends only on podman.
-            raise (late if what else internal_failures.noted(late)) from None
+            if what:
+                raise timeout_error from None
+            raise internal_failures.noted(timeout_error) from None
         status = answer.status_code
         if status >= 400 and status not in accept:
             raise self.refused(method, path, reason_of(answer))
         return answer
 
     def refused(self, method: str, path: str, reason: str) -> ActionFailed:
+        """Return the error for a request that podman has answered with an error status."""
         message = Text("podman refused the API request {method} {path}.", method=method, path=path)
         fix: str = f"labctl down --keep --lab {self._lab} && labctl up --lab {self._lab}"
         if reported_full_disk(reason):

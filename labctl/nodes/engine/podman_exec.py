@@ -22,6 +22,8 @@ from labctl.nodes.engine.podman_api import CALL_TIMEOUT, Api
 DETACH_KEYS = "ctrl-^,ctrl-_,ctrl-^,ctrl-_,ctrl-^"
 MAX_HEADER_BYTES = 8192
 CHUNK_BYTES = 256 * 1024
+_FRAME_HEADER_BYTES = 8
+_STDOUT_STREAM = 1
 
 
 class ContainerExec:
@@ -94,17 +96,24 @@ def attach(path: Path, session: str, size: tuple[int, int] | None, timeout: floa
         connection.settimeout(timeout)
         connection.connect(str(path))
         connection.sendall("\r\n".join(lines).encode())
-        header = b""
-        while not header.endswith(b"\r\n\r\n") and len(header) < MAX_HEADER_BYTES:
-            byte = connection.recv(1)  # what follows the header is the command's output
-            if not byte:
-                break
-            header += byte
-        if header.split()[1:2] not in ([b"101"], [b"200"]):
+        header = _read_header(connection)
+        status = header.split()[1:2]
+        if status not in ([b"101"], [b"200"]):  # Switching Protocols, OK
             raise ConnectionError(header.partition(b"\r")[0].decode(errors="replace") or "no response")
         connection.setblocking(False)
         on_error.pop_all()
     return connection
+
+
+def _read_header(connection: socket.socket) -> bytes:
+    """Read the header of an HTTP response byte by byte, because the command's output follows it."""
+    header = b""
+    while not header.endswith(b"\r\n\r\n") and len(header) < MAX_HEADER_BYTES:
+        byte = connection.recv(1)
+        if not byte:
+            break
+        header += byte
+    return header
 
 
 def draining_input(argv: Sequence[str]) -> list[str]:
@@ -128,23 +137,27 @@ def communicate(connection: socket.socket, stdin: bytes, timeout: float) -> byte
 
     Sending and receiving are interleaved, because a command whose output is not read stops reading its input.
     """
-    deadline, unsent, received = Deadline.fixed(timeout), memoryview(stdin), []
+    deadline = Deadline.fixed(timeout)
+    unsent = memoryview(stdin)
+    received: list[bytes] = []
     with selectors.DefaultSelector() as selector:
         selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
         while remaining := deadline.remaining:
             events = sum(mask for _, mask in selector.select(remaining))
             if events & selectors.EVENT_READ:
                 try:
-                    received.append(connection.recv(CHUNK_BYTES))
+                    chunk = connection.recv(CHUNK_BYTES)
                 except ConnectionResetError:  # closed with unread input: the node lost power
-                    received.append(b"")
-                if not received[-1]:
+                    chunk = b""
+                if not chunk:
                     return b"".join(received)
+                received.append(chunk)
             if events & selectors.EVENT_WRITE:
                 try:
-                    unsent = unsent[connection.send(unsent[:CHUNK_BYTES]) :]
-                except ConnectionError:
-                    unsent = unsent[:0]
+                    sent_bytes = connection.send(unsent[:CHUNK_BYTES])
+                except ConnectionError:  # podman accepts no more input, so the rest is discarded
+                    sent_bytes = len(unsent)
+                unsent = unsent[sent_bytes:]
                 if not unsent:
                     connection.shutdown(socket.SHUT_WR)
                     selector.modify(connection, selectors.EVENT_READ)
@@ -161,7 +174,11 @@ class Frames:
         """The standard output and standard error in the frames that this data completes."""
         self._buffer += data
         out, err = bytearray(), bytearray()
-        while len(self._buffer) >= (end := 8 + int.from_bytes(self._buffer[4:8])):
-            (out if self._buffer[0] == 1 else err).extend(self._buffer[8:end])
+        while len(self._buffer) >= _FRAME_HEADER_BYTES:
+            end = _FRAME_HEADER_BYTES + int.from_bytes(self._buffer[4:_FRAME_HEADER_BYTES])
+            if len(self._buffer) < end:
+                break
+            stream = out if self._buffer[0] == _STDOUT_STREAM else err
+            stream.extend(self._buffer[_FRAME_HEADER_BYTES:end])
             del self._buffer[:end]  # constant time for a bytearray
         return bytes(out), bytes(err)

@@ -1,4 +1,4 @@
-"""What podman cannot do to a running container: cut its power, silence it, and unplug its cables.
+"""Cuts the power of a running container, blocks its traffic and unplugs its cables, which podman cannot do.
 
 Nothing here calls podman, which holds a container's lock while it waits for the container to exit.
 """
@@ -106,7 +106,10 @@ class RunningContainer:
                 self._ip("link", "set", port, "type", "bridge_slave", "state", str(state))
 
     def _ports(self) -> dict[str, dict[str, Any]]:
-        """The bridges' ports that lead to the container, whatever it has done to its own interfaces."""
+        """Return the bridge ports that lead to the container, by name, as `ip -json link` describes them.
+
+        They are found by their peer's namespace, so changes to the container's interfaces do not matter.
+        """
         # The kernel assigns the ids of the peers' namespaces when it lists the links.
         links = json.loads(self._ip("-json", "link", "show", "type", "veth"))
         namespaces = json.loads(self._ip("-json", "netns", "list-id"))
@@ -116,10 +119,11 @@ class RunningContainer:
         }
 
     def _ip(self, *arguments: str, stdin: str = "") -> str:
+        """Run ip(8) inside the bubble, and return its output."""
         namespaces = self.root / "proc/1/ns"
         enter = ["nsenter", f"--net={namespaces}/net", f"--mount={namespaces}/mnt", "--"]
-        argv = [*(() if self.root == INSIDE else enter), "ip", *arguments]
-        return run(argv, stdin=stdin, timeout=IP_SECONDS).stdout
+        prefix = [] if self.root == INSIDE else enter
+        return run([*prefix, "ip", *arguments], stdin=stdin, timeout=IP_SECONDS).stdout
 
     @contextlib.contextmanager
     def mounts_kept(self) -> Iterator[None]:

@@ -24,16 +24,17 @@ from labctl.nodes.engine.libvirt_uri import RUN, SOCKETS, parse, quoted
 
 CONNECT_SECONDS = 20
 SHELL_SECONDS = 30.0
+_SSH_FAILED = 255  # the exit code of ssh(1) for an error of ssh itself
 # The VMs lose their disks with the connection, so it is declared dead only after a long silence.
 KEEPALIVE = ("ServerAliveInterval=15", "ServerAliveCountMax=8")
 # Disable the forwardings and commands that the user's ssh_config may have for that host.
-NOTHING_MORE = (
+DISABLED_FEATURES = (
     "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no", "PermitLocalCommand=no",
     "RemoteCommand=none",
 )  # fmt: skip
 IN_SESSION = 'cd "${XDG_RUNTIME_DIR:-/run/user/$(id -u)}" && set -- "$PWD/$1" "$PWD/$2" || exit 1; '
 BEGIN = "labctl-begins"  # separates the output of the account's startup files from that of the script
-NO_TURN = "session request failed"  # MaxSessions is reached, 10 by default (sshd_config(5))
+TOO_MANY_SESSIONS = "session request failed"  # MaxSessions is reached, 10 by default (sshd_config(5))
 FOLDER = PurePosixPath("/var/tmp")  # noqa: S108 (there, with a name that nobody can guess)
 
 FIND_SOCKET = 'for one; do [ ! -S "$one" ] || { printf %s "$one"; exit; }; done; exit 1'
@@ -72,7 +73,8 @@ class SshConnection:
         return quoted(str(self.folder / "ssh").replace("%", "%%"))
 
     @property
-    def _words(self) -> list[str]:
+    def _multiplex_options(self) -> list[str]:
+        """The ssh options that send a command through the control master."""
         # ProxyCommand=false makes ssh fail if the master does not answer; it would otherwise open a new
         # connection without the forwardings. The user's configuration is skipped, because it could add
         # forwardings.
@@ -92,18 +94,18 @@ class SshConnection:
             return
         self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         log = self.folder / "ssh.log"
-        for left in (log, self.folder / "ssh"):
-            left.unlink(missing_ok=True)
+        for stale in (log, self.folder / "ssh"):
+            stale.unlink(missing_ok=True)
         options = [
             f"ControlPath={self._control_path}", f"ConnectTimeout={CONNECT_SECONDS}", "ControlPersist=no",
-            "StreamLocalBindUnlink=yes", *KEEPALIVE, *NOTHING_MORE,
+            "StreamLocalBindUnlink=yes", *KEEPALIVE, *DISABLED_FEATURES,
         ]  # fmt: skip
-        words = [] if lasting else ["setpriv", "--pdeathsig", "KILL", "--"]
-        words += ["ssh", "-M", "-N", "-T", *self.at.options]
+        argv = [] if lasting else ["setpriv", "--pdeathsig", "KILL", "--"]
+        argv += ["ssh", "-M", "-N", "-T", *self.at.options]
         for option in options:
-            words += ["-o", option]
-        process = spawn([*words, self.at.destination], log_file=log)
-        if not self._stands(process):
+            argv += ["-o", option]
+        process = spawn([*argv, self.at.destination], log_file=log)
+        if not self._await_connection(process):
             kill_group(process)
             process.wait(timeout=10)
             raise HostLacks(
@@ -112,7 +114,7 @@ class SshConnection:
                 fix=Text(
                     "make sure that this works as root without a prompt: ssh {to_type} true   (ssh-copy-id"
                     " installs your key)",
-                    to_type=self._to_type(),
+                    to_type=self._ssh_arguments_for_user(),
                 ),
                 code="remote.unreachable",
             )
@@ -121,24 +123,26 @@ class SshConnection:
         else:
             self._child = process
 
-    def _stands(self, process: Process) -> bool:
-        """Whether the connection is established before the ssh process exits."""
+    def _await_connection(self, process: Process) -> bool:
+        """Wait for the connection. Returns False if the ssh process exits first, or after a timeout."""
 
-        def told() -> str:
-            return "ended" if process.poll() is not None else "stands" if self.alive else ""
+        def outcome() -> str:
+            if process.poll() is not None:
+                return "exited"
+            return "connected" if self.alive else ""
 
-        with contextlib.suppress(TimedOut):
-            return (
-                wait_until(
-                    Text("the SSH connection to {host} to be established", host=self.at.host),
-                    told,
-                    timeout=Deadline.fixed(3 * CONNECT_SECONDS),
-                )
-                == "stands"
+        try:
+            result = wait_until(
+                Text("the SSH connection to {host} to be established", host=self.at.host),
+                outcome,
+                timeout=Deadline.fixed(3 * CONNECT_SECONDS),
             )
-        return False
+        except TimedOut:
+            return False
+        return result == "connected"
 
-    def _to_type(self) -> str:
+    def _ssh_arguments_for_user(self) -> str:
+        """Return the arguments with which a user can run ssh to this account, for use in a fix."""
         words = [f"-p {self.at.port}"] if self.at.port else []
         if self.at.keyfile:
             words.append(f"-i {shlex.quote(self.at.keyfile)}")
@@ -166,15 +170,16 @@ class SshConnection:
         Raises CommandFailed, unless check is False; TimedOut.
         """
         line = shlex.join(["sh", "-c", f"echo {BEGIN}; {script}", "sh", *words])
-        argv = ["ssh", *self._words, self.at.destination, line]
+        argv = ["ssh", *self._multiplex_options, self.at.destination, line]
 
-        def answer() -> RunResult | None:
+        def attempt() -> RunResult | None:
             result = run(argv, timeout=timeout, check=False, stdin=stdin)
-            return None if result.rc == 255 and NO_TURN in result.stderr else result
+            has_too_many_sessions = result.rc == _SSH_FAILED and TOO_MANY_SESSIONS in result.stderr
+            return None if has_too_many_sessions else result
 
         result = wait_until(
             Text("the SSH connection to {host} to be established", host=self.at.host),
-            answer,
+            attempt,
             timeout=Deadline.fixed(timeout),
         )
         if check:
@@ -193,7 +198,7 @@ class SshConnection:
                     details=sent.describe(),
                     fix=Text(
                         "free up disk space on the remote host; check it with: ssh {to_type} df -h {there}",
-                        to_type=self._to_type(),
+                        to_type=self._ssh_arguments_for_user(),
                         there=there,
                     ),
                     code="remote.write_failed",
@@ -210,10 +215,10 @@ class SshConnection:
 
     def offer(self, far: str, near: Path) -> None:
         """Forward a remote socket, open to the account's group, to a local one. Raises CommandFailed."""
-        way = ("-R", f"{_escaped(far)}:{_escaped(str(near))}")
-        self._control("cancel", *way, check=False)  # ssh would not recreate an existing forwarding
+        forwarding = ("-R", f"{_escaped(far)}:{_escaped(str(near))}")
+        self._control("cancel", *forwarding, check=False)  # ssh would not recreate an existing forwarding
         self.shell('rm -f "$1"', far)
-        self._control("forward", *way)
+        self._control("forward", *forwarding)
         self.shell('chmod 660 "$1"', far)
 
     def reach_libvirt(self) -> None:
@@ -277,7 +282,7 @@ class SshConnection:
                 fix=Text(
                     "check free space and permissions on the remote host: ssh {to_type} ls -ld {there}"
                     " {folder}",
-                    to_type=self._to_type(),
+                    to_type=self._ssh_arguments_for_user(),
                     there=there,
                     folder=FOLDER,
                 ),
@@ -306,9 +311,9 @@ class SshConnection:
         self.shell('printf %s "$1" >>"$2"', text, file)
 
     def _control(self, command: str, *words: str, check: bool = True) -> RunResult:
-        return run(
-            ["ssh", *self._words, "-O", command, *words, self.at.destination], timeout=30, check=check
-        )  # fmt: skip
+        """Send a command to the control master (`ssh -O`)."""
+        argv = ["ssh", *self._multiplex_options, "-O", command, *words, self.at.destination]
+        return run(argv, timeout=30, check=check)
 
 
 @contextlib.contextmanager

@@ -14,7 +14,7 @@ from labctl.base.deadline import FACTOR_MAX, clock_slowdown, factor_from_environ
 from labctl.host.acceleration import Acceleration
 
 # The test VM's boot time under KVM on a laptop. Emulated on a server, it is 2.8 to 3.8 s, which gives a
-# factor of 10 for five machines on two CPUs.
+# factor of 10 for five VMs on two CPUs.
 REFERENCE_BOOT_SECONDS = 0.7
 EMULATED = 2.0  # beyond this factor a lab gets the settings for emulated nodes, even with KVM
 
@@ -44,7 +44,7 @@ class ClusterTimeouts:
 
     def operation_seconds(self, base: float) -> int:
         """The timeout of an operation in seconds. base: its timeout at factor 1."""
-        return _longer(base, base * self.factor, OPERATION_MAX)
+        return _rounded_timeout(base, base * self.factor, OPERATION_MAX)
 
     @property
     def watchdog_seconds(self) -> int:
@@ -52,13 +52,13 @@ class ClusterTimeouts:
 
         sbd runs at real-time priority, so a busy node hardly delays it; every fencing waits twice this long.
         """
-        return _longer(WATCHDOG_SECONDS, WATCHDOG_SECONDS * self.factor, WATCHDOG_MAX)
+        return _rounded_timeout(WATCHDOG_SECONDS, WATCHDOG_SECONDS * self.factor, WATCHDOG_MAX)
 
     @property
     def stonith_seconds(self) -> int:
         """Pacemaker's stonith-timeout: its default 60 at factor 1."""
         grown = STONITH_SECONDS + STONITH_PER_FACTOR * (self.factor - 1)
-        return _longer(STONITH_SECONDS, grown, STONITH_MAX)
+        return _rounded_timeout(STONITH_SECONDS, grown, STONITH_MAX)
 
     @property
     def load_threshold(self) -> str:
@@ -82,8 +82,8 @@ def measured_timeouts(acceleration: Acceleration, guests: int, processors: int) 
     if clock_slowdown() > 1:  # the tests' stand-in for KVM
         return ClusterTimeouts()
     slowness = max(1.0, acceleration.boot_seconds / REFERENCE_BOOT_SECONDS)
-    crowd = max(1.0, guests / max(1, processors))
-    return ClusterTimeouts(round(min(FACTOR_MAX, slowness * crowd), 1))
+    vms_per_cpu = max(1.0, guests / max(1, processors))
+    return ClusterTimeouts(round(min(FACTOR_MAX, slowness * vms_per_cpu), 1))
 
 
 def configured_timeout_factor() -> float:
@@ -91,8 +91,9 @@ def configured_timeout_factor() -> float:
     return factor_from_environment("LABCTL_TIMEOUT_FACTOR")
 
 
-def _longer(base: float, grown: float, most: float) -> int:
-    """Round the grown timeout up to a multiple of ten seconds, and limit it to the range base to most."""
-    if grown <= base:
+def _rounded_timeout(base: float, scaled: float, maximum: float) -> int:
+    """Round a scaled timeout up to a multiple of ten seconds, and keep it between `base` and `maximum`."""
+    if scaled <= base:
         return math.ceil(base)
-    return math.ceil(max(base, min(most, math.ceil(grown / 10) * 10)))
+    rounded = math.ceil(scaled / 10) * 10
+    return math.ceil(max(base, min(maximum, rounded)))

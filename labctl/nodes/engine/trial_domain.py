@@ -36,7 +36,7 @@ from labctl.host.trial_guest import (
 from labctl.nodes.engine.libvirt_host import QemuAccount, confine, forget_log
 from labctl.nodes.engine.ssh import FOLDER, SshConnection
 
-BRING_SECONDS = 600.0
+UPLOAD_SECONDS = 600.0
 SERIAL_BYTES = 65536
 # Removes the files that a killed labctl has left on a remote host.
 SWEEP = 'find "$1" -maxdepth 1 -name "labctl-trial-*" -user "$(id -u)" -mmin +60 -exec rm -rf {} +'
@@ -82,7 +82,7 @@ def there(ssh: SshConnection, image: BootFiles, account: QemuAccount) -> Iterato
     try:
         gid = ssh.make_folder(folder, account.gid)
         ssh.shell(SWEEP, str(FOLDER), check=False)
-        ssh.send([image.kernel, image.initramfs], folder, timeout=BRING_SECONDS)
+        ssh.send([image.kernel, image.initramfs], folder, timeout=UPLOAD_SECONDS)
         ssh.shell('cd -- "$1" && : >serial && chmod 660 -- *', folder)
         kernel, initramfs, serial = (
             f"{folder}/{name}" for name in (image.kernel.name, image.initramfs.name, "serial")
@@ -117,11 +117,12 @@ class LibvirtRunner:
         return f"{self._connection.getVersion()} {self._connection.getLibVersion()} {self._account.uid}"
 
     def attempt(self, kind: Kind, image: BootFiles, limit: float) -> Trial:
-        """Start the guest and wait for its marker, at most limit seconds."""
+        """Boot the test VM with this accelerator, and wait at most `limit` seconds for it to come up."""
         with self._prepare_guest(image, self._account) as guest_files:
             return self._attempt(kind, guest_files, limit)
 
     def _attempt(self, kind: Kind, guest_files: GuestFiles, limit: float) -> Trial:
+        """Run the test VM as a transient domain. Returns its boot time, or the reason for a failure."""
         api = binding()
         guest: Any = None
         start = time.monotonic()
@@ -140,7 +141,9 @@ class LibvirtRunner:
                 self._document(kind, guest_files), api.VIR_DOMAIN_START_AUTODESTROY
             )
             if boots(guest_files.read_serial, is_running, limit):
-                return Trial(min(time.monotonic() - start, guest.info()[4] / 1e9))
+                elapsed_seconds = time.monotonic() - start
+                cpu_seconds = guest.info()[4] / 1e9  # virDomainInfo.cpuTime, in nanoseconds
+                return Trial(min(elapsed_seconds, cpu_seconds))
         except api.libvirtError as error:
             return Trial(None, Text("libvirt reported: {said}", said=str(error).partition(chr(10))[0]))
         except TimedOut:
@@ -153,6 +156,7 @@ class LibvirtRunner:
         return Trial(None, Text("the test VM exited unexpectedly"))
 
     def _document(self, kind: Kind, guest_files: GuestFiles) -> str:
+        """Return the domain XML of the test VM."""
         domain = ET.Element("domain", type="kvm" if kind == "kvm" else "qemu")
         ET.SubElement(domain, "name").text = self._name
         ET.SubElement(domain, "memory", unit="MiB").text = str(MEMORY_MIB)

@@ -25,21 +25,24 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
         return DriverChoice(NONE, ASKED_FOR)
     if wanted in lacks:
         if lacks[wanted]:
+            other_driver = USERSPACE if wanted == LIO else LIO
+            alternative = NONE if lacks[other_driver] else other_driver
             raise HostLacks(
                 Text(
                     "The storage driver {driver} cannot run on this host: {lack}.",
                     driver=wanted,
                     lack=lacks[wanted],
                 ),
-                fix=_other_driver(wanted, userspace if wanted == LIO else lio),
+                fix=f"labctl up --storage {alternative}",
                 code="storage.driver_unavailable",
             )
         return DriverChoice(wanted, ASKED_FOR)
-    if not userspace:
+    can_run_userspace, can_run_lio = not userspace, not lio
+    if can_run_userspace:
         return DriverChoice(
             USERSPACE, Text("the default driver, which needs no iSCSI support in the host kernel")
         )
-    if not lio:
+    if can_run_lio:
         return DriverChoice(LIO, Text("the userspace driver is not available: {lack}", lack=userspace))
     return DriverChoice(
         NONE,
@@ -84,12 +87,6 @@ def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
     return DriverChoice(LIO, Text("virtual machines use their own kernel's iSCSI target and initiator"))
 
 
-def _other_driver(wanted: str, other: str) -> str:
-    if not other:
-        return f"labctl up --storage {USERSPACE if wanted == LIO else LIO}"
-    return "labctl up --storage none"
-
-
 def finding(lacks: Sequence[Lack]) -> RequirementFinding:
     """Return the finding of `labctl doctor` about the lio driver. It is optional: labs work without it.
 
@@ -112,10 +109,10 @@ def finding(lacks: Sequence[Lack]) -> RequirementFinding:
 
 
 def userspace_lacks(*, dev: Path = Path("/dev")) -> str:
-    """Why the user-space driver cannot run on this host; "" when it can."""
+    """Return the reason why the userspace driver cannot run on this host; "" if it can."""
     for device, module in (("fuse", "fuse"), ("loop-control", "loop")):
         if not (dev / device).exists():
-            succeeds(["modprobe", module], timeout=20)  # a module may be there, not loaded yet
+            succeeds(["modprobe", module], timeout=20)  # the module may be installed, but not loaded
             if not (dev / device).exists():
                 return Text(
                     "{device} does not exist (run modprobe {module})", device=dev / device, module=module

@@ -20,7 +20,7 @@ from labctl.nodes.storage.base import PROGRAM, TARGET
 
 log = logging.getLogger(__name__)
 
-CUT_SECONDS = 15.0  # s; labctl-target itself gives up after 3 for each address
+CUT_SECONDS = 15.0  # labctl-target itself gives up after 3 s for each address
 
 
 def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
@@ -32,14 +32,16 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
     servers = targets(proc)
     if not servers or not addresses:
         return
-    if problems := list(filter(None, in_parallel(lambda pid: _ask(pid, addresses), servers))):
+    errors = in_parallel(lambda pid: _disconnect_at(pid, addresses), servers)
+    problems = [error for error in errors if error]
+    if problems:
         raise _unconfirmed(addresses, "\n".join(problems))
 
 
 def cut_by_machine(engine: Engine, addresses: Sequence[str]) -> None:
     """Like cut(), for a lab whose iSCSI target is a virtual machine.
 
-    Raises ActionFailed when a target that is on does not confirm it.
+    Raises ActionFailed if the target is on, but does not confirm the disconnection.
     """
     if not addresses or not engine.is_on(TARGET):
         return
@@ -61,27 +63,29 @@ def _unconfirmed(addresses: Sequence[str], details: str) -> ActionFailed:
 
 def targets(proc: Path = Path("/proc")) -> list[int]:
     """Return the process id of each tgtd in this PID namespace, without helpers and frozen processes."""
-    return sorted(int(process.name) for process in processes.named("tgtd", proc) if not _frozen(process))
+    return sorted(
+        int(process.name) for process in processes.named("tgtd", proc) if not _is_frozen_or_gone(process)
+    )
 
 
-def _frozen(process: Path) -> bool:
+def _is_frozen_or_gone(process: Path) -> bool:
     """Whether the process is in a frozen cgroup, or has exited.
 
     A target on a frozen node can neither answer nor write, and its node is fenced separately.
     """
     try:
-        group = (process / "cgroup").read_text().rpartition("::")[2].strip().lstrip("/")
-        folder = Path("/sys/fs/cgroup", group)
-        return any(
-            "frozen 1" in (above / "cgroup.events").read_text()
-            for above in (folder, *folder.parents)
-            if (above / "cgroup.events").exists()
-        )
+        cgroup_name = (process / "cgroup").read_text().rpartition("::")[2].strip().lstrip("/")
+        cgroup = Path("/sys/fs/cgroup", cgroup_name)
+        for directory in (cgroup, *cgroup.parents):
+            events = directory / "cgroup.events"
+            if events.exists() and "frozen 1" in events.read_text():
+                return True
+        return False
     except OSError:  # it has exited meanwhile, so it cannot write
         return True
 
 
-def _ask(pid: int, addresses: Sequence[str]) -> str:
+def _disconnect_at(pid: int, addresses: Sequence[str]) -> str:
     """Ask one target to disconnect the addresses. Returns the error; empty if it confirms."""
     enter = ["nsenter", "--target", str(pid), "--mount", "--net", "--uts", "--ipc", "--pid", "--"]
     try:

@@ -1,4 +1,4 @@
-"""The files behind the target's disks, and the target's configuration, on the host."""
+"""Manages the backing files of the shared disks, and the iSCSI target's configuration file, on the host."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ if TYPE_CHECKING:
 def current(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> bool:
     """Whether the target's stored configuration matches the lab. Raises ActionFailed for a damaged disk.
 
-    on_host, in all functions of this module: the disks are files in the lab's directory
-    (Driver.disks_on_host), and not in the target's VM.
+    on_host (here and in the other functions of this module): True if the disks are files in the lab's
+    directory, False if they are inside the target's VM. See Driver.disks_on_host.
     """
-    known = files.read_object(paths.target / CONFIG_NAME)
-    _check(lab, paths, known, on_host=on_host)
-    return known == saveconfig.document(lab)
+    stored = files.read_object(paths.target / CONFIG_NAME)
+    _require_intact(lab, paths, stored, on_host=on_host)
+    return stored == saveconfig.document(lab)
 
 
 def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
@@ -37,14 +37,15 @@ def prepare(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> None:
     The file of an existing disk is not recreated if it is missing or truncated, because that would hide the
     loss of its data. Raises ActionFailed in that case, and HostLacks if the host's disk is full.
     """
-    images = _images(saveconfig.document(lab), paths) if on_host else {}
-    _check(lab, paths, files.read_object(paths.target / CONFIG_NAME), on_host=on_host)
+    images = _backing_file_sizes(saveconfig.document(lab), paths) if on_host else {}
+    _require_intact(lab, paths, files.read_object(paths.target / CONFIG_NAME), on_host=on_host)
     try:
         for folder in (paths.disks, paths.target):
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         for path, size in images.items():
             if not path.exists():
-                with files.replacing(path, mode=0o600) as image:  # a short one would count as damaged
+                # The file appears atomically, because one that is too short would count as damaged.
+                with files.replacing(path, mode=0o600) as image:
                     image.truncate(size)
         text = json.dumps(saveconfig.document(lab), indent=2) + "\n"
         files.write(paths.target / CONFIG_NAME, text, mode=0o600)
@@ -76,19 +77,20 @@ def changing(lab: LabSpec, paths: LabPaths, *, on_host: bool) -> Iterator[None]:
 
 
 def leaving(lab: LabSpec, paths: LabPaths) -> list[str]:
-    """The names of exported disks that the lab file no longer has. Their backing files are kept."""
+    """Return the names of exported disks that the lab file no longer has. Their backing files are kept."""
     wanted = {entry["name"] for entry in saveconfig.document(lab)["storage_objects"]}
-    had = files.read_object(paths.target / CONFIG_NAME).get("storage_objects", ())
-    return [entry["name"] for entry in had if entry["name"] not in wanted]
+    exported = files.read_object(paths.target / CONFIG_NAME).get("storage_objects", ())
+    return [entry["name"] for entry in exported if entry["name"] not in wanted]
 
 
 def chap_changes(lab: LabSpec, paths: LabPaths) -> bool:
     """Whether the lab file has other CHAP credentials than the target's configuration."""
-    known = files.read_object(paths.target / CONFIG_NAME)
-    return bool(known) and _credentials(known) != _credentials(saveconfig.document(lab))
+    stored = files.read_object(paths.target / CONFIG_NAME)
+    return bool(stored) and _credentials(stored) != _credentials(saveconfig.document(lab))
 
 
 def _credentials(configuration: dict[str, Any]) -> set[tuple[str, str]]:
+    """Return the CHAP settings of all ACLs in a target's configuration, as (key, value) pairs."""
     found = set()
     for target in configuration.get("targets", ()):
         for group in target["tpgs"]:
@@ -97,7 +99,7 @@ def _credentials(configuration: dict[str, Any]) -> set[tuple[str, str]]:
     return found
 
 
-def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
+def _backing_file_sizes(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
     """Return the size in bytes of each disk's backing file, by its path on the host."""
     return {
         paths.disks / Path(entry["dev"]).name: int(entry["size"])
@@ -105,16 +107,17 @@ def _images(configuration: dict[str, Any], paths: LabPaths) -> dict[Path, int]:
     }
 
 
-def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any], *, on_host: bool) -> None:
+def _require_intact(lab: LabSpec, paths: LabPaths, stored: dict[str, Any], *, on_host: bool) -> None:
     """Raise ActionFailed if a backing file is missing or truncated, or a disk's size has changed.
 
-    known: the stored configuration. For disks inside the target's VM, only the configured size is checked.
+    stored: the stored configuration. For disks inside the target's VM, only the configured size is checked.
     """
-    before = _images(known, paths)
+    stored_sizes = _backing_file_sizes(stored, paths)
     problems = []
-    for path, size in _images(saveconfig.document(lab), paths).items():
-        had = before.get(path)
-        if on_host and had is not None and not path.exists():
+    for path, size in _backing_file_sizes(saveconfig.document(lab), paths).items():
+        stored_size = stored_sizes.get(path)
+        is_new_disk = stored_size is None
+        if on_host and not is_new_disk and not path.exists():
             problems.append(Text("{path} is missing", path=path))
         elif on_host and path.exists() and path.stat().st_size < size:
             found = path.stat().st_size
@@ -127,13 +130,13 @@ def _check(lab: LabSpec, paths: LabPaths, known: dict[str, Any], *, on_host: boo
                     size=size,
                 )
             )
-        elif had is not None and had != size:
+        elif not is_new_disk and stored_size != size:
             shown = path if on_host else path.name
             problems.append(
                 Text(
                     "{path} was created with {had} bytes, but the lab file now specifies {size}",
                     path=shown,
-                    had=had,
+                    had=stored_size,
                     size=size,
                 )
             )

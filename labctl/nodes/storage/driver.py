@@ -81,7 +81,7 @@ class Driver(ABC):
 
     def log_out(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """End a running node's session with the lab's target. Raises ActionFailed."""
-        argv = ["iscsiadm", *_record(lab), "--logout"]
+        argv = ["iscsiadm", *_record_arguments(lab), "--logout"]
         done = engine.node(node.name).run(argv, timeout=LOGIN_SECONDS, check=False)
         if done.rc not in (0, NO_OBJECTS):
             what = Text(
@@ -118,10 +118,10 @@ class Driver(ABC):
 
     def answered(self, lines: Sequence[str]) -> NodeDisks:
         """Parse the output of question(): the lines "storage configured" and "storage disk NAME"."""
-        words = [line.split() for line in lines if line.startswith("storage ")]
+        rows = [line.split() for line in lines if line.startswith("storage ")]
         return NodeDisks(
-            configured=["storage", "configured"] in words,
-            disks=frozenset(word[2] for word in words if word[1] == "disk" and len(word) == 3),
+            configured=["storage", "configured"] in rows,
+            disks=frozenset(row[2] for row in rows if row[1] == "disk" and len(row) == 3),
         )
 
 
@@ -156,9 +156,9 @@ def log_in(node: NodeAccess, lab: LabSpec, files: Sequence[File]) -> None:
     """Write these files into a running node, log it in, and rescan its disks. Raises ActionFailed."""
     node.put(files)
     node.run(["systemctl", "daemon-reload"], timeout=30)
-    done = node.run(["iscsiadm", *_record(lab), "--login"], timeout=LOGIN_SECONDS, check=False)
+    done = node.run(["iscsiadm", *_record_arguments(lab), "--login"], timeout=LOGIN_SECONDS, check=False)
     if done.rc in (0, SESSION_EXISTS):  # an existing session needs a rescan to see new disks
-        done = node.run(["iscsiadm", *_record(lab), "--rescan"], timeout=LOGIN_SECONDS, check=False)
+        done = node.run(["iscsiadm", *_record_arguments(lab), "--rescan"], timeout=LOGIN_SECONDS, check=False)
     if not done.ok:
         what = Text(
             "{node} could not log in to the iSCSI target {target}.", node=node.name, target=lab.storage.target
@@ -179,8 +179,9 @@ def _failed(what: Text, node: str, lab: LabSpec, done: RunResult) -> ActionFaile
 
 def journal(node: NodeAccess, *units: str) -> str:
     """Return the last journal lines of these units, or the error message if the node does not answer."""
-    which = [word for unit in units for word in ("-u", unit)]
-    argv = ["journalctl", "--no-pager", "-n", "8", "-o", "cat", *which]
+    argv = ["journalctl", "--no-pager", "-n", "8", "-o", "cat"]
+    for unit in units:
+        argv += ["-u", unit]
     try:
         return node.run(argv, timeout=15).stdout.strip()
     except LabError as error:
@@ -191,5 +192,6 @@ def _portal(lab: LabSpec) -> str:
     return f"{lab.storage.address}:{PORT}"
 
 
-def _record(lab: LabSpec) -> list[str]:
+def _record_arguments(lab: LabSpec) -> list[str]:
+    """Return the iscsiadm arguments that select the node record of the lab's target."""
     return ["-m", "node", "-T", lab.storage.target, "-p", _portal(lab)]

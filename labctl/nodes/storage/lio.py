@@ -1,7 +1,7 @@
 """The lio driver: the kernel's target and the kernel's initiator, one session per node under its own name.
 
-docs/adr/0010-storage-drivers.md explains it.  Everything here runs on the host; the lab's daemon uses
-lio_access alone.
+docs/adr/0010-storage-drivers.md explains it. This module runs on the host; the lab's daemon uses only
+lio_access.
 """
 
 from __future__ import annotations
@@ -37,27 +37,16 @@ class Lio(Driver):
 
         Call it before the target's machine starts. Raises HostLacks, CommandFailed.
         """
-        found = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
-        if found:
+        lacks = lio_host.lacks(lio_host.inspect(lab.name, paths.root, lab.storage.target))
+        if lacks:
             raise HostLacks(
                 Text("The storage driver lio cannot run on this host."),
-                details=Joined("\n", [lack.what for lack in found]),
-                fix=found[0].fix,
+                details=Joined("\n", [lack.what for lack in lacks]),
+                fix=lacks[0].fix,
                 code="storage.driver_unavailable",
             )
         lio_host.load_modules()
-        before = _claim(lab.name, paths)
-        document = saveconfig.document(lab)
-        claim = Claim(
-            lab=lab.name,
-            root=str(paths.root),
-            targets=tuple(target["wwn"] for target in document["targets"]),
-            serials=_also(before.serials if before else (), document),
-            port=before.port if before else lio_host.free_port(),
-            started_iscsid=before.started_iscsid if before else not lio_host.iscsid_runs(),
-            made_fabric=before.made_fabric if before else not lio_kernel.has_fabric(),
-            made_folders=before.made_folders if before else Initiator().missing_folders(),
-        )
+        claim = _updated_claim(lab, paths)
         claim.save()
         lio_host.add_udev_rule(lab.name, lab.storage.target, claim.port)
         lio_host.start_iscsid()
@@ -80,10 +69,10 @@ class Lio(Driver):
         """Apply the configuration to the running target, and rescan the disks of the running nodes."""
         self.prepare(lab, paths)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
-        link = _link(lab)
+        access = _disk_access(lab)
         for node in lab.members:
             if engine.is_on(node.name):
-                link.rescan(engine, node.name)
+                access.rescan(engine, node.name)
 
     def started(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         """Create the node's disk devices, which are missing from its /dev after each start."""
@@ -91,29 +80,30 @@ class Lio(Driver):
         # prepare() runs in parallel with the nodes' start.
         wait_until(
             Text("the iSCSI target to accept connections"),
-            lambda: _claim(lab.name, paths),
+            lambda: _saved_claim(lab.name, paths),
             timeout=Deadline(SERVING_SECONDS, engine),
         )
-        _link(lab).attach(engine, node.name)
+        _disk_access(lab).attach(engine, node.name)
 
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
         engine.node(node.name).put(lio_node.boot_files())
-        _link(lab).attach(engine, node.name)
+        _disk_access(lab).attach(engine, node.name)
 
     def log_out(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
-        _link(lab).detach(engine, node.name)
+        _disk_access(lab).detach(engine, node.name)
 
     def recent_log(self, engine: Engine, node: str) -> str:
         """The node's sessions as the host sees them; the node itself has no record of them."""
         del engine
-        ours = [session for session in lio_kernel.sessions() if session.iface.endswith(f".{node}")]
-        return (
-            "\n".join(f"{session.initiator}: {session.state}, {len(session.luns)} disks" for session in ours)
-            or "no session"
-        )
+        sessions = [session for session in lio_kernel.sessions() if session.iface.endswith(f".{node}")]
+        lines = [f"{session.initiator}: {session.state}, {len(session.luns)} disks" for session in sessions]
+        return "\n".join(lines) or "no session"
 
     def question(self, lab: LabSpec) -> str:
-        """A node counts as configured if it has received its disks since it last booted."""
+        """Return the shell fragment that prints a node's storage state.
+
+        A node counts as configured if it has received its disks since it last booted.
+        """
         del lab
         file = lio_node.STATE_FILE
         return (
@@ -128,6 +118,11 @@ class Lio(Driver):
 def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
     """The settings for attaching the lab's nodes to its disks. port: of the portal on 127.0.0.1."""
     chap = lab.storage.chap
+    credentials = None
+    if chap:
+        credentials = ChapCredentials(
+            chap.userid, chap.password, chap.mutual_userid or "", chap.mutual_password or ""
+        )
     return AccessPlan(
         lab=lab.name,
         conf=str(paths.conf),
@@ -136,20 +131,18 @@ def access_plan(lab: LabSpec, paths: LabPaths, port: int) -> AccessPlan:
         port=port,
         names=tuple(disk.name for disk in lab.storage.disks),
         initiators={node.name: node.initiator for node in lab.members},
-        chap=ChapCredentials(chap.userid, chap.password, chap.mutual_userid or "", chap.mutual_password or "")
-        if chap
-        else None,
+        chap=credentials,
     )
 
 
 def cut_all(lab: str, paths: LabPaths) -> None:
     """Disconnect all nodes from the disks, before the lab's processes are killed. Raises ActionFailed."""
-    found = _plan(paths)
-    if found is None or _claim(lab, paths) is None:
+    plan = _saved_plan(paths)
+    if plan is None or _saved_claim(lab, paths) is None:
         return
-    link = DiskAccess(found, Initiator())
-    for node in found.initiators:
-        link.cut(node)
+    access = DiskAccess(plan, Initiator())
+    for node in plan.initiators:
+        access.cut(node)
 
 
 def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
@@ -158,14 +151,14 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
     This also works for a damaged lab, and returns quickly for a lab with another driver. Raises ActionFailed
     with a list of the objects that could not be removed.
     """
-    claim = _claim(lab, paths)
+    claim = _saved_claim(lab, paths)
     if claim is None and any(other.lab == lab for other in lio_host.read_claims()):
         return  # the objects belong to a lab of the same name in another state directory
-    host = Initiator(sys=sys)
+    initiator = Initiator(sys=sys)
     problems: list[str] = []
-    for iface in host.ifaces(lab):
-        problems += host.end_all(iface)
-        host.forget(iface)
+    for iface in initiator.ifaces(lab):
+        problems += initiator.end_all(iface)
+        initiator.forget(iface)
     if claim is not None:
         for target in claim.targets:
             problems += lio_kernel.remove_target(target, sys)
@@ -184,7 +177,27 @@ def cleanup(lab: str, paths: LabPaths, *, sys: Path = lio_kernel.SYS) -> None:
         _release(claim)
 
 
+def _updated_claim(lab: LabSpec, paths: LabPaths) -> Claim:
+    """Return the claim for the lab's current targets and disks.
+
+    An existing claim keeps its port, and its record of the host's state before the lab.
+    """
+    previous = _saved_claim(lab.name, paths)
+    document = saveconfig.document(lab)
+    return Claim(
+        lab=lab.name,
+        root=str(paths.root),
+        targets=tuple(target["wwn"] for target in document["targets"]),
+        serials=_with_new_serials(previous.serials if previous else (), document),
+        port=previous.port if previous else lio_host.free_port(),
+        started_iscsid=previous.started_iscsid if previous else not lio_host.iscsid_runs(),
+        made_fabric=previous.made_fabric if previous else not lio_kernel.has_fabric(),
+        made_folders=previous.made_folders if previous else Initiator().missing_folders(),
+    )
+
+
 def _release(claim: Claim) -> None:
+    """Delete a claim, and undo the lab's other changes to the host: new directories, and a started iscsid."""
     for folder in claim.made_folders:
         with contextlib.suppress(OSError):  # never created, or it holds the host's own records
             Path(folder).rmdir()
@@ -193,21 +206,22 @@ def _release(claim: Claim) -> None:
         lio_host.stop_iscsid()
 
 
-def _claim(lab: str, paths: LabPaths) -> Claim | None:
+def _saved_claim(lab: str, paths: LabPaths) -> Claim | None:
+    """Return the saved claim of the lab with this name and directory, if it has one."""
     mine = (lab, str(paths.root))
     return next((claim for claim in lio_host.read_claims() if (claim.lab, claim.root) == mine), None)
 
 
-def _plan(paths: LabPaths) -> AccessPlan | None:
+def _saved_plan(paths: LabPaths) -> AccessPlan | None:
     with contextlib.suppress(ValueError, KeyError, TypeError):
         return AccessPlan.load(paths.conf)
     return None
 
 
-def _link(lab: LabSpec) -> DiskAccess:
+def _disk_access(lab: LabSpec) -> DiskAccess:
     """The lab's DiskAccess on the host. Raises ActionFailed before prepare()."""
     paths = lab_paths(lab.name)
-    claim = _claim(lab.name, paths)
+    claim = _saved_claim(lab.name, paths)
     if claim is None:
         raise ActionFailed(
             Text("Lab {lab} has not reserved an iSCSI target in the host kernel.", lab=lab.name),
@@ -217,7 +231,7 @@ def _link(lab: LabSpec) -> DiskAccess:
     return DiskAccess(access_plan(lab, paths, claim.port), Initiator())
 
 
-def _also(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ...]:
+def _with_new_serials(known: Sequence[str], document: Mapping[str, object]) -> tuple[str, ...]:
     """Return the known serial numbers plus those in the configuration.
 
     The serial number of a removed disk is kept, so that cleanup() removes its storage object, too.

@@ -40,7 +40,7 @@ SERVING_SECONDS = 60.0
 PROBED_SECONDS = 30.0
 RECONNECT_SECONDS = 30.0
 OUTAGE_SECONDS = 24 * 3600  # I/O waits this long during the fault target-gone
-HELD_SECONDS = 180.0  # the other holder of the lock may need both a slow login and a slow disconnection
+LOCK_SECONDS = 180.0  # the other holder of the lock may need both a slow login and a slow disconnection
 
 
 class AccessPlan(Frozen):
@@ -89,30 +89,30 @@ class DiskAccess:
         iface, initiator = iface_name(self.plan.lab, node), self.plan.initiators[node]
         self._await_target(engine)
         session = self.host.session(iface)
-        known = session is not None and self._known(engine, node, session)
-        if known:
+        is_of_current_boot = session is not None and self._is_of_current_boot(engine, node, session)
+        if is_of_current_boot:
             self._open_portal()
             self._await_reconnection(iface)
         # cut() needs this lock, so the slow waits for the node and the target stay outside of it.
-        with self._held(node, "session"):
+        with self._locked(node, "session"):
             self._open_portal()
-            if not lio_kernel.has_acl(
-                self.plan.target, initiator, self.host.sys
-            ):  # a forced cut has removed the ACL
+            has_acl = lio_kernel.has_acl(self.plan.target, initiator, self.host.sys)
+            if not has_acl:  # a forced cut has removed it
                 engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
             session = self.host.session(iface)
-            if session is not None and not (known and session.state == "LOGGED_IN"):
+            is_usable = is_of_current_boot and session is not None and session.state == "LOGGED_IN"
+            if session is not None and not is_usable:
                 self._cut(node)
                 session = None
             if session is None:
                 session = self.host.log_in(iface, initiator, self.plan.target, self.plan.port, self.plan.chap)
-        self._place(engine, node, self._probed(session))
+        self._create_devices(engine, node, self._await_disks(session))
 
     def refresh(self, engine: Engine, node: str) -> None:
         """Update the node's devices from its session, e.g. for new partitions. Raises ActionFailed."""
         session = self.host.session(iface_name(self.plan.lab, node))
-        if session is not None and self._known(engine, node, session):
-            self._place(engine, node, session)
+        if session is not None and self._is_of_current_boot(engine, node, session):
+            self._create_devices(engine, node, session)
 
     def rescan(self, engine: Engine, node: str) -> None:
         """Look for LUNs that were added to the target. Raises ActionFailed."""
@@ -127,7 +127,7 @@ class DiskAccess:
         session = self.host.session(iface)
         if session is not None and engine.is_on(node):
             engine.node(node).run(lio_node.argv(), stdin=lio_node.nothing(), timeout=lio_node.SECONDS)
-        with self._held(node, "session"):
+        with self._locked(node, "session"):
             if session is not None:
                 self.host.log_out(session)
             self.host.forget(iface)
@@ -135,7 +135,7 @@ class DiskAccess:
     def suspend(self) -> None:
         """Make the target unreachable. The sessions stay, and their I/O waits. Raises OSError."""
         plan, sys = self.plan, self.host.sys
-        self._let_wait(OUTAGE_SECONDS)
+        self._set_recovery_timeouts(OUTAGE_SECONDS)
         lio_kernel.set_serving(plan.target, sys, enabled=False)
         # Without the portal it stays unreachable even if the target's machine enables it again.
         with contextlib.suppress(FileNotFoundError):
@@ -149,9 +149,10 @@ class DiskAccess:
         if is_on:
             for node in self.plan.initiators:
                 self._await_reconnection(iface_name(self.plan.lab, node))
-        self._let_wait(RECOVERY_SECONDS)  # last, because only a connected session accepts it
+        self._set_recovery_timeouts(RECOVERY_SECONDS)  # last, because only a connected session accepts it
 
-    def _let_wait(self, seconds: int) -> None:
+    def _set_recovery_timeouts(self, seconds: int) -> None:
+        """Set how long the I/O of every node's session waits after a lost connection."""
         for node in self.plan.initiators:
             if session := self.host.session(iface_name(self.plan.lab, node)):
                 lio_kernel.set_recovery_timeout(session, seconds, self.host.sys)
@@ -163,22 +164,23 @@ class DiskAccess:
         Then its session is ended, and the target confirms that none of its commands is pending. Raises
         ActionFailed or TimedOut if that cannot be confirmed.
         """
-        with self._held(node, "session"):
+        with self._locked(node, "session"):
             self._cut(node)
 
     def _cut(self, node: str) -> None:
+        """Do the work of cut(). The caller must hold the lock of the node's session."""
         initiator = self.plan.initiators[node]
         problems = self.host.end_all(iface_name(self.plan.lab, node))
         for problem in problems:
             log.warning("%s: %s", node, problem)
-        if problems or not self._idle(initiator):
+        if problems or not self._has_no_session(initiator):
             # iscsid may be gone; the target itself can still shut this initiator out.
             with contextlib.suppress(OSError):
                 lio_kernel.deny(self.plan.target, initiator, self.host.sys)
         try:
             wait_until(
                 Text("the iSCSI target to close the session of initiator {initiator}", initiator=initiator),
-                lambda: self._idle(initiator),
+                lambda: self._has_no_session(initiator),
                 timeout=Deadline.fixed(self.cut_timeout),
                 every=0.05,
             )
@@ -190,10 +192,10 @@ class DiskAccess:
                 code="storage.disconnect_unconfirmed",
             ) from None
 
-    def _idle(self, initiator: str) -> bool:
+    def _has_no_session(self, initiator: str) -> bool:
         return not lio_kernel.acl_in_use(self.plan.target, initiator, self.host.sys)
 
-    def _known(self, engine: Engine, node: str, session: IscsiSession) -> bool:
+    def _is_of_current_boot(self, engine: Engine, node: str, session: IscsiSession) -> bool:
         """Whether the session belongs to the node's current boot, according to the state file in its /run."""
         found = engine.node(node).run(["cat", lio_node.STATE_FILE], timeout=lio_node.SECONDS, check=False)
         with contextlib.suppress(ValueError, TypeError, KeyError):
@@ -210,7 +212,7 @@ class DiskAccess:
         )
 
     def _await_reconnection(self, iface: str) -> None:
-        """Give iscsid time to recover a session: a new one would leave the node's mounts dead."""
+        """Wait for iscsid to recover a session, because a new session would break the node's mounts."""
         with contextlib.suppress(TimedOut):
             wait_until(
                 Text("iSCSI session {session} to reconnect", session=iface),
@@ -241,7 +243,7 @@ class DiskAccess:
                     code="storage.cannot_listen",
                 )
 
-    def _probed(self, session: IscsiSession) -> IscsiSession:
+    def _await_disks(self, session: IscsiSession) -> IscsiSession:
         """Wait until the kernel has found all disks of the session, and return the updated session."""
         wanted = len(self.plan.names)
         seen = session
@@ -249,7 +251,8 @@ class DiskAccess:
         def complete() -> IscsiSession | None:
             nonlocal seen
             seen = self.host.session(session.iface) or seen
-            return seen if len(seen.luns) >= wanted and all(lun.size for lun in seen.luns) else None
+            has_all_disks = len(seen.luns) >= wanted and all(lun.size for lun in seen.luns)
+            return seen if has_all_disks else None
 
         return wait_until(
             Text(
@@ -262,21 +265,25 @@ class DiskAccess:
             last_seen=lambda: f"{seen.state}, LUNs {[lun.lun for lun in seen.luns]}",
         )
 
-    def _place(self, engine: Engine, node: str, session: IscsiSession) -> None:
+    def _create_devices(self, engine: Engine, node: str, session: IscsiSession) -> None:
+        """Create the devices and links of the session's disks in the node's /dev."""
         text = lio_node.placed(session, self.plan.names, self.plan.portal)
-        with self._held(node, "devices"):
+        with self._locked(node, "devices"):
             engine.node(node).run(lio_node.argv(), stdin=text, timeout=lio_node.SECONDS)
 
-    def _held(self, node: str, what: str) -> AbstractContextManager[object]:
+    def _locked(self, node: str, what: str) -> AbstractContextManager[object]:
         """Lock a node's session or devices, which `up` and the lab's daemon may change concurrently."""
         lock = Path(self.plan.conf) / f"lio-{node}.{what}.lock"
         return files.locked(
             lock,
             Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
-            timeout=HELD_SECONDS,
+            timeout=LOCK_SECONDS,
         )
 
 
 def through(plan: AccessPlan, network: int) -> DiskAccess:
-    """A DiskAccess for a process outside the host's network namespace that holds a descriptor of it."""
+    """Return a DiskAccess for a process outside the host's network namespace.
+
+    network: a file descriptor of that namespace.
+    """
     return DiskAccess(plan, Initiator(("nsenter", f"--net=/proc/self/fd/{network}", "--"), (network,)))

@@ -29,7 +29,7 @@ SETTLE_SECONDS = 0.3  # each partition has its own message, so wait for further 
 
 
 class LioKeeper:
-    """Keeps the nodes' sessions in step with their power.
+    """Ends a node's iSCSI session when the node is powered off, and creates a new one when it starts.
 
     conf: the lab's directory with the plan.  network: a descriptor of the host's network namespace.
     """
@@ -38,7 +38,7 @@ class LioKeeper:
         self._conf = conf
         self._engine = engine
         self._network = network
-        self._taken_away = False
+        self._is_suspended = False
 
     def cut(self, node: str) -> None:
         """Disconnect a node before its power-off. Raises ActionFailed if it might still write."""
@@ -52,40 +52,40 @@ class LioKeeper:
         Never raises: the node runs, the log has the reason, and `up` tries again.
         """
         link = self._link()
-        if link is None or node not in link.plan.initiators or self._taken_away:
+        if link is None or node not in link.plan.initiators or self._is_suspended:
             return
-        last = ""
+        last_error = ""
 
-        def tried() -> bool:
-            nonlocal last
+        def attempt() -> bool:
+            nonlocal last_error
             try:
                 if self._engine.is_on(node):
                     link.attach(self._engine, node)
             except LabError as error:
-                last = str(error)
+                last_error = str(error)
                 return False
             return True
 
         try:
             wait_until(
                 Text("the shared disks to become available to iSCSI initiator {initiator}", initiator=node),
-                tried,
+                attempt,
                 timeout=Deadline(ATTACH_SECONDS, self._engine),
                 every=0.5,
-                last_seen=lambda: last,
+                last_seen=lambda: last_error,
             )
         except LabError as error:
             log.warning("%s has no disks: %s", node, error)
 
     def take_away(self) -> None:
         """Make the target unreachable, and prevent new sessions. Raises OSError."""
-        self._taken_away = True
+        self._is_suspended = True
         if link := self._link():
             link.suspend()
 
     def give_back(self) -> None:
         """Undo take_away(), and attach the disks of the running nodes again."""
-        self._taken_away = False
+        self._is_suspended = False
         if link := self._link():
             link.resume(self._engine)
             for node in link.plan.initiators:
@@ -96,21 +96,11 @@ class LioKeeper:
         with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_KOBJECT_UEVENT) as uevents:
             uevents.bind((0, KERNEL_GROUP))
             while not stop.is_set():
-                uevents.settimeout(1.0)
-                changed: set[str] = set()
-                try:
-                    while True:
-                        changed.update(session_of(uevents.recv(65536)))
-                        uevents.settimeout(SETTLE_SECONDS)
-                except TimeoutError:
-                    pass
-                except OSError as error:  # ENOBUFS: some were lost
-                    log.info("uevents: %s", error)
-                    changed.update(f"session{session.sid}" for session in lio_kernel.sessions())
-                if changed:
+                if changed := _changed_sessions(uevents):
                     self._refresh(changed)
 
     def _refresh(self, changed: set[str]) -> None:
+        """Update the devices of the nodes that own these sessions, which are named as in sysfs."""
         link = self._link()
         if link is None:
             return
@@ -128,6 +118,22 @@ class LioKeeper:
     def _link(self) -> DiskAccess | None:
         plan = AccessPlan.load(self._conf)
         return through(plan, self._network) if plan is not None else None
+
+
+def _changed_sessions(uevents: socket.socket) -> set[str]:
+    """Wait up to a second for a burst of uevents, and return the sessions whose block devices changed."""
+    uevents.settimeout(1.0)
+    changed: set[str] = set()
+    try:
+        while True:
+            changed.update(session_of(uevents.recv(65536)))
+            uevents.settimeout(SETTLE_SECONDS)
+    except TimeoutError:
+        pass
+    except OSError as error:  # ENOBUFS: events were lost, so any session may have changed
+        log.info("uevents: %s", error)
+        changed.update(f"session{session.sid}" for session in lio_kernel.sessions())
+    return changed
 
 
 def session_of(message: bytes) -> list[str]:

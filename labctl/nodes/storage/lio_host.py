@@ -56,7 +56,7 @@ SYSTEMD = Path("/run/systemd/system")
 
 @dataclass(frozen=True)
 class Lack:
-    """One thing that the driver needs and the host lacks, and the command that fixes it."""
+    """A requirement of the driver that the host does not meet, and its fix."""
 
     what: str
     fix: str
@@ -68,7 +68,7 @@ class HostFacts:
 
     first_network: labctl runs in the network namespace of PID 1.
     modules: whether each kernel module is loaded or can be loaded.
-    busy: describes who else already serves the lab's target; empty if nobody does.
+    busy: describes the other lab or target that already uses the target's name; empty if there is none.
     install: the command that installs iscsiadm and iscsid on this host.
     """
 
@@ -96,7 +96,7 @@ def lacks(host: HostFacts) -> list[Lack]:
                 Text("run labctl outside the container"),
             )
         )
-    missing = [name for name, there in host.modules.items() if not there]
+    missing = [name for name, is_available in host.modules.items() if not is_available]
     if missing:
         found.append(
             Lack(
@@ -127,10 +127,10 @@ def inspect(
     """Collect the facts for lacks(), without changing the host."""
     return HostFacts(
         root=os.geteuid() == 0,
-        first_network=_same("/proc/self/ns/net", "/proc/1/ns/net"),
-        modules={name: _module(name, sys) for name in MODULES},
-        iscsiadm=_program("iscsiadm"),
-        iscsid=_program("iscsid"),
+        first_network=_same_inode("/proc/self/ns/net", "/proc/1/ns/net"),
+        modules={name: _has_module(name, sys) for name in MODULES},
+        iscsiadm=_has_program("iscsiadm"),
+        iscsid=_has_program("iscsid"),
         busy=busy(lab, root, target, sys=sys, claims=claims),
         install=install_command(),
     )
@@ -157,18 +157,18 @@ def busy(lab: str, root: Path, target: str, *, sys: Path = lio_kernel.SYS, claim
                 root=claim.root,
                 target=target,
             )
-    mine = any(target in claim.targets for claim in read_claims(claims) if claim not in others)
-    if not mine and lio_kernel.target_folder(target, sys).is_dir():
+    is_claimed_by_lab = any(target in claim.targets for claim in read_claims(claims) if claim not in others)
+    if not is_claimed_by_lab and lio_kernel.target_folder(target, sys).is_dir():
         return Text(
             "the host kernel already has an iSCSI target {target} that labctl did not create", target=target
         )
     return ""
 
 
-def _module(name: str, sys: Path) -> bool:
+def _has_module(name: str, sys: Path) -> bool:
+    """Whether a kernel module is loaded, built in, or can be loaded."""
     if (sys / "module" / name).is_dir():
         return True
-    # Succeeds for what is built in, too.
     return run.succeeds(["modprobe", "--dry-run", "--quiet", name], timeout=30)
 
 
@@ -185,7 +185,7 @@ def load_modules(*, sys: Path = lio_kernel.SYS) -> None:
         run.run(["mount", "-t", "configfs", "configfs", folder], timeout=20)
 
 
-def _program(name: str) -> bool:
+def _has_program(name: str) -> bool:
     try:
         run.run([name, "--version"], timeout=20, check=False)
     except HostLacks:
@@ -193,7 +193,7 @@ def _program(name: str) -> bool:
     return True
 
 
-def _same(path: str, other: str) -> bool:
+def _same_inode(path: str, other: str) -> bool:
     try:
         return Path(path).stat().st_ino == Path(other).stat().st_ino
     except OSError:

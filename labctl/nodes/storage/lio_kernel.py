@@ -76,6 +76,7 @@ def sessions(sys: Path = SYS) -> list[IscsiSession]:
 
 
 def _luns(session: Path) -> Iterator[SessionLun]:
+    """Yield the LUNs below a session's directory in sysfs that the kernel has recognised as disks."""
     for device in _devices(session):
         blocks = _entries(device / "block")
         if not blocks:  # not probed yet, or no disk
@@ -99,14 +100,12 @@ def _luns(session: Path) -> Iterator[SessionLun]:
 
 
 def _devices(session: Path) -> list[Path]:
-    """SCSI devices H:C:T:L below a session."""
-    return [
-        device
-        for target in _entries(session / "device")
-        if target.name.startswith("target")
-        for device in _entries(target)
-        if re.fullmatch(r"\d+:\d+:\d+:\d+", device.name)
-    ]
+    """Return the directories of a session's SCSI devices, which are named HOST:CHANNEL:TARGET:LUN."""
+    devices = []
+    for target in _entries(session / "device"):
+        if target.name.startswith("target"):
+            devices += [entry for entry in _entries(target) if re.fullmatch(r"\d+:\d+:\d+:\d+", entry.name)]
+    return devices
 
 
 def _block(entry: Path, partition: int = 0) -> BlockDevice:
@@ -170,7 +169,7 @@ def target_folder(target: str, sys: Path = SYS) -> Path:
 
 def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
     """Whether the target has a session of this initiator. Without one, none of its commands is pending."""
-    for group in _groups(target, sys):
+    for group in _portal_groups(target, sys):
         info = files.read(group / "acls" / initiator / "info")
         if info and not info.startswith("No active iSCSI Session"):
             return True
@@ -179,13 +178,13 @@ def acl_in_use(target: str, initiator: str, sys: Path = SYS) -> bool:
 
 def is_serving(target: str, sys: Path = SYS) -> bool:
     """Whether the target exists and is enabled."""
-    groups = _groups(target, sys)
+    groups = _portal_groups(target, sys)
     return bool(groups) and all(files.read(group / "enable") == "1" for group in groups)
 
 
 def set_serving(target: str, sys: Path = SYS, *, enabled: bool) -> None:
     """Enable or disable the target; disabling it closes all its connections. Raises OSError."""
-    for group in _groups(target, sys):
+    for group in _portal_groups(target, sys):
         if files.read(group / "enable") != str(int(enabled)):
             (group / "enable").write_text(f"{int(enabled)}\n")
 
@@ -200,7 +199,7 @@ def deny(target: str, initiator: str, sys: Path = SYS) -> None:
 
     The initiator's persistent reservations go with it.  Raises OSError.
     """
-    for group in _groups(target, sys):
+    for group in _portal_groups(target, sys):
         acl = group / "acls" / initiator
         luns = [lun for lun in _entries(acl) if lun.name.startswith("lun_")]
         for lun in luns:
@@ -212,7 +211,7 @@ def deny(target: str, initiator: str, sys: Path = SYS) -> None:
 
 
 def has_acl(target: str, initiator: str, sys: Path = SYS) -> bool:
-    return any((group / "acls" / initiator).is_dir() for group in _groups(target, sys))
+    return any((group / "acls" / initiator).is_dir() for group in _portal_groups(target, sys))
 
 
 def unit_serial(store: Path) -> str:
@@ -226,54 +225,54 @@ def remove_target(target: str, sys: Path = SYS) -> list[str]:
     The kernel requires that each object is removed before those that it refers to.
     """
     folder = target_folder(target, sys)
-    steps: list[Path] = []
-    for group in _groups(target, sys):
+    to_remove: list[Path] = []
+    for group in _portal_groups(target, sys):
         if (group / "enable").exists():
             with contextlib.suppress(OSError):
                 (group / "enable").write_text("0\n")
         for acl in _entries(group / "acls"):
             for lun in _entries(acl):
                 if lun.name.startswith("lun_"):
-                    steps += [*_links(lun), lun]
-            steps.append(acl)
+                    to_remove += [*_links(lun), lun]
+            to_remove.append(acl)
         for lun in _entries(group / "lun"):
-            steps += [*_links(lun), lun]
-        steps += [*_entries(group / "np"), group]
+            to_remove += [*_links(lun), lun]
+        portals = _entries(group / "np")
+        to_remove += [*portals, group]
     if folder.is_dir():
-        steps.append(folder)
-    return _removed(steps)
+        to_remove.append(folder)
+    return _remove_all(to_remove)
 
 
 def remove_stores(serials: Collection[str], sys: Path = SYS) -> list[str]:
-    """Remove the storage objects with these unit serial numbers, and their empty adapters."""
+    """Remove the storage objects with these serial numbers, and their empty adapters. Returns the errors."""
     problems: list[str] = []
     for backend in _entries(sys / CONFIGFS / "core"):
         stores = [store for store in _entries(backend) if unit_serial(store) in serials]
-        problems += _removed(stores)
+        problems += _remove_all(stores)
         if stores and not any(entry.is_dir() for entry in _entries(backend)):
-            problems += _removed([backend])
+            problems += _remove_all([backend])
     return problems
 
 
 def has_fabric(sys: Path = SYS) -> bool:
-    """Whether configfs has the directory of iSCSI targets, which holds its module."""
+    """Whether configfs has the directory of iSCSI targets, which keeps their kernel module in use."""
     return (sys / CONFIGFS / "iscsi").is_dir()
 
 
 def remove_fabric(sys: Path = SYS) -> list[str]:
     """Remove the directory of iSCSI targets unless there are other targets in it."""
     folder = sys / CONFIGFS / "iscsi"
-    if not has_fabric(sys) or any(
-        entry.name.startswith(("iqn.", "eui.", "naa.")) for entry in _entries(folder)
-    ):
+    has_targets = any(entry.name.startswith(("iqn.", "eui.", "naa.")) for entry in _entries(folder))
+    if not has_fabric(sys) or has_targets:
         return []
-    return _removed([folder])
+    return _remove_all([folder])
 
 
-def _removed(steps: Iterable[Path]) -> list[str]:
+def _remove_all(paths: Iterable[Path]) -> list[str]:
     """Remove these links and directories in order. Returns an error message for each failure."""
     problems = []
-    for path in steps:
+    for path in paths:
         try:
             if path.is_symlink():
                 path.unlink()
@@ -286,7 +285,8 @@ def _removed(steps: Iterable[Path]) -> list[str]:
     return problems
 
 
-def _groups(target: str, sys: Path) -> list[Path]:
+def _portal_groups(target: str, sys: Path) -> list[Path]:
+    """Return the directories of the target's portal groups."""
     return [entry for entry in _entries(target_folder(target, sys)) if entry.name.startswith("tpgt_")]
 
 

@@ -7,6 +7,7 @@ gone after a restart of the node, which shows that the session belongs to the pr
 from __future__ import annotations
 
 import json
+import string
 from collections.abc import Sequence
 
 from labctl.guest import scripts
@@ -32,7 +33,7 @@ ExecStart=-/usr/bin/timeout 60 sh -c 'until [ -e {STATE_FILE} ]; do sleep 0.2; d
 
 
 def boot_files() -> list[File]:
-    """Make Pacemaker wait for the disks: a Filesystem resource that starts before them fails."""
+    """Return the unit that makes Pacemaker wait for the disks, without which a Filesystem resource fails."""
     return [File(f"{UNITS}/{UNIT}", AWAIT_DISKS.encode()), at_boot(UNIT, UNITS)]
 
 
@@ -55,15 +56,7 @@ def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
     lines: list[str] = []
     disks: list[dict[str, object]] = []
     for lun, name in named(session.luns, names):
-        parts = [(lun.disk, name, ""), *((part, f"{name}{part.partition}", f"-part{part.partition}")
-                                         for part in lun.partitions)]  # fmt: skip
-        for block, inside, suffix in parts:
-            lines.append(_device(inside, block))
-            path = f"disk/by-path/ip-{portal}-iscsi-{session.target}-lun-{lun.lun}"
-            lines += [
-                f"LINK {link}{suffix} ../../{inside}"
-                for link in (path, *(f"disk/by-id/{i}" for i in ids(lun)))
-            ]
+        lines += _device_lines(lun, name, f"ip-{portal}-iscsi-{session.target}-lun-{lun.lun}")
         disks.append(
             {
                 "lun": lun.lun,
@@ -87,15 +80,33 @@ def placed(session: IscsiSession, names: Sequence[str], portal: str) -> str:
     return "\n".join(lines) + "\n\n" + json.dumps(state, indent=1) + "\n"
 
 
+def _device_lines(lun: SessionLun, name: str, path_name: str) -> list[str]:
+    """Return the DEVICE and LINK lines of a disk and its partitions.
+
+    name, path_name: the disk's names in the node's /dev and /dev/disk/by-path.
+    """
+    links = [f"disk/by-path/{path_name}", *(f"disk/by-id/{disk_id}" for disk_id in ids(lun))]
+    whole_disk = (lun.disk, name, "")
+    partitions = [(part, f"{name}{part.partition}", f"-part{part.partition}") for part in lun.partitions]
+    lines = []
+    for block, device_name, link_suffix in [whole_disk, *partitions]:
+        lines.append(_device(device_name, block))
+        lines += [f"LINK {link}{link_suffix} ../../{device_name}" for link in links]
+    return lines
+
+
 def named(luns: Sequence[SessionLun], names: Sequence[str]) -> list[tuple[SessionLun, str]]:
-    """Each LUN with its name in the node."""
-    free = iter(
-        name for name in (f"sd{chr(letter)}" for letter in range(ord("b"), ord("z") + 1)) if name not in names
-    )
-    return [
-        (lun, names[lun.lun - 1] if 0 < lun.lun <= len(names) else next(free))
-        for lun in sorted(luns, key=lambda disk: disk.lun)
-    ]
+    """Pair each LUN with its device name in the node.
+
+    names: the names of LUN 1, LUN 2, … Any other LUN gets the next unused name from sdb to sdz.
+    """
+    all_names = [f"sd{letter}" for letter in string.ascii_lowercase[1:]]
+    unused_names = (name for name in all_names if name not in names)
+    pairs = []
+    for lun in sorted(luns, key=lambda disk: disk.lun):
+        is_lab_disk = 0 < lun.lun <= len(names)
+        pairs.append((lun, names[lun.lun - 1] if is_lab_disk else next(unused_names)))
+    return pairs
 
 
 def ids(lun: SessionLun) -> list[str]:

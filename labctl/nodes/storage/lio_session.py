@@ -33,6 +33,7 @@ LOGOUT_SECONDS = 10.0
 GONE_SECONDS = 15.0
 RECOVERY_SECONDS = 120  # I/O waits this long for a target that is away; open-iscsi's default
 ALREADY = 15  # ISCSI_ERR_SESS_EXISTS
+_ANY_EXIT_CODE = range(1, 256)
 
 
 @dataclass(frozen=True)
@@ -90,7 +91,7 @@ class Initiator:
         node = ("-m", "node", "-T", target, "-p", portal, "-I", iface)
         self.iscsiadm(*node, "-o", "new")
         self._write(iface, _settings(chap))
-        result = self.iscsiadm(*node, "--login", timeout=LOGIN_SECONDS, accept=range(1, 256))
+        result = self.iscsiadm(*node, "--login", timeout=LOGIN_SECONDS, accept=_ANY_EXIT_CODE)
         if not result.ok and result.rc != ALREADY:
             self.forget(iface)
             raise ActionFailed(
@@ -136,7 +137,7 @@ class Initiator:
         result = None
         with contextlib.suppress(LabError):
             result = self.iscsiadm(
-                "-m", "session", "-r", str(session.sid), "-u", timeout=LOGOUT_SECONDS, accept=range(1, 256)
+                "-m", "session", "-r", str(session.sid), "-u", timeout=LOGOUT_SECONDS, accept=_ANY_EXIT_CODE
             )
         wait_until(
             Text(
@@ -163,18 +164,18 @@ class Initiator:
                 link.unlink()
 
     def missing_folders(self) -> tuple[str, ...]:
-        """The directories that iscsiadm will create, innermost first. Red Hat's package owns its own."""
+        """Return the record directories that do not exist yet and iscsiadm may create, innermost first."""
         folders = (root / name for root in self.roots for name in ("ifaces", "nodes", "static", ""))
         return tuple(str(folder) for folder in folders if not folder.exists())
 
     def ifaces(self, lab: str) -> list[str]:
-        """The lab's ifaces, from records and sessions alike."""
-        mine = f"{PREFIX}.{lab}."
+        """Return the names of the lab's ifaces that have a record or a session."""
+        lab_prefix = f"{PREFIX}.{lab}."
         names = {session.iface for session in lio_kernel.sessions(self.sys)}
         for root in self.roots:
             names.update(path.name for path in root.glob("ifaces/*"))
             names.update(path.name for path in root.glob("nodes/*/*/*"))
-        return sorted(name for name in names if name.startswith(mine))
+        return sorted(name for name in names if name.startswith(lab_prefix))
 
     def _records(self, iface: str) -> list[Path]:
         """Node records: nodes/TARGET/ADDRESS,PORT,TPGT/IFACE."""
@@ -199,6 +200,7 @@ def iface_name(lab: str, node: str) -> str:
 
 
 def _settings(chap: ChapCredentials | None) -> dict[str, str]:
+    """Return the settings of a node record, with the names of iscsid.conf."""
     settings = {
         "node.startup": "manual",
         "node.conn[0].startup": "manual",

@@ -42,20 +42,23 @@ class VmLio(Driver):
         return _login_files(lab, lab.family_of(node)) if login else []
 
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002
-        machine = engine.node(TARGET)
-        machine.put([_config(paths)])
-        machine.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
+        target = engine.node(TARGET)
+        target.put([_config(paths)])
+        target.run([PROGRAM, "apply", OWN_DISKS, CONFIG], timeout=60)
 
     def log_in(self, engine: Engine, lab: LabSpec, node: NodeSpec) -> None:
-        machine, family = engine.node(node.name), lab.family_of(node)
-        driver.log_in(machine, lab, _login_files(lab, family))
-        machine.run(["systemctl", "reset-failed", driver.login_unit(family)], timeout=30, check=False)
+        vm, family = engine.node(node.name), lab.family_of(node)
+        driver.log_in(vm, lab, _login_files(lab, family))
+        vm.run(["systemctl", "reset-failed", driver.login_unit(family)], timeout=30, check=False)
 
     def recent_log(self, engine: Engine, node: str) -> str:
         return driver.journal(engine.node(node), "iscsid", "*iscsi.service")
 
     def question(self, lab: LabSpec) -> str:
-        """A failed login at boot counts as not configured, so that `up` retries it."""
+        """Return the shell fragment that prints a node's storage state.
+
+        A failed login at boot counts as not configured, so that `up` retries it.
+        """
         units = self.login_units(lab)
         # EL's iscsi.service ignores iscsiadm's exit code (ExecStart=-), so it is active after a failed login.
         status = f"systemctl show -P ExecMainStatus {_login_units(lab)}"
@@ -84,6 +87,7 @@ def _config(paths: LabPaths) -> File:
 
 
 def _login_files(lab: LabSpec, family: Family) -> list[File]:
+    """Return the iSCSI node record, with any mutual CHAP credentials, and the link that logs in at boot."""
     text, chap = driver.login_record(lab), lab.storage.chap
     if chap and chap.mutual_userid and chap.mutual_password:
         mutual = {"username_in": chap.mutual_userid, "password_in": chap.mutual_password}

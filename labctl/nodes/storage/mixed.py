@@ -18,10 +18,10 @@ class Mixed(VmLio):
 
     def __init__(self) -> None:
         self._containers = Userspace()
-        self._machines = VmLio()
+        self._vms = VmLio()
 
     def _driver_for(self, node: NodeSpec) -> Driver:
-        return self._machines if node.runtime.own_kernel else self._containers
+        return self._vms if node.runtime.own_kernel else self._containers
 
     def node_files(self, lab: LabSpec, node: NodeSpec, *, login: bool) -> list[File]:
         return self._driver_for(node).node_files(lab, node, login=login)

@@ -87,6 +87,7 @@ def _disk(name: str, size: int, serial: str) -> dict[str, Any]:
 def _target(
     lab: LabSpec, iqn: str, disks: list[str], initiators: list[str], chap: ChapSpec | None
 ) -> dict[str, Any]:
+    """Describe a target with one portal group, a LUN for each disk, and an ACL for each initiator."""
     luns = list(enumerate(disks, FIRST_LUN))
     tpg = {
         "attributes": {
@@ -115,6 +116,7 @@ def _target(
 
 
 def _acl(iqn: str, initiator: str, luns: list[int], chap: ChapSpec | None) -> dict[str, Any]:
+    """Describe the ACL that gives an initiator write access to these LUNs."""
     acl: dict[str, Any] = {
         "attributes": {},
         "mapped_luns": [

@@ -29,26 +29,33 @@ def trial(engine: Engine, lab: LabSpec, target: TargetFacts) -> DataTestFacts:
             untried=Text("the iSCSI target is not responding; see the result of check `storage.target`")
         )
     machines = engine.observe()
-    on = [node for node in lab.members if node.name in machines and machines[node.name].state is State.ON]
-    if len(on) < 2:
+    running = [
+        node for node in lab.members if node.name in machines and machines[node.name].state is State.ON
+    ]
+    if len(running) < 2:
         return DataTestFacts(untried=Text("two running nodes are required"))
-    writer, reader = on[0], on[1]
+    writer, reader = running[:2]
     if not _has_qemu_io(engine, writer):
         return DataTestFacts(
             untried=Text("the nodes' distribution has no user-space iSCSI initiator for this test")
         )
     pattern, offset = 1 + secrets.randbelow(255), (writer.index - 1) * BLOCK
-    block = f"-P {pattern} {offset} {BLOCK}"
-    check = saveconfig.check_target(lab)
-    writer_image = _image(lab, check, saveconfig.check_initiator(writer.initiator))
-    reader_image = _image(lab, check, saveconfig.check_initiator(reader.initiator))
+    block = f"-P {pattern} {offset} {BLOCK}"  # qemu-io writes this byte pattern, and verifies it on reading
+    hidden_target = saveconfig.check_target(lab)
+    writer_image = _image_arguments(lab, hidden_target, saveconfig.check_initiator(writer.initiator))
+    reader_image = _image_arguments(lab, hidden_target, saveconfig.check_initiator(reader.initiator))
     at_writer, at_reader = engine.node(writer.name), engine.node(reader.name)
-    write_error = _io(at_writer, writer_image, [f"write {block}", "flush"])
-    read_error = "nothing was written" if write_error else _io(at_reader, reader_image, [f"read {block}"])
+    write_error = _run_qemu_io(at_writer, writer_image, [f"write {block}", "flush"])
+    if write_error:
+        read_error = "nothing was written"
+    else:
+        read_error = _run_qemu_io(at_reader, reader_image, [f"read {block}"])
 
+    # An initiator without an ACL must be rejected, even if it knows the CHAP password.
     stranger = f"{writer.initiator}.stranger"
     password = lab.storage.chap.password if lab.storage.chap else None
-    refusal = _io(at_writer, ["-r", *_image(lab, lab.storage.target, stranger)], ["read 0 512"], password)
+    stranger_image = ["-r", *_image_arguments(lab, lab.storage.target, stranger)]
+    refusal = _run_qemu_io(at_writer, stranger_image, ["read 0 512"], password)
     acl_error = ""
     if not refusal:
         acl_error = Text(
@@ -68,7 +75,7 @@ def _has_qemu_io(engine: Engine, node: NodeSpec) -> bool:
         return False
 
 
-def _image(lab: LabSpec, target: str, initiator: str) -> list[str]:
+def _image_arguments(lab: LabSpec, target: str, initiator: str) -> list[str]:
     """qemu-io's arguments for the first LUN of a target, under this initiator name."""
     options = {
         "driver": "raw",
@@ -86,9 +93,14 @@ def _image(lab: LabSpec, target: str, initiator: str) -> list[str]:
     return [*arguments, "--image-opts", ",".join(f"{key}={value}" for key, value in options.items())]
 
 
-def _io(node: NodeAccess, image: Sequence[str], commands: Sequence[str], password: str | None = None) -> str:
+def _run_qemu_io(
+    node: NodeAccess, image: Sequence[str], commands: Sequence[str], password: str | None = None
+) -> str:
     """Run qemu-io, with the CHAP password as its input. Returns the error; empty on success."""
-    argv = ["qemu-io", *(word for command in commands for word in ("-c", command)), *image]
+    argv = ["qemu-io"]
+    for command in commands:
+        argv += ["-c", command]
+    argv += image
     try:
         done = node.run(argv, timeout=STEP_SECONDS, check=False, stdin=password)
     except LabError as error:

@@ -54,7 +54,9 @@ class Userspace(Driver):
         family = lab.family_of(node)
         files = [*_library(), *(_program(name) for name in PROGRAMS), *_units(family), _login_at_boot(family)]
         files.append(File(ROOT_SETTING, family.paths["iscsi_records"].encode()))
-        return files + ([_record(lab, family)] if login else [])
+        if login:
+            files.append(_record(lab, family))
+        return files
 
     def update(self, engine: Engine, lab: LabSpec, paths: LabPaths) -> None:  # noqa: ARG002 (the file says it all)
         engine.node(TARGET).run(["labctl-target", "apply", CONFIG], timeout=60)
@@ -79,7 +81,7 @@ class Userspace(Driver):
 
 
 def _library() -> list[File]:
-    """All of labctl.guest but the scripts, which are sent when they are needed."""
+    """Return the modules of labctl.guest, except for the scripts, which are sent when they are needed."""
     return [
         File(f"{LIBRARY}/labctl/guest/{path.relative_to(GUEST)}", path.read_bytes())
         for path in sorted(GUEST.rglob("*.py"))
@@ -88,6 +90,7 @@ def _library() -> list[File]:
 
 
 def _program(name: str) -> File:
+    """Return the launcher script of one of PROGRAMS."""
     # Python starts faster without the distribution's packages; an older image has targetcli there.
     flags = "-I" if name == "targetcli" else "-IS"
     text = PROGRAM.format(flags=flags, library=LIBRARY, package=PROGRAMS[name])

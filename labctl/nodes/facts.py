@@ -27,10 +27,11 @@ TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was to
 # A non-zero exit code of these is not an error: it is part of the answer (boot), or the tool is optional
 # (filter).
 MAY_FAIL = frozenset({"boot", "filter"})
-# pcsd, and what waits for it at boot.
+# pcsd's units, and the units that wait for them at boot.
 LATE_UNITS = frozenset(
     {"pcsd.service", "pcsd-ruby.service", "multi-user.target", "systemd-update-utmp-runlevel.service"}
 )
+_TRACKING_FIELDS = 14  # in the CSV output of `chronyc tracking`
 
 
 @dataclass(frozen=True)
@@ -139,7 +140,7 @@ class ProbeFailure:
 
 @dataclass(frozen=True)
 class NodeFacts:
-    """What the probe found in one node. A fact that the request has not asked for keeps its default."""
+    """The facts that the probe found in one node. A fact that was not requested keeps its default."""
 
     hostname: str = ""
     uptime: float = 0.0
@@ -188,11 +189,11 @@ class NodeFacts:
 
     @property
     def membership(self) -> Membership:
-        addresses = tuple(
-            address.partition("/")[0] for nic in self.nics.values() for address in nic.addresses
-        )
-        assigned = tuple(address for address in addresses if not address.startswith("127."))
-        return Membership(self.conf, self.hosts, assigned, self.corosync, self.cluster, self.connections)
+        addresses: list[str] = []
+        for nic in self.nics.values():
+            addresses += [address.partition("/")[0] for address in nic.addresses]
+        not_loopback = tuple(address for address in addresses if not address.startswith("127."))
+        return Membership(self.conf, self.hosts, not_loopback, self.corosync, self.cluster, self.connections)
 
     @property
     def booted(self) -> bool:
@@ -214,11 +215,12 @@ class NodeFacts:
 
     def is_starting(self, unit: str) -> bool:
         """Whether the unit is starting or has a queued job. Waiting for an auto-restart does not count."""
-        if (known := self.units.get(unit)) is None or known.active == "active":
+        known = self.units.get(unit)
+        if known is None or known.active == "active":
             return False
-        return f"{unit}.service" in self.jobs or (
-            known.active == "activating" and known.sub != "auto-restart"
-        )
+        has_job = f"{unit}.service" in self.jobs
+        is_activating = known.active == "activating" and known.sub != "auto-restart"
+        return has_job or is_activating
 
 
 Facts: TypeAlias = Mapping[str, NodeFacts | ProbeFailure]
@@ -233,41 +235,46 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
     if document["format"] != FORMAT:
         raise ValueError(f"the probe's format is {document['format']}, not {FORMAT}")
     commands: Mapping[str, Mapping[str, Any]] = document["commands"]
-    # `out` has the output of every program that exited, and `good` only of those that succeeded.
-    out = {name: str(answer["out"]) if answer["rc"] is not None else "" for name, answer in commands.items()}
-    good = {name: text if commands[name]["rc"] == 0 else "" for name, text in out.items()}
-    whole_cib = good["cib"] if good.get("cib", "").startswith("<cib") else ""
-    if whole_cib:
-        good["cib"] = _configuration_section(whole_cib)
-    routes = [route for route in _documents(good, "routes") if route.get("dst") == "default"]
-    controller, cluster = controller_state(good.get("controller", "")), _view(good.get("crm_mon", ""))
+    # The output of each program, by its name. It is "" in `exited` if the program has no exit code, and in
+    # `succeeded` unless its exit code is 0.
+    exited: dict[str, str] = {}
+    succeeded: dict[str, str] = {}
+    for name, result in commands.items():
+        exited[name] = str(result["out"]) if result["rc"] is not None else ""
+        succeeded[name] = exited[name] if result["rc"] == 0 else ""
+
+    cib, whole_cib = succeeded.get("cib", ""), ""
+    if cib.startswith("<cib"):  # the probe has read the status too
+        cib, whole_cib = _configuration_section(cib), cib
+    depends_on_time = "<date_expression" in cib  # the result must not be cached then
+    parse = _configuration.__wrapped__ if depends_on_time else _configuration
+    fencing, policy, clones = parse(cib)
+
+    controller = controller_state(succeeded.get("controller", ""))
+    cluster = _view(succeeded.get("crm_mon", ""))
     if cluster is not None:
         cluster = replace(cluster, busy=is_busy_state(controller, of_dc=False))
-    corosync = parse_corosync(good.get("links", ""), out.get("quorum", ""), good.get("cmap", ""))
+    corosync = parse_corosync(succeeded.get("links", ""), exited.get("quorum", ""), succeeded.get("cmap", ""))
     if "quorum" in commands and commands["quorum"]["rc"] is None:
         corosync = None  # the other tools' answers alone would read as a cluster without members or votes
-    cib = good.get("cib", "")
-    depends_on_time = "<date_expression" in cib  # the result must not be cached then
-    read = _configuration.__wrapped__ if depends_on_time else _configuration
-    fencing, policy, clones = read(cib)
     return NodeFacts(
         hostname=str(document["hostname"]),
         uptime=float(document["uptime"]),
         clock=clock,
-        units=_units(out.get("units", ""), float(document["monotonic"])),
-        failed_units=parse_failed_units(out.get("failed", "")),
-        jobs=tuple(row[1] for row in map(str.split, out.get("jobs", "").splitlines()) if len(row) > 2),
-        nics={nic.name: nic for nic in map(_nic, _documents(good, "addresses"))},
-        gateway=str(routes[0].get("gateway", "")) if routes else "",
+        units=_units(exited.get("units", ""), float(document["monotonic"])),
+        failed_units=parse_failed_units(exited.get("failed", "")),
+        jobs=_units_with_jobs(exited.get("jobs", "")),
+        nics={nic.name: nic for nic in map(_nic, _documents(succeeded, "addresses"))},
+        gateway=_default_gateway(_documents(succeeded, "routes")),
         names={name: tuple(addresses) for name, addresses in document["names"].items()},
         reach=dict(document["reach"]),
         outside=document["outside"],
         disk_free=int(document["root"]["free"]),
         full=tuple(document.get("full", ())),
-        blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _documents(good, "blocks")},
+        blocks={str(disk["name"]): int(disk["size"] or 0) for disk in _documents(succeeded, "blocks")},
         mounts={point: (kind, source) for point, kind, source in document["mounts"]},
-        stratum=_stratum(good.get("tracking", "")),
-        sources=_sources(good.get("sources", "")),
+        stratum=_stratum(succeeded.get("tracking", "")),
+        sources=_sources(succeeded.get("sources", "")),
         corosync_conf=bool(document["corosync_conf"]),
         corosync=corosync,
         cluster=cluster,
@@ -276,20 +283,20 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         cib=hashlib.sha256(cib.encode()).hexdigest()[:16] if cib else "",
         pcs_hosts=None if document["pcs_hosts"] is None else tuple(document["pcs_hosts"]),
         disks={str(disk["name"]): _disk(disk, commands) for disk in document.get("disks", ())},
-        power={name[4:]: _power(commands[name]) for name in commands if name.startswith("bmc:")},
-        silent={name: _reason(it) for name, it in commands.items() if it["rc"] != 0 and name not in MAY_FAIL},
+        power=_power_states(commands),
+        silent=_failures(commands),
         configuration_xml=cib,
         whole_cib=whole_cib,
         configuration=policy,
         pcsd=dict(document.get("pcsd", {})),
         qnetd=dict(document.get("qnetd", {})),
         at_boot=frozenset(str(unit).removesuffix(".service") for unit in document.get("at_boot", ())),
-        filters=any("drop" in line or "reject" in line for line in _rows(good, "filter")),
+        filters=any("drop" in line or "reject" in line for line in _rows(succeeded, "filter")),
         conf=str(document.get("conf", "")),
-        boot=out.get("boot", "").strip(),
-        answers=tuple(_rows(out, "question")),
-        scores=parse_scores(good.get("scores", "")),
-        journal=tuple(_rows(good, "journal")),
+        boot=exited.get("boot", "").strip(),
+        answers=tuple(_rows(exited, "question")),
+        scores=parse_scores(succeeded.get("scores", "")),
+        journal=tuple(_rows(succeeded, "journal")),
         clones=clones,
         hosts=parse_hosts(str(document.get("hosts", ""))),
         connections=parse_connections(cib or commands.get("crm_mon", {}).get("cib", "")),
@@ -320,6 +327,28 @@ def parse_failed_units(listing: str) -> tuple[str, ...]:
     return tuple(unit for unit in units if not unit.endswith(".scope"))
 
 
+def _units_with_jobs(listing: str) -> tuple[str, ...]:
+    """Return the units in the output of `systemctl list-jobs`, whose columns are job, unit, type, state."""
+    rows = [line.split() for line in listing.splitlines()]
+    return tuple(row[1] for row in rows if len(row) > 2)
+
+
+def _default_gateway(routes: list[Mapping[str, Any]]) -> str:
+    for route in routes:
+        if route.get("dst") == "default":
+            return str(route.get("gateway", ""))
+    return ""
+
+
+def _failures(commands: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
+    """Return the reason for each program of the probe that has failed, by its name."""
+    failures = {}
+    for name, result in commands.items():
+        if result["rc"] != 0 and name not in MAY_FAIL:
+            failures[name] = _reason(result)
+    return failures
+
+
 def _rows(outputs: Mapping[str, str], name: str) -> list[str]:
     return [line for line in outputs.get(name, "").splitlines() if line.strip()]
 
@@ -340,6 +369,7 @@ def _units(text: str, now: float) -> dict[str, Unit]:
 
 
 def _nic(item: Mapping[str, Any]) -> NicFacts:
+    """Parse one interface from the output of `ip -json address`."""
     addresses = [
         f"{address['local']}/{address['prefixlen']}"
         for address in item.get("addr_info", ())
@@ -352,24 +382,38 @@ def _nic(item: Mapping[str, Any]) -> NicFacts:
 def _stratum(text: str) -> int | None:
     """Return the stratum from the CSV output of `chronyc tracking`: reference, its name, stratum, …"""
     values = text.strip().split(",")
-    return int(values[2]) if len(values) >= 14 and values[2].isdecimal() else None
+    return int(values[2]) if len(values) >= _TRACKING_FIELDS and values[2].isdecimal() else None
 
 
 def _sources(text: str) -> tuple[TimeSource, ...]:
     """Parse the CSV output of `chronyc sources`: mode, state, address, stratum, poll, reach (octal), …"""
-    rows = [line.split(",") for line in text.splitlines()]
-    rows = [row for row in rows if len(row) >= 6 and row[3].isdecimal() and row[5].isdecimal()]
-    return tuple(TimeSource(row[2], row[1], int(row[5], 8)) for row in rows)
+    sources = []
+    for line in text.splitlines():
+        row = line.split(",")
+        if len(row) < 6:
+            continue
+        _, state, address, stratum, _, reach = row[:6]
+        if stratum.isdecimal() and reach.isdecimal():
+            sources.append(TimeSource(address, state, int(reach, 8)))
+    return tuple(sources)
 
 
-def _power(done: Mapping[str, Any]) -> str:
-    answer = str(done["out"]).strip().lower()
-    if done["rc"] == 0 and answer.startswith("chassis power is "):
+def _power_states(commands: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
+    """Return the power state that each queried BMC has reported, from the commands named bmc:NAME."""
+    queries = [name for name in commands if name.startswith("bmc:")]
+    return {name.removeprefix("bmc:"): _power(commands[name]) for name in queries}
+
+
+def _power(result: Mapping[str, Any]) -> str:
+    """Parse the result of ipmitool's power status into "on", "off" or "no answer: REASON"."""
+    answer = str(result["out"]).strip().lower()
+    if result["rc"] == 0 and answer.startswith("chassis power is "):
         return answer.rpartition(" ")[2]
-    return f"no answer: {_reason(done).splitlines()[-1]}"
+    return f"no answer: {_reason(result).splitlines()[-1]}"
 
 
 def _disk(disk: Mapping[str, Any], commands: Mapping[str, Mapping[str, Any]]) -> DiskFacts:
+    """Combine the description of a shared disk with the result of the probe's test read, if it ran one."""
     read = commands.get(f"read:{disk['name']}", {"rc": 0})
     trouble = "" if read["rc"] == 0 else _reason(read).splitlines()[0]
     return DiskFacts(str(disk["name"]), int(disk["size"]), str(disk["wwn"]), trouble)

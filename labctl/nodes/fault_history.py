@@ -1,4 +1,4 @@
-"""The host's record of outages: when labctl caused them, and what a lesson or drill has measured.
+"""The host's record of outages: when labctl caused them, and the durations that lessons and drills measured.
 
 The timeline and `why` read it, so that they give an outage the same start and length. The file has one JSON
 object per line. Nothing depends on its completeness, so a line that cannot be written or read is skipped.

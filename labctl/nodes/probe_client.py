@@ -30,8 +30,8 @@ from labctl.nodes.engine.base import NodeAccess, State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, parse_node
 from labctl.pacemaker.log_events import EVENT_MARKERS
 
-# only: the programs to run, by their names in the probe; all if empty.  units: those to report.
-# names, ping, disks, bmcs, pcsd, qnetd, outside: what to test.
+# The defaults of a request to the probe. only: the programs to run, by their names in the probe; all if
+# empty.  units: the systemd units to report.  names, ping, disks, bmcs, pcsd, qnetd, outside: tests to run.
 BASIC_REQUEST: Mapping[str, Any] = {
     "markers": EVENT_MARKERS, "member": False, "only": [], "units": [],
     "names": [], "ping": [], "disks": [], "bmcs": [], "pcsd": [], "qnetd": [], "outside": False,
@@ -41,7 +41,8 @@ GREETING_SECONDS = 1.0  # the monitor serves one client at a time
 START_SECONDS = 10.0
 MAX_ANSWER_BYTES = 64_000_000
 MONITOR_CRASHED = "!"  # as in the monitor, which is slow to import
-# An exit code and the output: a traceback, an interpreter that cannot start, SIGILL, SIGABRT or SIGSEGV.
+# Matches the exit code and output of a crashed Python: 1 with a traceback, 126 or 127 if the interpreter
+# cannot start, and 132, 134 or 139 for SIGILL, SIGABRT or SIGSEGV.
 PYTHON_FAILED = re.compile(r'\A1\n.*(File "|Fatal Python error)|\A12[67]\n.*python3|\A13[249]\b', re.DOTALL)
 
 _parsing = threading.Lock()  # so that each node finds the others' identical CIB in the cache
@@ -65,8 +66,8 @@ def probe_node(
         reason = internal_failures.noted(crash).message
     except LabError as error:
         # The details end with the last line of the output. They begin with the probe's source.
-        said = error.details.strip().splitlines()[-1:]
-        reason = Text("it does not answer: {reason}", reason=Joined(" ", [error.message, *said]))
+        last_line = error.details.strip().splitlines()[-1:]
+        reason = Text("it does not answer: {reason}", reason=Joined(" ", [error.message, *last_line]))
     return ProbeFailure(node.name, State.ON.value, reason)
 
 
@@ -92,7 +93,8 @@ def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fr
     before = time.time()
     output = None if fresh else _ask_monitor(node, request, timeout)
     if output is None:
-        before, argv = time.time(), ["python3", "-I", "-S", "-c", scripts.source("probe.py")]
+        before = time.time()
+        argv = ["python3", "-I", "-S", "-c", scripts.source("probe.py")]
         output = run_script(node, argv, timeout, json.dumps(request))
     after = time.time()
     try:
@@ -109,7 +111,10 @@ def _collect(node: NodeAccess, request: Mapping[str, Any], timeout: float, *, fr
 
 
 def run_script(node: NodeAccess, argv: Sequence[str], timeout: float, stdin: str | None = None) -> str:
-    """The output of one of labctl's Python scripts. Raises LabError, with PROBE_CRASHED if Python failed."""
+    """Run one of labctl's Python scripts in the node, and return its output.
+
+    Raises LabError, which has the code PROBE_CRASHED if Python itself failed.
+    """
     try:
         return node.run(argv, timeout=timeout, stdin=stdin).stdout
     except CommandFailed as error:
@@ -121,9 +126,9 @@ def run_script(node: NodeAccess, argv: Sequence[str], timeout: float, stdin: str
 
 
 class MonitorRunner:
-    """Runs short commands that change nothing through a node's monitor, which saves an exec of podman.
+    """Runs short read-only commands through a node's monitor, which is cheaper than a podman exec.
 
-    A command runs directly if the node has no monitor, or if that gives no result.
+    A command runs directly if the node has no monitor, or if the monitor returns no result.
     """
 
     def __init__(self, node: NodeAccess) -> None:
@@ -132,7 +137,7 @@ class MonitorRunner:
     def run(
         self, argv: Sequence[str], *, timeout: float, check: bool = True, stdin: str | None = None
     ) -> RunResult:
-        """As NodeAccess.run()."""
+        """Run a command, with the arguments and errors of NodeAccess.run()."""
         request = {"pace": self._node.timeout_factor, "argv": list(argv), "stdin": stdin or ""}
         done = json.loads(_ask_monitor(self._node, request, START_SECONDS) or "null")
         if done is None:
@@ -162,7 +167,7 @@ def _ask_monitor(node: NodeAccess, request: Mapping[str, Any], timeout: float) -
         return None
     try:
         answer = _exchange(directory / name, request, node.timeout_factor, Deadline(timeout, node))
-    except (FileNotFoundError, ConnectionRefusedError):
+    except (FileNotFoundError, ConnectionRefusedError):  # start the monitor, which answers this request too
         argv = scripts.command(MONITOR, {"socket": f"/run/{name}"})
         try:
             return run_script(node, argv, timeout, json.dumps(request))
@@ -204,7 +209,7 @@ def _exchange(path: Path, request: Mapping[str, Any], timeout_factor: float, dea
         stack.callback(os.close, descriptor)
         monitor.settimeout(scaled(GREETING_SECONDS, timeout_factor))
         monitor.connect(f"/proc/self/fd/{descriptor}")
-        monitor.recv(1)
+        monitor.recv(1)  # the greeting, which shows that the monitor is not serving another client
         monitor.sendall(json.dumps(request).encode())
         monitor.shutdown(socket.SHUT_WR)
         answer = bytearray()

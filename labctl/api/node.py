@@ -16,6 +16,7 @@ from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
+from labctl.base.wait import NotYet
 from labctl.lab.transport import CLIENT_FAILED, CopyEndpoint, marked
 from labctl.nodes.engine.base import State
 
@@ -165,7 +166,7 @@ class Node:
 
         Raises TimedOut, with the last exit code and output.
         """
-        from labctl.api.wait_attempts import NotYet, wait_for
+        from labctl.api.wait_attempts import wait_for
 
         require_type("output", output, "str")
         require_type("timeout", timeout, "float | None")
@@ -188,7 +189,7 @@ class Node:
 
         Raises TimedOut, with the last error of the connection.
         """
-        from labctl.api.wait_attempts import NotYet, wait_for
+        from labctl.api.wait_attempts import wait_for
 
         if not 0 < port < 2**16:
             raise UsageError(Text("{port} is not a port number.", port=port), code="wait.invalid_port")

@@ -17,7 +17,7 @@ from labctl.base import internal_failures
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Joined, Text
-from labctl.base.wait import wait_until
+from labctl.base.wait import NotYet, wait_until
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster import state
@@ -27,10 +27,6 @@ from labctl.pacemaker.status import ClusterView
 
 T = TypeVar("T")
 DEFAULT_SECONDS = 120.0
-
-
-class NotYet(Exception):
-    """The expected state is not reached; the argument says what was found instead."""
 
 
 @dataclass(frozen=True)
@@ -52,7 +48,7 @@ class WaitAttempt:
         """Asks one machine after another, but no more of a cluster once one of them has quorum."""
         done: set[str] = set()
         for node in self.description.nodes:
-            if node.name not in done and (view := self.ask(node.name).view) and view.quorate and view.dc:
+            if node.name not in done and (view := self.ask(node.name).view) and view.has_quorum_and_dc:
                 roster = roster_of(rosters_from(self.description, self.known), node.name)
                 done.update(roster.machines if roster else ())
         return rosters_from(self.description, self.known)
@@ -97,22 +93,18 @@ def repeat(
 ) -> tuple[T, float]:
     """Repeat the attempt until it no longer raises NotYet; its result, and the seconds that took."""
     lab.require_running()
-    description, began, seen = lab.description(), time.monotonic(), ""
+    description, began = lab.description(), time.monotonic()
     with lab.engine() as engine, internal_failures.raising(lab.paths, tolerate_restarts=True):
 
-        def reached() -> tuple[T] | None:
-            nonlocal seen
+        def reached() -> tuple[T]:  # a tuple is true even if the result is not
             lab.require_running()
             try:
                 on = {name for name, machine in engine.observe().items() if machine.state is State.ON}
                 return (attempt(WaitAttempt(engine, description, on)),)
-            except NotYet as found:
-                seen = found.args[0]
             except UsageError:
                 raise
             except LabError as error:  # a node may lose power during a command
-                seen = Joined("\n", filter(None, (error.message, error.details)))
-            return None
+                raise NotYet(Joined("\n", filter(None, (error.message, error.details)))) from None
 
         (result,) = wait_until(
             what,
@@ -120,7 +112,6 @@ def repeat(
             timeout=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
             every=0.2,
             at_most=1.0,
-            last_seen=lambda: seen,
             fix=f"labctl status{lab.flag}",
             code="wait.timed_out",
         )

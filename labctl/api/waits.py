@@ -9,10 +9,11 @@ from pydantic import Field
 
 from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
-from labctl.api.wait_attempts import NotYet, WaitAttempt, repeat
+from labctl.api.wait_attempts import WaitAttempt, repeat
 from labctl.base.errors import UsageError, did_you_mean, unknown
 from labctl.base.host_names import short
 from labctl.base.text import Text
+from labctl.base.wait import NotYet
 from labctl.diagnose.checks.resource_state import find
 from labctl.diagnose.checks.roster import Roster, find_machine, roster_of
 from labctl.lab.observe import current_rosters

@@ -22,6 +22,10 @@ GROWTH = 1.15
 BEFORE_PAUSE: ContextVar[Callable[[], None]] = ContextVar("labctl.before_pause", default=lambda: None)
 
 
+class NotYet(Exception):
+    """A condition of wait_until() raises this to say what it has found instead of the expected state."""
+
+
 def wait_until(
     what: str,
     condition: Callable[[], T | None],
@@ -39,8 +43,8 @@ def wait_until(
     timeout: plain seconds are for tests and scripts; tests/lint requires a Deadline in labctl itself.
     at_most: let the pauses grow up to this many seconds, for a condition that is expensive to check.
     last_seen, fix, code: for the TimedOut that is raised at the deadline.
-    Exceptions of the condition are passed on. Cancelling the operation interrupts the wait, and so does an
-    internal failure.
+    A condition that raises NotYet is repeated too, and needs no last_seen. Its other exceptions are passed
+    on. Cancelling the operation interrupts the wait, and so does an internal failure.
     """
     import tenacity  # most commands import a module that can wait, but never wait
 
@@ -50,15 +54,18 @@ def wait_until(
         sleep=lambda seconds: cancellation().sleep(host_seconds(seconds)),
         before_sleep=lambda _: BEFORE_PAUSE.get()(),
         wait=pauses(every, at_most),
-        retry=tenacity.retry_if_result(lambda value: not value),
+        retry=tenacity.retry_if_result(lambda value: not value) | tenacity.retry_if_exception_type(NotYet),
     )
     try:
         return cast("T", retrying(condition))  # it retries until the result is true
-    except tenacity.RetryError:
+    except tenacity.RetryError as error:
+        seen = last_seen() if last_seen else None
+        if not_yet := error.last_attempt.exception():
+            seen = not_yet.args[0]
         seconds = deadline.seconds
         raise TimedOut(
             Text("Timed out after {seconds:.0f} s waiting for {awaited}.", seconds=seconds, awaited=what),
-            details=Text("Last observed state: {seen}", seen=last_seen()) if last_seen else "",
+            details="" if seen is None else Text("Last observed state: {seen}", seen=seen),
             fix=fix,
             code=code,
         ) from None

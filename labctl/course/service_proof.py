@@ -202,10 +202,7 @@ class ServiceProof:
 
         def is_online() -> bool:
             view = tour.view()
-            nodes = view.nodes if view and victim not in view.being_fenced else ()
-            return any(
-                node.name == victim and node.online and not (node.unclean or node.pending) for node in nodes
-            )
+            return view is not None and victim in view.healthy and victim not in view.being_fenced
 
         awaited = Text("{node} to come back", node=short(victim))
         self._say(waiting(Text("{node} is booting after being fenced", node=short(victim))))

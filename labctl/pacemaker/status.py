@@ -188,6 +188,11 @@ class ClusterView:
     attributes: tuple[tuple[str, str, str], ...] = ()
 
     @property
+    def has_quorum_and_dc(self) -> bool:
+        """Whether the node's partition has quorum and has elected a DC."""
+        return self.quorate and bool(self.dc)
+
+    @property
     def online(self) -> tuple[str, ...]:
         return tuple(node.name for node in self.nodes if node.online)
 

@@ -11,7 +11,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult
 from labctl.base.text import Text
-from labctl.base.wait import wait_until
+from labctl.base.wait import NotYet, wait_until
 from labctl.pacemaker.commands import QUORUM_STATUS, deletion_command, removal_command
 from labctl.pacemaker.corosync_status import parse_corosync
 from labctl.pacemaker.status import ActionFailure
@@ -60,25 +60,20 @@ class AgentTestCluster:
 
         final: the scheduler must also have nothing left to do for the resource.
         """
-        last: AgentResourceState | None = None
 
-        def reached() -> AgentResourceState | None:
-            nonlocal last
-            last = observe(self.agent.engine, [host.name for host in self.hosts], schedule=final)
-            if last is None:
-                return None
-            self._raise_failures(last, tolerated)
-            return last if condition(last) and not last.scheduled else None
-
-        def seen() -> str:
-            if last is None:
-                return Text("The cluster has no quorum or does not respond.")
-            roles = (f"{node}: {instance.role}" for instance in last.active for node in instance.nodes)
-            return ", ".join(roles) or Text("the resource is stopped")
+        def reached() -> AgentResourceState:
+            now = observe(self.agent.engine, [host.name for host in self.hosts], schedule=final)
+            if now is None:
+                raise NotYet(Text("The cluster has no quorum or does not respond."))
+            self._raise_failures(now, tolerated)
+            if condition(now) and not now.scheduled:
+                return now
+            roles = (f"{node}: {instance.role}" for instance in now.active for node in instance.nodes)
+            raise NotYet(", ".join(roles) or Text("the resource is stopped"))
 
         deadline = Deadline(timeout or self.transition_seconds + STEP_SECONDS, self.agent.engine)
         self.source = ""
-        found = wait_until(what, reached, timeout=deadline, every=0.5, at_most=1.5, last_seen=seen)
+        found = wait_until(what, reached, timeout=deadline, every=0.5, at_most=1.5)
         # After a failed stop, the node that answered may be the one that is about to be fenced.
         healthy = [host.name for host in self.hosts if host.uname in found.view.healthy]
         self.source = found.source if found.source in healthy or not healthy else healthy[0]

@@ -86,7 +86,7 @@ class Members:
         """Wait until the cluster has quorum and a DC. Raises TimedOut."""
         wait_until(
             Text("the cluster to respond"),
-            lambda: any(view.quorate and view.dc for _, view in state.cluster_views(self.engine, self.names)),
+            lambda: any(view.has_quorum_and_dc for _, view in state.cluster_views(self.engine, self.names)),
             timeout=Deadline(FORM_SECONDS, self.engine),
             every=1.0,
         )

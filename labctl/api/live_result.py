@@ -11,7 +11,7 @@ from labctl.api.result import Message, Result
 from labctl.bubble.faults.base import BrokenPart
 from labctl.diagnose.checks.duplicates import Duplicate
 from labctl.diagnose.checks.failovers import Failover
-from labctl.lab.status_result import FailedAction, LabState
+from labctl.lab.status_result import FailedAction, LabState, ResourceStatus
 
 Power = Literal["on", "off", "frozen", "missing"]
 
@@ -61,20 +61,12 @@ class Votes(Result):
     device: bool = Field(description="Whether a quorum device is configured.")
 
 
-class LiveResource(Result):
+class LiveResource(ResourceStatus):
     """A primitive, or one instance of a clone."""
 
-    id: str
-    agent: str
-    role: str
-    nodes: list[str]
     group: str | None
     clone: str | None
     pending: str
-    managed: bool
-    failed: bool
-    disabled: bool
-    blocked: bool
     fence_device: bool
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 
 from labctl.base.errors import ActionFailed, LabError, add_details
 from labctl.base.paths import lab_flag
@@ -13,6 +12,7 @@ from labctl.base.threads import in_parallel
 from labctl.course.environment import ExerciseEnv
 from labctl.course.exercise import HOST, Exercise, ExerciseStep
 from labctl.course.needs import proven_lab
+from labctl.course.step_output import StepOutput
 from labctl.labfile.family import load_family
 from labctl.pacemaker.idle import wait_until_idle
 
@@ -26,16 +26,6 @@ class StepFailed(ActionFailed):
     """The details hold the step's command, and what it printed. The caller knows the fix."""
 
     code = "exercise.step_failed"
-
-
-@dataclass(frozen=True)
-class StepResult:
-    """The output of a step on one node, or on "host". skipped: there was nothing to do."""
-
-    node: str
-    skipped: bool = False
-    stdout: str = ""
-    stderr: str = ""
 
 
 def run_steps(
@@ -72,7 +62,7 @@ def run_preparation(env: ExerciseEnv, exercise: Exercise, steps: Iterable[Exerci
         raise
 
 
-def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
+def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepOutput]:
     """As run_step(). The student's work or the family may be to blame, so its error has advice for each."""
     try:
         return run_step(env, exercise, step)
@@ -96,7 +86,7 @@ def run_solution_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) 
         raise
 
 
-def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepResult]:
+def run_step(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> list[StepOutput]:
     """Run a step on all its nodes in parallel. Raises LabError."""
     if step.on == (HOST,):
         return [_on_host(env, env.fill(step.run))]
@@ -120,12 +110,12 @@ def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Seque
     raise StepFailed(message, details=f"[root@{candidates[0]}]# {shlex.join(argv)}\n{located.stderr}")
 
 
-def _on_host(env: ExerciseEnv, command: str) -> StepResult:
+def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
     """Perform `labctl snapshot ACTION NAME`, the only command that crosscheck allows on the host."""
     *_, action, name = shlex.split(command)
     host = env.host
     if action == "delete" and name not in host.snapshots():
-        return StepResult(HOST, skipped=True)
+        return StepOutput(node=HOST, skipped=True, stdout="", stderr="")
     try:
         if action == "create":
             host.create_snapshot(name)
@@ -138,16 +128,16 @@ def _on_host(env: ExerciseEnv, command: str) -> StepResult:
         raise StepFailed(Text("An exercise step failed on the host."), details=details) from error
     finally:
         env.disconnect()
-    return StepResult(HOST)
+    return StepOutput(node=HOST, skipped=False, stdout="", stderr="")
 
 
-def _on_node(env: ExerciseEnv, step: ExerciseStep, name: str) -> StepResult:
+def _on_node(env: ExerciseEnv, step: ExerciseStep, name: str) -> StepOutput:
     node, command = env.node(name), env.fill(step.run)
     if (
         step.unless
         and node.run(["bash", "-c", env.fill(step.unless)], timeout=UNLESS_SECONDS, check=False).ok
     ):
-        return StepResult(name, skipped=True)
+        return StepOutput(node=name, skipped=True, stdout="", stderr="")
     result = node.run(["bash", "-e", "-o", "pipefail", "-c", command], timeout=step.timeout, check=False)
     if result.ok and step.until:
         condition = env.fill(step.until)
@@ -162,4 +152,4 @@ def _on_node(env: ExerciseEnv, step: ExerciseStep, name: str) -> StepResult:
         output = (result.stderr.strip() or result.stdout.strip())[-MAX_OUTPUT:]
         message = Text("An exercise step failed on {node} (exit code {rc}).", node=name, rc=result.rc)
         raise StepFailed(message, details=f"[root@{name}]# {command}\n{output}")
-    return StepResult(name, stdout=result.stdout, stderr=result.stderr)
+    return StepOutput(node=name, skipped=False, stdout=result.stdout, stderr=result.stderr)

@@ -15,6 +15,7 @@ from labctl.base.text import Text, translate
 from labctl.course.exam_record import Sitting
 from labctl.course.experiment import Measurements
 from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
+from labctl.course.step_output import StepOutput as StepOutput  # noqa: PLC0414 - a public name
 
 State = Literal["todo", "open", "done"]
 Status = Literal["passed", "failed", "skipped"]
@@ -280,13 +281,6 @@ class Hints(Result):
     total: int
     exhausted: bool = Field(description="All hints had been revealed before this call.")
     notice: Message | None = optional(description="Only if no hint was revealed, because none fits.")
-
-
-class StepOutput(Result):
-    node: str = Field(description="A node, or `host`.")
-    skipped: bool = Field(description="There was nothing to do.")
-    stdout: str
-    stderr: str
 
 
 class SolutionStep(Result):

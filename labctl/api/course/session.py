@@ -263,7 +263,7 @@ class Course:
             shown = convert.solution_step(exercise, step, env.variables)
             if step.printed:
                 self.context.emit(results.StepStarted(shown.why, shown))
-            outputs = [results.StepOutput(**vars(done)) for done in run_solution_step(env, exercise, step)]
+            outputs = run_solution_step(env, exercise, step)
             if not step.printed:
                 if all(output.skipped for output in outputs):
                     continue

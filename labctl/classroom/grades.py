@@ -95,7 +95,7 @@ def _status(
 
 
 def _progress(attempt: Record, activity: Activity | None) -> Progress:
-    if attempt.passed >= attempt.started:
+    if not attempt.is_unfinished:
         return "passed"
     if activity is None:
         return "unopened"

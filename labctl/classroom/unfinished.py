@@ -38,5 +38,4 @@ def unfinished_work(context: Context, name: str, students: Sequence[str] = ()) -
 
 def _is_unfinished(context: Context, lab: str, exercise: str) -> bool:
     """As for `down`, an earlier attempt's pass does not count, although the teacher's table may show it."""
-    attempt = records.record(context, lab).exercises[exercise]
-    return attempt.passed < attempt.started
+    return records.record(context, lab).exercises[exercise].is_unfinished

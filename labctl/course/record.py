@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime as dt
 from collections.abc import Collection, Mapping
-from typing import Annotated
+from typing import Annotated, Protocol
 
 from pydantic import ConfigDict, Field
 
@@ -53,8 +53,22 @@ class ExerciseRecord(Frozen):
     ready: bool = Field(default=False, exclude_if=lambda ready: not ready)
 
 
+class AttemptTimes(Protocol):
+    """The times of an ExerciseRecord, or of its entry in an export."""
+
+    @property
+    def started(self) -> str: ...
+    @property
+    def passed(self) -> str: ...
+
+
 def now() -> str:
     return dt.datetime.now(dt.UTC).isoformat(timespec="seconds")
+
+
+def is_unfinished(record: AttemptTimes) -> bool:
+    """Whether the last attempt has started and has no pass. An earlier attempt's pass does not count."""
+    return record.passed < record.started
 
 
 def hints_used(record: ExerciseRecord) -> int:

@@ -27,7 +27,7 @@ class SavedAttempt:
 def is_unfinished(known: CourseProgress) -> bool:
     """Whether an exercise is active, and has not been passed since its start."""
     history = known.of(known.active)
-    return bool(known.active) and not (history.passed and history.passed >= history.started)
+    return bool(known.active) and (not history.passed or record.is_unfinished(history))
 
 
 def load(paths: LabPaths, directory: Path) -> SavedAttempt:

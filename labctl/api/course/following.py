@@ -15,6 +15,7 @@ from labctl.api.handle import LabHandle, operation
 from labctl.api.result import Result
 from labctl.base.times import epoch
 from labctl.course import cases
+from labctl.course.record import is_unfinished
 
 
 class AttemptState(Result):
@@ -38,7 +39,7 @@ def attempt_state(home: LabHandle) -> AttemptState:
         active=record.active or None,
         lab=lab.name if record.active else None,
         started=epoch(started) if started else None,
-        passed=bool(started) and history.passed >= started,
+        passed=bool(started) and not is_unfinished(history),
         ready=history.ready,
         revision=hashlib.sha256(lasting.encode()).hexdigest()[:12],
     )

@@ -88,7 +88,7 @@ def _open_work(history: ExerciseRecord, checks: Sequence[PointResult]) -> dict[s
     is_judged = not any(point.not_judged for point in checks)
     return {
         "failing": record.failing(history, failed, skipped),
-        "ready": is_judged and not failed and history.passed < history.started,
+        "ready": is_judged and not failed and record.is_unfinished(history),
     }
 
 

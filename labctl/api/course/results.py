@@ -15,6 +15,7 @@ from labctl.base.text import Text, translate
 from labctl.course.exam_record import Sitting
 from labctl.course.experiment import Measurements
 from labctl.course.record import Failure as Failure  # noqa: PLC0414 - a public name
+from labctl.course.record import is_unfinished
 from labctl.course.step_output import StepOutput as StepOutput  # noqa: PLC0414 - a public name
 
 State = Literal["todo", "open", "done"]
@@ -386,6 +387,11 @@ class Record(Result):
     checks: int = Field(description="Number of gradings.")
     right: int
     wrong: int
+
+    @property
+    def is_unfinished(self) -> bool:
+        """Whether the last attempt has started and has no pass."""
+        return is_unfinished(self)
 
 
 class Activity(Result):

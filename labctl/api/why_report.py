@@ -23,6 +23,7 @@ from labctl.pacemaker.corosync_conf import CorosyncConf, parse_corosync_conf
 from labctl.pacemaker.logs.records import LogSource, ParsedLog
 from labctl.pacemaker.report import Report, ReportGap, open_report
 from labctl.pacemaker.report.logs import log_sources
+from labctl.pacemaker.report.model import empty_report
 
 if TYPE_CHECKING:
     from labctl.image.sandbox import Sandbox
@@ -105,11 +106,7 @@ def _unread_logs(logs: Sequence[ParsedLog]) -> list[ReportGap]:
     unread = [log.file for log in logs if not log.has_readable_line]
     text = Text("No line of {paths} is in a log format that labctl reads.")
     if logs and len(unread) == len(logs):
-        raise BadFile(
-            text.with_values(paths=listed([printable(file) for file in unread])),
-            fix=Text("Name an archive of crm_report, `crm report` or sos, or a log file."),
-            code="report.empty",
-        )
+        raise empty_report(text.with_values(paths=listed([printable(file) for file in unread])))
     return [
         ReportGap("report.unreadable", text.with_values(paths=printable(file)), file=file) for file in unread
     ]

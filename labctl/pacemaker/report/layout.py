@@ -23,7 +23,7 @@ from labctl.pacemaker.cibfile.unpack import plain_name
 from labctl.pacemaker.report.clock import time_zone
 from labctl.pacemaker.report.collect import Collection, KeptFile
 from labctl.pacemaker.report.kinds import NESTED_REPORT, FileKind
-from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode
+from labctl.pacemaker.report.model import Report, ReportFile, ReportGap, ReportNode, empty_report
 
 # sosreport-HOST[-LABEL]-DATE-RANDOM, and in sos 3 sosreport-HOST-DATEANDTIME (sos/policies, get_archive_name)
 SOS_NAME = re.compile(r"sosreport-(.+?)-(?:[0-9]{4}-[0-9]{2}-[0-9]{2}-[a-z]+|[0-9]{14})")
@@ -188,9 +188,7 @@ class _Layout:
         if self._collection.damaged:
             return unpack.damaged(*next(iter(self._collection.damaged.items())))
         gaps = [*self._binary_journals(), *self._collection.gaps]
-        return BadFile(
+        return empty_report(
             Text("There is no log, CIB or scheduler input in {paths}.", paths=", ".join(paths)),
             details=gaps[0].message if gaps else "",
-            fix=Text("Name an archive of crm_report, `crm report` or sos, or a log file."),
-            code="report.empty",
         )

@@ -10,8 +10,9 @@ from datetime import tzinfo
 from pathlib import Path
 from typing import BinaryIO
 
+from labctl.base.errors import BadFile
 from labctl.base.host_names import matching_name
-from labctl.base.text import printable
+from labctl.base.text import Text, printable
 from labctl.pacemaker import cibfile
 from labctl.pacemaker.cibfile import encoding, streams, unpack
 
@@ -118,6 +119,12 @@ class Report:
 
 def truncated(name: str) -> ReportGap:
     return ReportGap("report.truncated", unpack.incomplete(name), file=name)
+
+
+def empty_report(message: str, details: str = "") -> BadFile:
+    """Build the error for files that contain nothing to examine."""
+    fix = Text("Name an archive of crm_report, `crm report` or sos, or a log file.")
+    return BadFile(message, details=details, fix=fix, code="report.empty")
 
 
 class _UntilDamage(io.RawIOBase):

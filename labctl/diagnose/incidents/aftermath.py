@@ -25,7 +25,7 @@ class Aftermath:
     def __init__(self, index: RecordIndex, drafts: Sequence[IncidentDraft]) -> None:
         """Note when the cluster, each node and each resource was last seen working."""
         self._index, self._drafts = index, drafts
-        self._faults = {draft for draft in drafts if not draft.is_intended or draft.has_fault}
+        self._faults = {draft for draft in drafts if not draft.is_faultless_change}
         self._resource_active: dict[str, float] = {}
         self._node_joined: dict[str, float] = {}
         for success in index.all(events.OperationSucceeded):

@@ -125,6 +125,11 @@ class IncidentDraft:
         return any(isinstance(step.event, DISORDER) for step in self.steps)
 
     @property
+    def is_faultless_change(self) -> bool:
+        """Whether it is a stop, move or shutdown during which nothing has failed."""
+        return self.is_intended and not self.has_fault
+
+    @property
     def origin(self) -> IncidentStep:
         """The step that is reported as the first cause.
 

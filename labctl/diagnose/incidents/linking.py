@@ -118,6 +118,6 @@ def _is_unfinished_change(draft: IncidentDraft, index: RecordIndex) -> bool:
 
 def _matters(draft: IncidentDraft) -> bool:
     """Whether a draft is an incident. A shutdown or another change that touches no service is none."""
-    if not draft.is_intended or draft.has_fault or draft.outages:
+    if not draft.is_faultless_change or draft.outages:
         return True
     return any(record.event.operation in ("stop", "demote") for record in draft.of(events.OperationSucceeded))

@@ -31,6 +31,8 @@ CPU_INFO = Path("/proc/cpuinfo")
 # By the CPU's flag, as udev matches them (MODULE_DEVICE_TABLE in arch/x86/kvm/vmx/vmx.c and svm/svm.c).
 MODULES = {"vmx": "kvm_intel", "svm": "kvm_amd"}
 
+_failed_loads: set[tuple[Path, str]] = set()  # each device, with the module that could not be loaded for it
+
 
 @dataclass(frozen=True)
 class Acceleration:
@@ -149,7 +151,7 @@ def unusable(device: Path = KVM) -> str:
     This loads KVM's module if necessary, because a host without udev, such as WSL without systemd, does not.
     """
     module = "" if device.exists() else _module()
-    if module and not succeeds(["modprobe", module], timeout=20):
+    if module and not _load(module, device):
         return Text("{device} does not exist, and modprobe {module} failed", device=device, module=module)
     try:
         os.close(os.open(device, os.O_RDWR | os.O_CLOEXEC))
@@ -158,6 +160,16 @@ def unusable(device: Path = KVM) -> str:
     except OSError as error:
         return Text("{device} cannot be opened ({error})", device=device, error=error.strerror)
     return ""
+
+
+def _load(module: str, device: Path) -> bool:
+    """Load the module for a missing device. A failure is not repeated, because `up` asks several times."""
+    if (device, module) in _failed_loads:
+        return False
+    is_loaded = succeeds(["modprobe", module], timeout=20)
+    if not is_loaded:
+        _failed_loads.add((device, module))
+    return is_loaded
 
 
 def _module() -> str:

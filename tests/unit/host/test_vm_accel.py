@@ -231,6 +231,21 @@ def test_the_module_for_the_cpu_is_loaded(bench: Bench, monkeypatch, flag, modul
     assert files.read(bench.device) == module
 
 
+def test_a_failed_modprobe_is_not_repeated_and_does_not_hide_a_later_device(bench: Bench, monkeypatch):
+    modprobe, calls = bench.base / "modprobe", bench.base / "calls"
+    modprobe.write_text(f'#!/bin/sh\necho "$1" >>{calls}\nexit 1\n')
+    modprobe.chmod(0o755)
+    monkeypatch.setenv("PATH", str(bench.base), prepend=":")
+    acceleration.CPU_INFO.write_text("flags\t: fpu vmx sse\n")
+    bench.device.unlink()
+    reason = acceleration.unusable(bench.device)
+    assert "kvm_intel" in reason
+    assert acceleration.unusable(bench.device) == reason
+    assert calls.read_text().split() == ["kvm_intel"]
+    bench.device.touch()
+    assert not acceleration.unusable(bench.device)
+
+
 def test_the_user_can_ask_for_emulation_although_kvm_has_passed(bench: Bench, monkeypatch) -> None:
     assert bench.ask().kind == "kvm"
     monkeypatch.setenv("LABCTL_NO_KVM", "1")

@@ -146,8 +146,7 @@ def test_a_proof_reboots_and_looks_again(here: ExerciseEnv, engine: FakeEngine) 
 
 @pytest.mark.parametrize("machines", [(), ("node2", "node3")])
 def test_machines_flush_their_system_disk_before_a_proof(here, engine, machines):
-    nodes = [node.model_copy(update={"mode": "vm"}) if node.name in machines else node for node in LAB.nodes]
-    here.lab = LAB.model_copy(update={"nodes": tuple(nodes)})
+    engine.with_disks.update(machines)
     proof = check("again", "again", run="cut the power", on=["node1"], checks=["name"])
 
     assert all_passed(grading.grade(here, made(checks=[check("name", "hostname"), proof])))

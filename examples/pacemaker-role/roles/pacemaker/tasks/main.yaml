@@ -41,11 +41,11 @@
   loop: [corosync, pacemaker]
 
 - name: Wait for a DC
-  ansible.builtin.command: crmadmin --dc_lookup --timeout 5
+  ansible.builtin.command: crm_mon --one-shot
   register: pacemaker_dc
-  until: pacemaker_dc.rc == 0
+  until: "'partition with quorum' in pacemaker_dc.stdout"
   retries: 30
-  delay: 1
+  delay: 3
   changed_when: false
   run_once: true
 

@@ -18,43 +18,28 @@ from labctl.labfile.values import OPEN_ADDRESS, OPEN_SUBNET
 
 F = TypeVar("F", bound=ComposeForm)
 
-ALONE = "default"  # Compose's network for services that name none
-JOINING = "cluster"  # the network that is added if no other has all nodes
+DEFAULT_NETWORK = "default"  # Compose's network for services that name none
+ADDED_NETWORK = "cluster"  # the network that is added if no other has all nodes
 # The preferred last byte of each address, as in the built-in lab. It is used if the subnet is large enough
 # and the address is free.
 VIPS = {"nfs": 250, "web": 210, "mariadb": 240, "web_exercise": 254}
-TARGET = 100
-FIRST_NODE, NEXT_NODE = 110, 10
+TARGET_BYTE = 100
+FIRST_NODE_BYTE, NODE_BYTE_STEP = 110, 10
+MAX_CLUSTER_NAME = 32  # see ClusterName in labctl.labfile.values
 
 
 def completed(form: F) -> F:
-    """The form with all omitted values chosen. An address stays unset only if its subnet is full."""
-    networks = dict(form.networks)
-    # A service that names no network joins those that all other services share, or else Compose's default.
-    named = {name: service for name, service in form.services.items() if service.networks}
-    usual = _shared(named, networks) if named else []
-    services = {name: _attached(service, usual or [ALONE]) for name, service in form.services.items()}
-    if any(ALONE in service.networks for service in services.values()):
-        networks.setdefault(ALONE, NetworkForm())
-    shared = _shared(services, networks)
-    if not shared and services:
-        networks.setdefault(JOINING, NetworkForm(internal=True))
-        services = {name: _joined(service) for name, service in services.items()}
-        shared = [JOINING]
+    """Return the form with all omitted values chosen. An address stays unset only if its subnet is full."""
+    services, networks = _with_common_network(form)
+    shared = _shared_networks(services, networks)
     networks = _with_subnets(networks)
     members = [name for name, service in services.items() if service.x_lab.role == "member"]
     lab = _with_roles(form.x_lab, form.name or "", members, shared, networks)
-    addresses = _Addresses(networks, services, lab)
-    vips = {
-        name: addresses.chosen(getattr(lab.vips, name), next(iter(lab.cluster.links), ""), wanted)
-        for name, wanted in VIPS.items()
-    }
-    target = addresses.chosen(lab.storage.address, lab.storage.network, TARGET)
-    lab = _changed(lab, vips=_changed(lab.vips, **vips), storage=_changed(lab.storage, address=target))
-    services = {
-        name: _named(name, service, addresses, FIRST_NODE + NEXT_NODE * position)
-        for position, (name, service) in enumerate(services.items())
-    }
+    addresses = _AddressPool(networks, services, lab)
+    lab = _with_vips_and_target(lab, addresses)
+    for position, (name, service) in enumerate(list(services.items())):
+        preferred_byte = FIRST_NODE_BYTE + NODE_BYTE_STEP * position
+        services[name] = _with_names_and_addresses(name, service, addresses, preferred_byte)
     return _changed(form, services=services, networks=networks, x_lab=lab)
 
 
@@ -66,25 +51,44 @@ def _changed(model: M, **fields: object) -> M:
     return changed
 
 
-def _attached(service: ServiceForm, usual: list[str]) -> ServiceForm:
-    nics = service.networks or {name: AttachmentForm() for name in usual}
+def _with_common_network(form: ComposeForm) -> tuple[dict[str, ServiceForm], dict[str, NetworkForm]]:
+    """Return the services and networks, extended so that at least one network connects all services."""
+    networks = dict(form.networks)
+    # A service that names no network joins those that all other services share, or else Compose's default.
+    attached = {name: service for name, service in form.services.items() if service.networks}
+    common = _shared_networks(attached, networks) if attached else []
+    services = {
+        name: _with_default_networks(service, common or [DEFAULT_NETWORK])
+        for name, service in form.services.items()
+    }
+    if any(DEFAULT_NETWORK in service.networks for service in services.values()):
+        networks.setdefault(DEFAULT_NETWORK, NetworkForm())
+    if services and not _shared_networks(services, networks):
+        networks.setdefault(ADDED_NETWORK, NetworkForm(internal=True))
+        services = {name: _with_added_network(service) for name, service in services.items()}
+    return services, networks
+
+
+def _with_default_networks(service: ServiceForm, defaults: list[str]) -> ServiceForm:
+    nics = service.networks or {name: AttachmentForm() for name in defaults}
     return _changed(service, networks=nics)
 
 
-def _joined(service: ServiceForm) -> ServiceForm:
-    return _changed(service, networks={JOINING: AttachmentForm(), **service.networks})
+def _with_added_network(service: ServiceForm) -> ServiceForm:
+    return _changed(service, networks={ADDED_NETWORK: AttachmentForm(), **service.networks})
 
 
-def _shared(services: Mapping[str, ServiceForm], networks: Mapping[str, NetworkForm]) -> list[str]:
+def _shared_networks(services: Mapping[str, ServiceForm], networks: Mapping[str, NetworkForm]) -> list[str]:
     """The networks that every node is in, in the file's order."""
     return [name for name in networks if all(name in service.networks for service in services.values())]
 
 
 def _with_subnets(networks: Mapping[str, NetworkForm]) -> dict[str, NetworkForm]:
+    """Give each network without a subnet the first free /24, counting up from 10.77.1.0/24."""
     taken = [network.ipam.config[0].subnet for network in networks.values()]
 
-    def free() -> IPv4Network:
-        pool = (IPv4Network(f"10.{77 + at // 256}.{at % 256}.0/24") for at in count(1))
+    def allocate_subnet() -> IPv4Network:
+        pool = (IPv4Network(f"10.{77 + number // 256}.{number % 256}.0/24") for number in count(1))
         found = next(subnet for subnet in pool if not any(subnet.overlaps(other) for other in taken))
         taken.append(found)
         return found
@@ -93,23 +97,28 @@ def _with_subnets(networks: Mapping[str, NetworkForm]) -> dict[str, NetworkForm]
         config = network.ipam.config[0]
         if config.subnet != OPEN_SUBNET:
             return network
-        return _changed(network, ipam=IpamForm.model_construct(config=(_changed(config, subnet=free()),)))
+        config = _changed(config, subnet=allocate_subnet())
+        return _changed(network, ipam=IpamForm.model_construct(config=(config,)))
 
     return {name: with_subnet(network) for name, network in networks.items()}
 
 
 def _with_roles(
-    lab: LabSections, project: str, nodes: list[str], shared: list[str], networks: Mapping[str, NetworkForm]
+    lab: LabSections, project: str, members: list[str], shared: list[str], networks: Mapping[str, NetworkForm]
 ) -> LabSections:
-    """Choose the networks' roles, the time server and the cluster name. project: Compose's project name."""
+    """Choose the networks for corosync, fencing and storage, the time server and the cluster name.
+
+    project: Compose's project name.
+    shared: the networks that connect all nodes.
+    """
     external = [name for name in shared if not networks[name].internal]
     internal = [name for name in shared if networks[name].internal]
     links = lab.cluster.links or tuple((internal or shared)[:1])
     first_link = links[0] if links else ""
     default_fencing = external[0] if external else first_link
     default_storage = shared[-1] if shared else first_link
-    default_time_server = nodes[-1] if nodes else ""
-    default_name = re.sub(r"[^A-Za-z0-9_-]", "_", project)[:32] or "ha_cluster_lab"
+    default_time_server = members[-1] if members else ""
+    default_name = re.sub(r"[^A-Za-z0-9_-]", "_", project)[:MAX_CLUSTER_NAME] or "ha_cluster_lab"
     return _changed(
         lab,
         cluster=_changed(lab.cluster, links=links, name=lab.cluster.name or default_name),
@@ -119,48 +128,62 @@ def _with_roles(
     )
 
 
-def _named(name: str, service: ServiceForm, addresses: _Addresses, wanted: int) -> ServiceForm:
+def _with_vips_and_target(lab: LabSections, addresses: _AddressPool) -> LabSections:
+    """Choose the floating addresses, on the cluster's first link, and the address of the iSCSI target."""
+    first_link = next(iter(lab.cluster.links), "")
+    vips = {}
+    for name, preferred_byte in VIPS.items():
+        vips[name] = addresses.chosen(getattr(lab.vips, name), first_link, preferred_byte)
+    target = addresses.chosen(lab.storage.address, lab.storage.network, TARGET_BYTE)
+    return _changed(lab, vips=_changed(lab.vips, **vips), storage=_changed(lab.storage, address=target))
+
+
+def _with_names_and_addresses(
+    name: str, service: ServiceForm, addresses: _AddressPool, preferred_byte: int
+) -> ServiceForm:
     """Return the service with its hostname, and with a name and an address for each interface."""
-    names = _interfaces(service)
-    nics = {
-        network: _changed(
+    free_names = _free_interface_names(service)
+    nics = {}
+    for network, nic in service.networks.items():
+        nics[network] = _changed(
             nic,
-            interface_name=nic.interface_name or next(names),
-            ipv4_address=addresses.chosen(nic.ipv4_address, network, wanted),
+            interface_name=nic.interface_name or next(free_names),
+            ipv4_address=addresses.chosen(nic.ipv4_address, network, preferred_byte),
         )
-        for network, nic in service.networks.items()
-    }
     return _changed(service, hostname=service.hostname or f"{name}.{service.domainname}", networks=nics)
 
 
-def _interfaces(service: ServiceForm) -> Iterator[str]:
+def _free_interface_names(service: ServiceForm) -> Iterator[str]:
     taken = {nic.interface_name for nic in service.networks.values()}
     return (name for name in (f"eth{number}" for number in count()) if name not in taken)
 
 
-class _Addresses:
+class _AddressPool:
     """Allocates addresses in the lab's networks, avoiding those that the file assigns."""
 
     def __init__(
         self, networks: Mapping[str, NetworkForm], services: Mapping[str, ServiceForm], lab: LabSections
     ) -> None:
         self._subnets = {name: network.ipam.config[0].subnet for name, network in networks.items()}
-        nics = [nic.ipv4_address for service in services.values() for nic in service.networks.values()]
-        bridges = [network.ipam.config[0].gateway for network in networks.values()]
-        firsts = [subnet[1] for subnet in self._subnets.values()]
-        self._taken = {*nics, *bridges, *firsts, lab.storage.address, *(address for _, address in lab.vips)}
+        self._taken: set[IPv4Address | None] = {lab.storage.address}
+        self._taken.update(address for _, address in lab.vips)
+        for service in services.values():
+            self._taken.update(nic.ipv4_address for nic in service.networks.values())
+        for network in networks.values():
+            config = network.ipam.config[0]
+            self._taken.update((config.gateway, config.subnet[1]))  # the bridge has one of these
 
-    def chosen(self, given: IPv4Address, network: str, last: int) -> IPv4Address:
+    def chosen(self, given: IPv4Address, network: str, preferred_byte: int) -> IPv4Address:
         """Return the given address if the file sets it, or else allocate a free one in this network.
 
-        last: the preferred last byte. Returns OPEN_ADDRESS if the network is full or undefined.
+        Returns OPEN_ADDRESS if the network is full or undefined.
         """
         subnet = self._subnets.get(network)
         if given != OPEN_ADDRESS or subnet is None:
             return given
-        usual = [subnet[last]] if last < subnet.num_addresses - 1 else []
-        found = next(
-            (address for address in chain(usual, subnet.hosts()) if address not in self._taken), OPEN_ADDRESS
-        )
-        self._taken.add(found)
-        return found
+        fits_in_subnet = preferred_byte < subnet.num_addresses - 1
+        preferred = [subnet[preferred_byte]] if fits_in_subnet else []
+        free = (address for address in chain(preferred, subnet.hosts()) if address not in self._taken)
+        allocated = next(free, OPEN_ADDRESS)
+        self._taken.add(allocated)
+        return allocated

@@ -36,19 +36,21 @@ class ComposeSection(BaseModel):
         if not isinstance(data, dict):
             return data
         used = {field.alias or name for name, field in cls.model_fields.items()}
-        return {
-            key: value
-            for key, value in data.items()
-            if key in used or not (str(key).startswith("x-") or key in cls.unused)
-        }
+        kept = {}  # unknown keys stay, so that validation reports them
+        for key, value in data.items():
+            is_ignorable = str(key).startswith("x-") or key in cls.unused
+            if key in used or not is_ignorable:
+                kept[key] = value
+        return kept
 
     @classmethod
     def __get_pydantic_json_schema__(
         cls, core_schema: CoreSchema, handler: GetJsonSchemaHandler
     ) -> JsonSchemaValue:
+        """Allow the unused keys and x- extensions in the JSON Schema, with any value."""
         schema = handler(core_schema)
-        place = handler.resolve_ref_schema(schema)
-        if "properties" in place:
-            place["properties"] |= {key: {} for key in sorted(cls.unused)}
-            place["patternProperties"] = {"^x-": {}}
+        definition = handler.resolve_ref_schema(schema)
+        if "properties" in definition:
+            definition["properties"] |= {key: {} for key in sorted(cls.unused)}
+            definition["patternProperties"] = {"^x-": {}}
         return schema

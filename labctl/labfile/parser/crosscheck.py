@@ -21,7 +21,9 @@ from labctl.labfile.sections import MAX_NODES, MIN_NODES
 from labctl.labfile.values import OPEN_ADDRESS
 
 MAX_NETWORKS = 16
-BRIDGE_LETTERS = 12
+BRIDGE_LETTERS = 12  # the characters of a network's name that fit into the name of its bridge
+MAX_PORT = 65535
+MAX_IQN_BYTES = 223  # RFC 3720, section 3.2.6.1
 
 
 def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> Iterator[Problem]:
@@ -33,107 +35,116 @@ def crosscheck(form: ComposePart, data: Data, *, wanted: int | None = None) -> I
     """
     nodes = keys_at(data, "services")
     networks = tuple(dict.fromkeys([*keys_at(data, "networks"), *form.networks]))
-    # A class's gateway of 0.4.0 or older may import this module after an upgrade, beside its old ClusterSpec.
+    # getattr: a classroom gateway that labctl 0.4.0 or older started may import this module after an upgrade,
+    # while it still has the old ClusterSpec without these attributes.
     has_cluster = getattr(form.x_lab.cluster, "enabled", True)
     least = getattr(form.x_lab.cluster, "min_nodes", MIN_NODES)
     if "services" in keys_at(data):
         others = [name for name, service in form.services.items() if service.x_lab.role != "member"]
         members = [name for name in nodes if name not in others]
-        counted = members if wanted is None or not nodes else None
-        yield from _count(counted, len(others), networks, least=least)
-    yield from _clusters(form, nodes) if has_cluster else _without_cluster(form)
-    yield from _extensions(data, nodes)
-    yield from _names(form)
-    yield from _base_images(form)
+        will_be_resized = wanted is not None and bool(nodes)
+        yield from _check_counts(None if will_be_resized else members, len(others), networks, least=least)
+    if has_cluster:
+        yield from _check_clusters(form, nodes)
+    else:
+        yield from _check_without_cluster(form)
+    yield from _check_extension_typos(data, nodes)
+    yield from _check_names(form)
+    yield from _check_base_images(form)
     yield from identity_problems(form)
-    yield from _interfaces_of(form, networks)
-    yield from _bridges(networks)
-    yield from _subnets(form)
-    yield from _addresses(form)
-    yield from _references(form, networks, data)
-    yield from _time(form, nodes)
-    yield from _ports(form)
-    yield from _fencing(form, nodes)
-    yield from _disks(form)
-    yield from _chap(form)
+    yield from _check_interfaces(form, networks)
+    yield from _check_bridge_names(networks)
+    yield from _check_subnets(form)
+    yield from _check_addresses(form)
+    yield from _check_network_references(form, networks, data)
+    yield from _check_time_server(form, nodes)
+    yield from _check_ports(form)
+    yield from _check_bmc_ports(form, nodes)
+    yield from _check_storage(form)
+    yield from _check_chap(form)
     yield from wrong_properties(form.x_lab.cluster.properties)
 
 
-def _count(
-    nodes: Collection[str] | None, others: int, networks: Collection[str], *, least: int
+def _check_counts(
+    members: Collection[str] | None, others: int, networks: Collection[str], *, least: int
 ) -> Iterator[Problem]:
-    """Check the numbers of networks and nodes. nodes: cluster members. others: the count of non-members."""
+    """Check the numbers of networks and cluster members.
+
+    members: None if their number is not to be checked.
+    others: the number of nodes that are not members.
+    """
     if len(networks) > MAX_NETWORKS:
-        found = Text(
+        message = Text(
             "a lab can have at most {most} networks, but this one has {count}",
             most=MAX_NETWORKS,
             count=len(networks),
         )
-        yield ("networks",), "network-count", found
-    if nodes is not None and not least <= len(nodes) <= MAX_NODES - others:
+        yield ("networks",), "network-count", message
+    if members is not None and not least <= len(members) <= MAX_NODES - others:
         bounds = {"least": least, "most": MAX_NODES - others}
-        found = Text(
-            "a lab must have {least} to {most} nodes, but this one has {count}", count=len(nodes), **bounds
+        message = Text(
+            "a lab must have {least} to {most} nodes, but this one has {count}", count=len(members), **bounds
         )
-        yield ("services",), "node-count", found
+        yield ("services",), "node-count", message
 
 
-def _clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
-    """Check cluster membership; cluster sizes only if every service could be read."""
-    sizes: dict[str, list[str]] = {}
+def _check_clusters(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+    """Check that only members and remote nodes name a cluster, and that each cluster has enough members."""
+    members_by_cluster: dict[str, list[str]] = {}
     for name, service in form.services.items():
         if service.x_lab.role == "member":
-            sizes.setdefault(service.x_lab.cluster or form.x_lab.cluster.name, []).append(name)
+            members_by_cluster.setdefault(service.x_lab.cluster or form.x_lab.cluster.name, []).append(name)
         elif service.x_lab.cluster and service.x_lab.role != "remote":
-            found = Text(
+            message = Text(
                 "only a member or a remote node can belong to a cluster, but this node has role {role}",
                 role=service.x_lab.role,
             )
-            yield ("services", name, "x-lab", "cluster"), "no-member", found
-    if len(form.services) < len(nodes):
+            yield ("services", name, "x-lab", "cluster"), "no-member", message
+    has_invalid_service = len(form.services) < len(nodes)
+    if has_invalid_service:  # the members cannot be counted
         return
     for name, service in form.services.items():
         cluster = service.x_lab.cluster or form.x_lab.cluster.name
-        if service.x_lab.role == "remote" and sizes and cluster not in sizes:
-            found = Text(
+        if service.x_lab.role == "remote" and members_by_cluster and cluster not in members_by_cluster:
+            message = Text(
                 "this remote node belongs to cluster {name}, which has no members; the clusters are: {names}",
                 name=cluster,
-                names=", ".join(sizes),
+                names=", ".join(members_by_cluster),
             )
             key = "cluster" if service.x_lab.cluster else "role"
-            yield ("services", name, "x-lab", key), "unknown-cluster", found
-    for cluster, members in sizes.items():
-        if len(sizes) > 1 and len(members) < MIN_NODES:
-            found = Text("cluster {name} needs at least {least} nodes", name=cluster, least=MIN_NODES)
-            yield ("services", members[0], "x-lab", "cluster"), "cluster-size", found
+            yield ("services", name, "x-lab", key), "unknown-cluster", message
+    for cluster, members in members_by_cluster.items():
+        if len(members_by_cluster) > 1 and len(members) < MIN_NODES:
+            message = Text("cluster {name} needs at least {least} nodes", name=cluster, least=MIN_NODES)
+            yield ("services", members[0], "x-lab", "cluster"), "cluster-size", message
 
 
-def _without_cluster(form: ComposePart) -> Iterator[Problem]:
+def _check_without_cluster(form: ComposePart) -> Iterator[Problem]:
     """Report the keys that need a cluster, in a lab that has none.
 
     Plain cluster settings are accepted, because the built-in file has some.
     """
-    found = Text("requires a cluster, but x-lab.cluster.enabled is false")
+    message = Text("requires a cluster, but x-lab.cluster.enabled is false")
     if form.x_lab.cluster.cib:
-        yield ("x-lab", "cluster", "cib"), "no-cluster", found
+        yield ("x-lab", "cluster", "cib"), "no-cluster", message
     for name, service in form.services.items():
         if service.x_lab.role not in ("member", "client"):
-            yield ("services", name, "x-lab", "role"), "no-cluster", found
+            yield ("services", name, "x-lab", "role"), "no-cluster", message
         if service.x_lab.cluster:
-            yield ("services", name, "x-lab", "cluster"), "no-cluster", found
+            yield ("services", name, "x-lab", "cluster"), "no-cluster", message
 
 
-def _base_images(form: ComposePart) -> Iterator[Problem]:
-    """Report the keys that choose another image for a plain node."""
+def _check_base_images(form: ComposePart) -> Iterator[Problem]:
+    """Report nodes that set x-lab.base_image together with another key that selects an image."""
     for name, service in form.services.items():
-        others = {"x-lab.family": service.x_lab.family != AUTO, "build": service.build is not None}
-        for key, is_set in others.items():
+        conflicting_keys = {"x-lab.family": service.x_lab.family != AUTO, "build": service.build is not None}
+        for key, is_set in conflicting_keys.items():
             if service.x_lab.base_image and is_set:
-                found = Text("cannot be combined with {key}", key=key)
-                yield ("services", name, "x-lab", "base_image"), "two-images", found
+                message = Text("cannot be combined with {key}", key=key)
+                yield ("services", name, "x-lab", "base_image"), "two-images", message
 
 
-def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
+def _check_extension_typos(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
     """Report keys that are x-lab with swapped letters, which would be ignored as Compose extensions."""
     paths: list[tuple[str, ...]] = [(), *(("services", node) for node in nodes)]
     for place in paths:
@@ -143,22 +154,24 @@ def _extensions(data: Data, nodes: Collection[str]) -> Iterator[Problem]:
                 yield (*place, key), "unknown-key", Text("unknown key{near}", near=near)
 
 
-def _names(form: ComposePart) -> Iterator[Problem]:
+def _check_names(form: ComposePart) -> Iterator[Problem]:
+    """Report service names, hostnames and aliases that are used twice."""
     taken: dict[str, str] = {"localhost": Text("the loopback address of every node")}
     for name, service in form.services.items():
         path: KeyPath = ("services", name)
-        claims = [(name, path)]
+        node_names = [(name, path)]
         if service.hostname.lower() != name.lower():
-            claims.append((service.hostname, (*path, "hostname")))
-        claims += [(alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases]
-        for word, place in claims:
-            if other := taken.get(word.lower()):  # the resolver and Pacemaker ignore case
-                found = Text("the name {name} is already used by {other}", name=word, other=other)
-                yield place, "duplicate-name", found
-            taken.setdefault(word.lower(), f"services.{name}")
+            node_names.append((service.hostname, (*path, "hostname")))
+        node_names += [(alias, (*path, "x-lab", "aliases")) for alias in service.x_lab.aliases]
+        for node_name, name_path in node_names:
+            if other := taken.get(node_name.lower()):  # the resolver and Pacemaker ignore case
+                message = Text("the name {name} is already used by {other}", name=node_name, other=other)
+                yield name_path, "duplicate-name", message
+            taken.setdefault(node_name.lower(), f"services.{name}")
 
 
-def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:
+def _check_interfaces(form: ComposePart, networks: Collection[str]) -> Iterator[Problem]:
+    """Report interfaces in undefined networks, and interface names that a node uses twice."""
     for name, service in form.services.items():
         taken: dict[str, str] = {}
         for network, nic in service.networks.items():
@@ -167,41 +180,42 @@ def _interfaces_of(form: ComposePart, networks: Collection[str]) -> Iterator[Pro
                 near = did_you_mean(network, networks)
                 yield path, "unknown-network", Text("this network is not defined{near}", near=near)
             if nic.interface_name in taken:
-                found = Text("the interface name {interface} is already used for network {network}",
+                message = Text("the interface name {interface} is already used for network {network}",
                              interface=nic.interface_name, network=taken[nic.interface_name])  # fmt: skip
-                yield (*path, "interface_name"), "duplicate-interface", found
+                yield (*path, "interface_name"), "duplicate-interface", message
             taken[nic.interface_name] = network
 
 
-def _bridges(networks: Collection[str]) -> Iterator[Problem]:
+def _check_bridge_names(networks: Collection[str]) -> Iterator[Problem]:
     """Report networks whose bridges would have the same name, because br-NAME is cut to 15 characters."""
     taken: dict[str, str] = {}
     for name in networks:
         other = taken.setdefault(name[:BRIDGE_LETTERS], name)
         if other != name:
-            found = Text("must differ from {other} in the first {count} characters",
+            message = Text("must differ from {other} in the first {count} characters",
                          other=other, count=BRIDGE_LETTERS)  # fmt: skip
-            yield ("networks", name), "duplicate-bridge", found
+            yield ("networks", name), "duplicate-bridge", message
 
 
-def _subnets(form: ComposePart) -> Iterator[Problem]:
+def _check_subnets(form: ComposePart) -> Iterator[Problem]:
+    """Report subnets that overlap."""
     seen: dict[str, IPv4Network] = {}
     for name, network in list(form.networks.items())[:MAX_NETWORKS]:
         subnet = network.ipam.config[0].subnet
         for other, taken in seen.items():
             if subnet.overlaps(taken):
                 path: KeyPath = ("networks", name, "ipam", "config", 0, "subnet")
-                found = Text(
+                message = Text(
                     "subnet {subnet} overlaps subnet {taken} of network {other}",
                     subnet=subnet,
                     taken=taken,
                     other=other,
                 )
-                yield path, "subnet-overlap", found
+                yield path, "subnet-overlap", message
         seen[name] = subnet
 
 
-def _claims(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:
+def _all_addresses(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:
     """Yield the key path, the network and the value of every address in the file."""
     for name, network in form.networks.items():
         gateway = network.ipam.config[0].gateway
@@ -216,10 +230,11 @@ def _claims(form: ComposePart) -> Iterator[tuple[KeyPath, str, IPv4Address]]:
     yield ("x-lab", "storage", "address"), lab.storage.network, lab.storage.address
 
 
-def _addresses(form: ComposePart) -> Iterator[Problem]:
+def _check_addresses(form: ComposePart) -> Iterator[Problem]:
+    """Report addresses that are unallocated, duplicate, reserved, or outside their subnet."""
     taken: dict[IPv4Address, str] = {}
-    for path, network, address in _claims(form):
-        if address == OPEN_ADDRESS:
+    for path, network, address in _all_addresses(form):
+        if address == OPEN_ADDRESS:  # the placeholder remains if no address could be allocated
             if network in form.networks:
                 subnet = form.networks[network].ipam.config[0].subnet
                 full = Text(
@@ -230,8 +245,8 @@ def _addresses(form: ComposePart) -> Iterator[Problem]:
                 yield path, "subnet-full", full
             continue
         if address in taken:
-            found = Text("{address} is already used by {other}", address=address, other=taken[address])
-            yield path, "duplicate-address", found
+            message = Text("{address} is already used by {other}", address=address, other=taken[address])
+            yield path, "duplicate-address", message
         taken.setdefault(address, ".".join(str(part) for part in path[:-1]))
         if network not in form.networks:
             continue
@@ -255,17 +270,18 @@ def _addresses(form: ComposePart) -> Iterator[Problem]:
             )
 
 
-def _references(form: ComposePart, networks: Collection[str], data: Data) -> Iterator[Problem]:
+def _check_network_references(form: ComposePart, networks: Collection[str], data: Data) -> Iterator[Problem]:
+    """Check that the networks for corosync, storage and fencing are defined, and connect all nodes."""
     lab = form.x_lab
     links = lab.cluster.links
-    wanted: list[tuple[KeyPath, str]] = [
+    references: list[tuple[KeyPath, str]] = [
         (("x-lab", "cluster", "links", position), link) for position, link in enumerate(links)
     ]
     if len(set(links)) < len(links):
         yield ("x-lab", "cluster", "links"), "duplicate-link", Text("a network is listed twice")
-    wanted.append((("x-lab", "storage", "network"), lab.storage.network))
-    wanted.append((("x-lab", "fencing", "network"), lab.fencing.network))
-    for path, network in wanted:
+    references.append((("x-lab", "storage", "network"), lab.storage.network))
+    references.append((("x-lab", "fencing", "network"), lab.fencing.network))
+    for path, network in references:
         if not network:  # none could be chosen, because the lab has no nodes
             continue
         if network not in networks:
@@ -282,56 +298,64 @@ def _references(form: ComposePart, networks: Collection[str], data: Data) -> Ite
             if network not in {*service.networks, *keys_at(data, "services", name, "networks")}
         ]
         if absent:
-            found = Text(
+            message = Text(
                 "these nodes are not attached to network {network}: {nodes}",
                 network=network,
                 nodes=", ".join(absent),
             )
-            yield path, "not-in-network", found
+            yield path, "not-in-network", message
 
 
-def _time(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+def _check_time_server(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     time = form.x_lab.time
     if nodes and time.server not in nodes:
         near = did_you_mean(time.server, nodes)
-        found = Text("node {name} is not defined{near}", name=time.server[:60], near=near)
-        yield ("x-lab", "time", "server"), "unknown-node", found
+        message = Text("node {name} is not defined{near}", name=time.server[:60], near=near)
+        yield ("x-lab", "time", "server"), "unknown-node", message
 
 
-def _ports(form: ComposePart) -> Iterator[Problem]:
+def _check_ports(form: ComposePart) -> Iterator[Problem]:
+    """Report published ports for which earlier entries leave no host port free."""
     wanted: list[tuple[KeyPath, PortForm]] = [
         (("services", name, "ports", position), port)
         for name, service in form.services.items()
         for position, port in enumerate(service.ports)
     ]
     # Single ports first: a range then takes what is left, as it does when the lab starts.
+    narrowest_first = sorted(wanted, key=lambda entry: _range_width(entry[1]))
     used: set[int] = set()
-    for path, port in sorted(wanted, key=lambda claim: claim[1].host_ports[1] - claim[1].host_ports[0]):
+    for path, port in narrowest_first:
         first, last = port.host_ports
         free = next((number for number in range(first, last + 1) if number not in used), None)
         if free is None:
-            found = Text(
+            message = Text(
                 "all ports in {range} are already published elsewhere in this file", range=port.published
             )
-            yield path, "duplicate-port", found
+            yield path, "duplicate-port", message
         else:
             used.add(free)
 
 
-def _fencing(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
+def _range_width(port: PortForm) -> int:
+    first, last = port.host_ports
+    return last - first
+
+
+def _check_bmc_ports(form: ComposePart, nodes: Collection[str]) -> Iterator[Problem]:
     fencing = form.x_lab.fencing
     last = fencing.first_port + max(len(nodes), 1) - 1
-    if last > 65535:
-        found = Text(
+    if last > MAX_PORT:
+        message = Text(
             "the port is too high: the last of the {count} BMCs would need port {port}, and the maximum is"
             " 65535",
             count=len(nodes),
             port=last,
         )
-        yield ("x-lab", "fencing", "first_port"), "bmc-port", found
+        yield ("x-lab", "fencing", "first_port"), "bmc-port", message
 
 
-def _disks(form: ComposePart) -> Iterator[Problem]:
+def _check_storage(form: ComposePart) -> Iterator[Problem]:
+    """Report duplicate disk names, and initiator names that are too long."""
     storage = form.x_lab.storage
     names = [disk.name for disk in storage.disks]
     for position, name in enumerate(names):
@@ -339,12 +363,12 @@ def _disks(form: ComposePart) -> Iterator[Problem]:
             path: KeyPath = ("x-lab", "storage", "disks", position, "name")
             yield path, "duplicate-disk", Text("disk {name} is listed twice", name=name)
     for node in form.services:
-        if len(storage.initiator.replace("{node}", node)) > 223:
-            found = Text("the initiator name of {node} would be longer than 223 bytes", node=node)
-            yield ("x-lab", "storage", "initiator"), "iqn", found
+        if len(storage.initiator.replace("{node}", node)) > MAX_IQN_BYTES:
+            message = Text("the initiator name of {node} would be longer than 223 bytes", node=node)
+            yield ("x-lab", "storage", "initiator"), "iqn", message
 
 
-def _chap(form: ComposePart) -> Iterator[Problem]:
+def _check_chap(form: ComposePart) -> Iterator[Problem]:
     chap = form.x_lab.storage.chap
     if chap is None:
         return

@@ -26,7 +26,7 @@ _LINE: Final = re.compile(
           (?P<rest>[^\n]*))?(?:\n|$)""",
     re.VERBOSE | re.DOTALL,
 )
-_NOTHING: Final = re.compile(r"[^\S\n]*(?:\#[^\n]*)?(?:\n|$)")
+_BLANK_OR_COMMENT: Final = re.compile(r"[^\S\n]*(?:\#[^\n]*)?(?:\n|$)")
 _ESCAPE: Final = re.compile(r"\\(?:0(?P<octal>[0-3][0-7]{2})|(?P<character>.))", re.DOTALL)
 _ESCAPES: Final = {**dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)), "$": "$$"}
 
@@ -46,7 +46,7 @@ def read_dotenv(
     if text is None:
         return {}, mistakes
     if raw:
-        pairs = (line.partition("=") for line in text.splitlines() if not _NOTHING.fullmatch(line))
+        pairs = (line.partition("=") for line in text.splitlines() if not _BLANK_OR_COMMENT.fullmatch(line))
         return {name.strip(): value for name, _, value in pairs}, []
     return parse(text, str(path), environment)
 
@@ -56,29 +56,34 @@ def parse(text: str, file: str, environment: Mapping[str, str]) -> tuple[dict[st
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     values: dict[str, str] = {}
     mistakes = []
-    at = 0
-    while at < len(text):
-        if empty := _NOTHING.match(text, at):
-            at = empty.end()
+    position = 0
+    while position < len(text):
+        if skipped := _BLANK_OR_COMMENT.match(text, position):
+            position = skipped.end()
             continue
-        line = text.count("\n", 0, at) + 1
-        found = _LINE.match(text, at)
-        if found is None or (found["rest"] or "").partition("#")[0].strip():
-            end = text.find("\n", at)
-            end = end if end >= 0 else len(text)
-            wrong = Text("must be NAME=value, not {line}", line=shown(text[at:end].strip()))
-            mistakes.append(Mistake(Where(file, line), (), "env", wrong))
-            at = end + 1
+        line_number = text.count("\n", 0, position) + 1
+        match = _LINE.match(text, position)
+        if match is None or _has_trailing_text(match):
+            line = text[position:].partition("\n")[0]
+            message = Text("must be NAME=value, not {line}", line=shown(line.strip()))
+            mistakes.append(Mistake(Where(file, line_number), (), "env", message))
+            position += len(line) + 1
             continue
-        at = found.end()
+        position = match.end()
         try:
-            value = _value(found, ChainMap(environment, values))  # type: ignore[arg-type] # only read
+            value = _value(match, ChainMap(environment, values))  # type: ignore[arg-type] # only read
         except ValueError as error:
-            mistakes.append(Mistake(Where(file, line), (found["name"],), "variable", error.args[0]))
+            mistakes.append(Mistake(Where(file, line_number), (match["name"],), "variable", error.args[0]))
             continue
         if value is not None:
-            values[found["name"]] = value
+            values[match["name"]] = value
     return values, mistakes
+
+
+def _has_trailing_text(match: re.Match[str]) -> bool:
+    """Whether anything but a comment follows the value."""
+    rest = match["rest"] or ""
+    return bool(rest.partition("#")[0].strip())
 
 
 def _value(found: re.Match[str], known: Mapping[str, str]) -> str | None:

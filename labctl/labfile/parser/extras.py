@@ -17,8 +17,8 @@ from labctl.labfile.parser.mounts import EnvFileForm, VolumeForm
 
 NODE_IMAGE: Final = "localhost/labctl/node"
 # Host directories that cannot be mounted: the lab has its own.
-OF_LAB: Final = ("/dev", "/proc", "/run", "/sys")
-OURS: Final = "Containerfile.node"  # in labctl's own compose.yaml, for other Compose tools
+UNMOUNTABLE: Final = ("/dev", "/proc", "/run", "/sys")
+NODE_CONTAINERFILE: Final = "Containerfile.node"  # in labctl's own compose.yaml, for other Compose tools
 DOCKERFILES: Final = ("Containerfile", "Dockerfile")
 
 
@@ -32,31 +32,37 @@ class Project:
 
     def extras(self, node: str, service: ServiceForm, packages: tuple[str, ...]) -> Extras:
         """Return the extras of one node. packages: the packages that every node gets."""
-        # A variable without a value is taken from the caller's environment, or is left unset (compose-spec,
-        # 05-services.md, environment).
-        known = {name: self.environment.get(name) if value is None else value
-                 for name, value in service.environment.items()}  # fmt: skip
-        built = self._built(node, service.build) if service.build else ""
-        named = service.image.partition(":")[0] == NODE_IMAGE or built
+        variables = self._resolve_variables(service.environment)
+        containerfile = self._containerfile(node, service.build) if service.build else ""
+        is_standard_image = service.image.partition(":")[0] == NODE_IMAGE
         return Extras(
             volumes=tuple(self._volume(node, volume) for volume in service.volumes),
-            environment={
-                **self._read(node, service.env_file),
-                **{name: value for name, value in known.items() if value is not None},
-            },
+            environment=self._read_env_files(node, service.env_file) | variables,
             sysctls=service.sysctls,
             packages=tuple(dict.fromkeys([*packages, *service.x_lab.packages])),
-            image="" if named else service.image,
-            build=built,
-            context=str(self._path(service.build.context)) if service.build and built else "",
+            image="" if is_standard_image or containerfile else service.image,
+            build=containerfile,
+            context=str(self._path(service.build.context)) if service.build and containerfile else "",
         )
 
-    def _path(self, word: str) -> Path:
-        if word == "~" or word.startswith("~/"):
-            word = self.environment.get("HOME", "/root") + word[1:]
-        return Path(self.folder, word).resolve()
+    def _resolve_variables(self, declared: Mapping[str, str | None]) -> dict[str, str]:
+        """Return a service's variables. One without a value is taken from the caller, or is left unset.
 
-    def _read(self, node: str, files: Sequence[EnvFileForm]) -> dict[str, str]:
+        See compose-spec, 05-services.md, environment.
+        """
+        variables = {}
+        for name, declared_value in declared.items():
+            value = self.environment.get(name) if declared_value is None else declared_value
+            if value is not None:
+                variables[name] = value
+        return variables
+
+    def _path(self, path: str) -> Path:
+        if path == "~" or path.startswith("~/"):
+            path = self.environment.get("HOME", "/root") + path[1:]
+        return Path(self.folder, path).resolve()
+
+    def _read_env_files(self, node: str, files: Sequence[EnvFileForm]) -> dict[str, str]:
         """Return the variables of all files. Later files override earlier ones. Raises BadFile."""
         found: dict[str, str] = {}
         for file in files:
@@ -74,6 +80,7 @@ class Project:
         return found
 
     def _volume(self, node: str, volume: VolumeForm) -> Volume:
+        """Resolve and check the host path of a bind mount; other volumes are unchanged. Raises BadFile."""
         source = volume.source
         if volume.type == "bind":
             path = self._path(source)
@@ -87,25 +94,25 @@ class Project:
                         **values,
                     )
                 )
-            if any(path.is_relative_to(directory) for directory in OF_LAB):
+            if any(path.is_relative_to(directory) for directory in UNMOUNTABLE):
                 raise BadFile(
                     Text(
                         "services.{node}.volumes: the host path {path} cannot be mounted into a node.",
                         **values,
                     ),
-                    fix=Text("use a path outside {folders}", folders=", ".join(OF_LAB)),
+                    fix=Text("use a path outside {folders}", folders=", ".join(UNMOUNTABLE)),
                     code="lab_file.invalid_volume",
                 )
         return Volume(type=volume.type, source=source, target=volume.target, read_only=volume.read_only)
 
-    def _built(self, node: str, build: BuildForm) -> str:
+    def _containerfile(self, node: str, build: BuildForm) -> str:
         """Return the path of the build's Containerfile, or "" unless that is based on labctl's node image."""
         folder = self._path(build.context)
         names = [*([build.dockerfile] if build.dockerfile else []), *DOCKERFILES]
         path = next((folder / name for name in names if (folder / name).is_file()), None)
         if path and NODE_IMAGE in path.read_text(encoding="utf-8", errors="replace"):
             return str(path)
-        if path and path.name != OURS:
+        if path and path.name != NODE_CONTAINERFILE:
             values = {"node": node, "path": path, "base": f"FROM {NODE_IMAGE}:FAMILY"}
             self.say(
                 Text(

@@ -26,33 +26,38 @@ def interpolate(text: str, environment: Mapping[str, str]) -> str:
     Unlike Compose, a variable that is not set and has no default is refused: an empty
     password or address would only fail later.  Raises ValueError.
     """
-    return _filled(text, environment, 0) if "$" in text else text
+    return _substitute(text, environment, 0) if "$" in text else text
 
 
-def _filled(text: str, environment: Mapping[str, str], depth: int) -> str:
-    parts, at = [], 0
-    while found := _VARIABLE.search(text, at):
-        parts.append(text[at : found.start()])
-        at = found.end()
-        if found["escaped"]:
+def _substitute(text: str, environment: Mapping[str, str], depth: int) -> str:
+    """Replace the variables in the text. depth: the number of variables in which the text is nested.
+
+    In ${NAME:-word}, the operator is ":-". The word may itself contain variables.
+    """
+    parts, position = [], 0
+    while match := _VARIABLE.search(text, position):
+        parts.append(text[position : match.start()])
+        position = match.end()
+        if match["escaped"]:
             parts.append("$")
             continue
-        name, operator, word = found["bare"] or found["name"], found["operator"] or "", ""
+        name, operator, word = match["bare"] or match["name"], match["operator"] or "", ""
         if name is None or depth == MAX_DEPTH:
-            raise ValueError(_BAD)
+            raise ValueError(_INVALID_SYNTAX)
         if operator:
             # The word after the operator may refer to unset variables if it is not used.
-            is_set = _given(name, operator, environment) is not None
+            is_set = _lookup(name, operator, environment) is not None
             uses_word = is_set if operator.endswith("+") else not is_set
-            end = _closing_brace(text, at)
-            word = _filled(text[at:end], environment if uses_word else _Any(), depth + 1)
-            at = end
-        if found["name"]:
-            if text[at : at + 1] != "}":
-                raise ValueError(_BAD)
-            at += 1
-        parts.append(_value(name, operator, word, environment))
-    return "".join(parts) + text[at:]
+            end = _closing_brace(text, position)
+            word = _substitute(text[position:end], environment if uses_word else _EverythingSet(), depth + 1)
+            position = end
+        has_braces = bool(match["name"])
+        if has_braces:
+            if text[position : position + 1] != "}":
+                raise ValueError(_INVALID_SYNTAX)
+            position += 1
+        parts.append(_expansion(name, operator, word, environment))
+    return "".join(parts) + text[position:]
 
 
 def _closing_brace(text: str, start: int) -> int:
@@ -68,25 +73,32 @@ def _closing_brace(text: str, start: int) -> int:
     return last
 
 
-_BAD: Final = Text(
+_INVALID_SYNTAX: Final = Text(
     "invalid variable syntax: use ${NAME} or ${NAME:-default}, or $$ for a literal dollar sign"
 )
 
 
-class _Any(dict[str, str]):
+class _EverythingSet(dict[str, str]):
     """An environment in which every variable is set."""
 
     def get(self, _key: str, _default: object = None) -> str:
         return "-"
 
 
-def _given(name: str, operator: str, environment: Mapping[str, str]) -> str | None:
+def _lookup(name: str, operator: str, environment: Mapping[str, str]) -> str | None:
+    """Return a variable's value, or None if it is unset. An operator with a colon treats "" as unset."""
     value = environment.get(name)
-    return value if (value or not operator.startswith(":")) else None
+    if not value and operator.startswith(":"):
+        return None
+    return value
 
 
-def _value(name: str, operator: str, word: str, environment: Mapping[str, str]) -> str:
-    given = _given(name, operator, environment)
+def _expansion(name: str, operator: str, word: str, environment: Mapping[str, str]) -> str:
+    """Return the text that replaces one variable. Raises ValueError if a required variable is unset.
+
+    As in sh, the word replaces a set variable after +, is the default after -, and the error message after ?.
+    """
+    given = _lookup(name, operator, environment)
     if operator.endswith("+"):
         return word if given is not None else ""
     if given is not None:

@@ -17,7 +17,8 @@ from labctl.base.yamlfile.mistake import KeyPath, Mistake
 from labctl.base.yamlfile.tree import Data, Item, MappingEntry
 from labctl.labfile.parser.ports import LOCAL, as_long
 
-# The keys with special rules, in the notation of _rule().
+# The keys with special rules, in the notation of _rule(). REPLACED: never merged. ONE_OR_MORE: a single value
+# is short for a list. PAIRS: a list of NAME=VALUE is short for a mapping.
 REPLACED: Final = ("services.command", "services.entrypoint", "services.healthcheck.test")
 ONE_OR_MORE: Final = tuple(
     f"services.{key}" for key in ("dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs")
@@ -43,17 +44,21 @@ def merge(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath = ()) -
         return without_resets(replace(over, mark=""))
     if over.value is None and _is_collection(base):
         return base
-    if base.value is None or rule in REPLACED or not (_is_collection(base) or _is_collection(over)):
+    are_single_values = not _is_collection(base) and not _is_collection(over)
+    if base.value is None or rule in REPLACED or are_single_values:
         return without_resets(over)
     if rule == "services.build":  # a path is short for its context
-        base, over = _in_mapping(base, "context"), _in_mapping(over, "context")
+        base, over = _wrapped_in_mapping(base, "context"), _wrapped_in_mapping(over, "context")
     if rule in ONE_OR_MORE:
-        base, over = _listed(base), _listed(over)
-    if isinstance(base.value, tuple) and isinstance(over.value, tuple) and rule not in PAIRS:
-        return _with_subnet(base, over, mistakes, path) if rule == SUBNETS else _appended(base, over, rule)
-    named_base, named_over = _named(base), _named(over)
-    if named_base is not None and named_over is not None:
-        return replace(base, value=_mappings(named_base, named_over, mistakes, path))
+        base, over = _as_list(base), _as_list(over)
+    are_lists = isinstance(base.value, tuple) and isinstance(over.value, tuple)
+    if are_lists and rule == SUBNETS:
+        return _merge_subnet(base, over, mistakes, path)
+    if are_lists and rule not in PAIRS:
+        return _appended(base, over, rule)
+    base_entries, over_entries = _as_mapping(base), _as_mapping(over)
+    if base_entries is not None and over_entries is not None:
+        return replace(base, value=_merge_mappings(base_entries, over_entries, mistakes, path))
     clash = Text(
         "a {kind} cannot be merged with the {other} defined at {place}",
         kind=_kind(over),
@@ -69,13 +74,14 @@ def _rule(path: KeyPath) -> str:
     return ".".join(str(part) for at, part in enumerate(path) if at != 1 or path[0] == "x-lab")
 
 
-def _port(entry: Data) -> object:
+def _port_identity(entry: Data) -> object:
+    """Return the fields that make two port entries the same, in either syntax."""
     long = as_long(entry)
     defaults = {"host_ip": LOCAL, "published": None, "target": None, "protocol": "tcp"}
     return [long.get(key, default) for key, default in defaults.items()] if isinstance(long, dict) else entry
 
 
-def _target(entry: Data) -> object:
+def _volume_identity(entry: Data) -> object:
     """The mount target of a volume entry."""
     if isinstance(entry, dict):
         return entry.get("target")
@@ -83,14 +89,14 @@ def _target(entry: Data) -> object:
     return parts[1] if len(parts) > 1 else parts[0]
 
 
-def _name(entry: Data) -> object:
+def _disk_identity(entry: Data) -> object:
     return entry.get("name") if isinstance(entry, dict) else entry
 
 
 UNIQUE: Final[Mapping[str, Callable[[Data], object]]] = {
-    "services.ports": _port,
-    "services.volumes": _target,
-    "x-lab.storage.disks": _name,
+    "services.ports": _port_identity,
+    "services.volumes": _volume_identity,
+    "x-lab.storage.disks": _disk_identity,
 }
 
 
@@ -108,19 +114,27 @@ def _appended(base: Item, over: Item, rule: str) -> Item:
     return replace(base, value=tuple(entries.values()))
 
 
-def _with_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath) -> Item:
-    """Another subnet replaces the base's entry; the same subnet, or none, changes only the given keys."""
+def _merge_subnet(base: Item, over: Item, mistakes: list[Mistake], path: KeyPath) -> Item:
+    """Merge the lists of a network's ipam.config.
+
+    An override with a different subnet replaces the base's entry. One with the same subnet, or without a
+    subnet, changes only the keys that it has.
+    """
     match base.value, over.value:
-        case (Item(value=Mapping() as keys) as had, *_), (Item(value=Mapping() as changes) as new,):
-            old, wanted = keys.get("subnet"), changes.get("subnet")
-            if wanted is None or (old is not None and old.item.value == wanted.item.value):
-                return replace(base, value=(merge(had, new, mistakes, (*path, 0)),))
+        case (Item(value=Mapping() as old_keys) as old, *_), (Item(value=Mapping() as new_keys) as new,):
+            old_subnet, new_subnet = old_keys.get("subnet"), new_keys.get("subnet")
+            keeps_subnet = new_subnet is None or (
+                old_subnet is not None and old_subnet.item.value == new_subnet.item.value
+            )
+            if keeps_subnet:
+                return replace(base, value=(merge(old, new, mistakes, (*path, 0)),))
     return without_resets(over)
 
 
-def _mappings(
+def _merge_mappings(
     base: Mapping[str, MappingEntry], over: Mapping[str, MappingEntry], mistakes: list[Mistake], path: KeyPath
 ) -> dict[str, MappingEntry]:
+    """Merge two mappings key by key, and apply the tags `!reset` and `!override`."""
     merged = dict(base)
     for key, entry in over.items():
         if entry.item.mark == "reset":
@@ -140,15 +154,15 @@ def _is_collection(item: Item) -> bool:
     return isinstance(item.value, Mapping | tuple)
 
 
-def _in_mapping(item: Item, key: str) -> Item:
+def _wrapped_in_mapping(item: Item, key: str) -> Item:
     return item if _is_collection(item) else Item(item.where, {key: MappingEntry(item.where, item)})
 
 
-def _listed(item: Item) -> Item:
+def _as_list(item: Item) -> Item:
     return item if _is_collection(item) else Item(item.where, (item,))
 
 
-def _named(item: Item) -> Mapping[str, MappingEntry] | None:
+def _as_mapping(item: Item) -> Mapping[str, MappingEntry] | None:
     """Return the item as a mapping, or None. Lists such as `[a, b]` and `[A=1]` are short for mappings."""
     if isinstance(item.value, Mapping):
         return item.value
@@ -156,8 +170,8 @@ def _named(item: Item) -> Mapping[str, MappingEntry] | None:
         return None
     pairs = {}
     for child in item.value:
-        name, given, value = str(child.value).partition("=")
-        pairs[name] = MappingEntry(child.where, Item(child.where, value if given else None))
+        name, equals_sign, value = str(child.value).partition("=")
+        pairs[name] = MappingEntry(child.where, Item(child.where, value if equals_sign else None))
     return pairs
 
 

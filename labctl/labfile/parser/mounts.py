@@ -16,7 +16,7 @@ from labctl.labfile.values import Flag, HostPath
 Kind = Literal["bind", "volume", "tmpfs"]
 # The short syntax, [SOURCE:]TARGET[:OPTIONS]. Windows paths are not supported.
 _SHORT: Final = re.compile(r"(?:(?P<source>[^:]+):)?(?P<target>/[^:]*)(?::(?P<options>[A-Za-z,]+))?")
-OWN: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (a node's own)
+RESERVED_TARGETS: Final = ("/", "/dev", "/proc", "/run", "/sys", "/tmp")  # noqa: S108 (paths in a node)
 
 
 class VolumeForm(ComposeSection):
@@ -31,8 +31,8 @@ class VolumeForm(ComposeSection):
 
     @model_validator(mode="after")
     def _check(self) -> VolumeForm:
-        if not self.target.startswith("/") or self.target.rstrip("/") in ("", *OWN):
-            reserved = ", ".join(OWN)
+        if not self.target.startswith("/") or self.target.rstrip("/") in ("", *RESERVED_TARGETS):
+            reserved = ", ".join(RESERVED_TARGETS)
             raise ValueError(
                 Text(
                     "the mount target must be an absolute path in the node, other than {paths}",
@@ -61,7 +61,11 @@ def _pairs(value: object) -> object:
     """`[A=1, B]` is short for `{A: 1, B: }`."""
     if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
         return value
-    return {item.partition("=")[0]: item.partition("=")[2] if "=" in item else None for item in value}
+    pairs = {}
+    for item in value:
+        name, equals_sign, text = item.partition("=")
+        pairs[name] = text if equals_sign else None
+    return pairs
 
 
 def _word(value: object) -> object:
@@ -80,12 +84,13 @@ class EnvFileForm(ComposeSection):
 
 
 def _env_files(value: object) -> object:
-    """`env_file: a.env` is short for a list of one, and a path for its long form."""
+    """Convert env_file to its long syntax: a list of mappings with the key `path`."""
     listed = value if isinstance(value, list) else [value]
     return [{"path": entry} if isinstance(entry, str) else entry for entry in listed]
 
 
 def _sysctls(value: Mapping[str, str]) -> Mapping[str, str]:
+    """Reject sysctls that belong to no namespace, because they would change the host."""
     for name in value:
         if not re.fullmatch(r"net\.[\w./-]+|fs\.mqueue\.\w+|kernel\.(msg\w+|sem|shm\w+)", name):
             values = {"name": name, "names": "net.*, fs.mqueue.*, kernel.shm*"}

@@ -18,17 +18,18 @@ def without_outdated(root: Item) -> Item:
     If one file defines both the address and the subnet, the address stays and is reported as an error.
     """
     subnets = {name: _subnet(root, name) for name in keys(root, "networks")}
-    for path, network, decided in list(_paths(root)):
+    for path, network, selectors in list(_address_paths(root)):
         address, subnet = at(root, *path), subnets.get(network)
         if address is None or subnet is None or subnet.value is None:
             continue
-        files = {subnet.where.file, *(item.where.file for item in decided)}
-        if files != {address.where.file} and _is_outside(address, subnet):
+        deciding_files = {subnet.where.file, *(item.where.file for item in selectors)}
+        involves_other_file = deciding_files != {address.where.file}
+        if involves_other_file and _is_outside(address, subnet):
             root = put(root, path, None)
     return root
 
 
-def _paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
+def _address_paths(root: Item) -> Iterator[tuple[tuple[str, ...], str, list[Item]]]:
     """For each address: its key path, its network, and the items that select that network."""
     for service in keys(root, "services"):
         for network in keys(root, "services", service, "networks"):

@@ -18,28 +18,29 @@ def first_nodes(root: Item, count: int) -> tuple[Item, frozenset[str]]:
     labctl.labfile.model.resized. Nodes that are not members are kept. Raises UsageError for a lab with
     several clusters.
     """
-    names = tuple(name for name in keys(root, "services") if _word(root, name, "role") in ("", "member"))
-    if len({_word(root, name, "cluster") for name in names}) > 1:
+    members = tuple(name for name in keys(root, "services") if _setting(root, name, "role") in ("", "member"))
+    clusters = {_setting(root, name, "cluster") for name in members}
+    if len(clusters) > 1:
         raise UsageError(
             Text("--nodes cannot be used with a lab that has several clusters."),
             fix=Text("omit --nodes, or define the nodes in a file: labctl up --override FILE"),
             code="lab.several_clusters",
         )
-    kept, gone = names[:count], frozenset(names[count:])
-    inherited = [alias for name in names[count:] for alias in _aliases(root, name)]
-    for name in gone:
+    kept, dropped = members[:count], frozenset(members[count:])
+    inherited_aliases = [alias for name in members[count:] for alias in _aliases(root, name)]
+    for name in dropped:
         root = put(root, ("services", name), None)
-    last = at(root, "services", kept[-1]) if kept else None
-    if inherited and last is not None and isinstance(last.value, Mapping | None):
-        aliases = replace(last, value=(*_aliases(root, kept[-1]), *inherited))
+    last_member = at(root, "services", kept[-1]) if kept else None
+    if inherited_aliases and last_member is not None and isinstance(last_member.value, Mapping | None):
+        aliases = replace(last_member, value=(*_aliases(root, kept[-1]), *inherited_aliases))
         root = put(root, ("services", kept[-1], "x-lab", "aliases"), aliases)
-    server = at(root, "x-lab", "time", "server")
-    if server is not None and server.value in gone:
-        root = put(root, ("x-lab", "time", "server"), replace(server, value=kept[-1]))
-    return root, gone
+    time_server = at(root, "x-lab", "time", "server")
+    if time_server is not None and time_server.value in dropped:
+        root = put(root, ("x-lab", "time", "server"), replace(time_server, value=kept[-1]))
+    return root, dropped
 
 
-def _word(root: Item, service: str, key: str) -> str:
+def _setting(root: Item, service: str, key: str) -> str:
     """Return services.NAME.x-lab.KEY in lowercase, or "" if it is missing or not a string."""
     found = at(root, "services", service, "x-lab", key)
     return found.value.lower() if found is not None and isinstance(found.value, str) else ""

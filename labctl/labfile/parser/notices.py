@@ -25,7 +25,7 @@ from labctl.labfile.parser.ports import LOCAL, PortForm
 from labctl.labfile.parser.properties import PLACE, replaced_values, unknown_properties
 
 EACH: Final = "*"
-# Where each form is, by its key path; EACH stands for any name or position.
+# The model that describes each key path. EACH stands for any name or position.
 FORMS: Final[Mapping[KeyPath, type[ComposeSection]]] = {
     (): ComposeForm,
     ("services", EACH): ServiceForm,
@@ -43,40 +43,44 @@ FORMS: Final[Mapping[KeyPath, type[ComposeSection]]] = {
 def is_read(path: KeyPath) -> bool:
     """Whether labctl reads the value at this path. Errors in other values do not matter."""
     for depth, key in enumerate(path):
-        form = next((form for place, form in FORMS.items() if _fits(place, path[:depth])), None)
-        if form is ServiceForm and key == "image":  # most name another program's, which only has no effect
+        form = _form_at(path[:depth])
+        if form is None:
+            continue
+        if form is ServiceForm and key == "image":  # usually an image for another tool, which labctl ignores
             return False
-        if form is NetworkForm and key == "driver_opts":  # any but a valid MTU only have no effect
+        if form is NetworkForm and key == "driver_opts":  # everything but a valid MTU is ignored
             return False
-        if form and (key in form.unused or (str(key).startswith("x-") and key != "x-lab")):
+        is_foreign_extension = str(key).startswith("x-") and key != "x-lab"
+        if key in form.unused or is_foreign_extension:
             return False
     return True
 
 
-def _fits(place: KeyPath, path: KeyPath) -> bool:
-    return len(place) == len(path) and all(a in (EACH, b) for a, b in zip(place, path, strict=True))
+def _form_at(path: KeyPath) -> type[ComposeSection] | None:
+    return next((form for pattern, form in FORMS.items() if _matches(pattern, path)), None)
+
+
+def _matches(pattern: KeyPath, path: KeyPath) -> bool:
+    if len(pattern) != len(path):
+        return False
+    return all(expected in (EACH, key) for expected, key in zip(pattern, path, strict=True))
 
 
 def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Iterator[str]:
-    """One line per notice. built_in: labctl's files, whose ignored keys are not reported."""
-    owners: dict[str, list[str]] = {}
-    for path in _ignored_keys(root, form):
-        if not any(Path(root.locate(path).file).is_relative_to(directory) for directory in built_in):
-            is_owned = path[0] in ("services", "networks", "volumes")
-            key = ".".join(shown(part) for part in path[2 if is_owned else 0 :] if isinstance(part, str))
-            owners.setdefault(key, []).append(shown(str(path[1])) if is_owned else "")
-    if owners:
-        keys = (f"{key} ({', '.join(dict.fromkeys(of))})" if any(of) else key for key, of in owners.items())
+    """Yield one line per notice. built_in: labctl's files, whose ignored keys are not reported."""
+    if keys := _describe_ignored_keys(root, form, built_in):
         yield Text("These keys have no effect in this lab: {keys}", keys=", ".join(keys))
-    open_ports = [
+    ports_without_address = [
         f"{name}:{port.published}"
         for name, service in form.services.items()
         for port in service.ports
         if not port.host_ip
     ]
-    if open_ports:
+    if ports_without_address:
         yield Text(
-            "These ports are published on {address} only: {ports}", address=LOCAL, ports=", ".join(open_ports)
+            "These ports are published on {address} only: {ports}",
+            address=LOCAL,
+            ports=", ".join(ports_without_address),
         )
     for name, problem in replaced_values(form.x_lab.cluster.properties):
         yield Text("{place} is ignored: the value {problem}", place=".".join((*PLACE, name)), problem=problem)
@@ -89,44 +93,68 @@ def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Itera
         )
 
 
+def _describe_ignored_keys(root: Item, form: ComposeForm, built_in: Sequence[Path]) -> list[str]:
+    """List each ignored key once, with the services, networks or volumes that have it: "restart (a, b)"."""
+    owners_by_key: dict[str, list[str]] = {}
+    for path in _ignored_keys(root, form):
+        if any(Path(root.locate(path).file).is_relative_to(directory) for directory in built_in):
+            continue
+        if path[0] in ("services", "networks", "volumes"):
+            owner, relative_path = shown(str(path[1])), path[2:]
+        else:
+            owner, relative_path = "", path
+        key = ".".join(shown(part) for part in relative_path if isinstance(part, str))
+        owners_by_key.setdefault(key, []).append(owner)
+    return [
+        f"{key} ({', '.join(dict.fromkeys(owners))})" if any(owners) else key
+        for key, owners in owners_by_key.items()
+    ]
+
+
 def _ignored_keys(root: Item, form: ComposeForm) -> Iterator[KeyPath]:
-    for place, kind in FORMS.items():
-        for path, item in _found(root, place):
-            for key, value in _entries(item).items():
-                if (
-                    key in kind.unused
-                    and value is not None
-                    and kind.implied.get(key) not in (ANY_VALUE, value)
-                ):
-                    yield (*path, key)
-    for path, item in _found(root, ("networks", EACH, "driver_opts")):
-        applied = form.networks[str(path[1])].mtu_option
-        yield from ((*path, key) for key in _entries(item) if key != applied)
-    for path, item in _found(root, ("networks", EACH, "ipam", "config", EACH, "subnet")):
-        if ":" in str(item.value):
+    """Yield the path of each key in the file that has no effect."""
+    yield from _unused_compose_keys(root)
+    for path, item in _items_at(root, ("networks", EACH, "driver_opts")):
+        mtu_option = form.networks[str(path[1])].mtu_option
+        yield from ((*path, key) for key in _entries(item) if key != mtu_option)
+    for path, item in _items_at(root, ("networks", EACH, "ipam", "config", EACH, "subnet")):
+        is_ipv6 = ":" in str(item.value)
+        if is_ipv6:
             yield (*path, str(item.value))
-    for path, item in _found(root, ("services", EACH)):
-        if all(_entries(item).get(key) for key in ("hostname", "domainname")):
+    for path, item in _items_at(root, ("services", EACH)):
+        service = _entries(item)
+        if service.get("hostname") and service.get("domainname"):  # only a default hostname gets the domain
             yield (*path, "domainname")
     if not form.x_lab.cluster.enabled:
-        for path, item in _found(root, ("x-lab", "cluster")):
+        for path, item in _items_at(root, ("x-lab", "cluster")):
             yield from ((*path, key) for key in _entries(item) if key not in ("enabled", "links"))
+
+
+def _unused_compose_keys(root: Item) -> Iterator[KeyPath]:
+    """Yield the Compose keys that labctl does not read, unless every lab behaves as their value says."""
+    for pattern, section in FORMS.items():
+        for path, item in _items_at(root, pattern):
+            for key, value in _entries(item).items():
+                is_implied = section.implied.get(key) in (ANY_VALUE, value)
+                if key in section.unused and value is not None and not is_implied:
+                    yield (*path, key)
 
 
 def _entries(item: Item) -> Mapping[str, object]:
     return plain if isinstance(plain := item.plain(), dict) else {}
 
 
-def _found(item: Item, place: KeyPath, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Item]]:
-    """Every item at such a place."""
-    if not place:
+def _items_at(item: Item, pattern: KeyPath, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Item]]:
+    """Yield the path and the item of everything below `item` that matches the pattern of keys."""
+    if not pattern:
         yield path, item
         return
-    key, rest = place[0], place[1:]
+    key, rest = pattern[0], pattern[1:]
     if isinstance(item.value, tuple) and key == EACH:
         for position, child in enumerate(item.value):
-            yield from _found(child, rest, (*path, position))
+            yield from _items_at(child, rest, (*path, position))
     elif isinstance(item.value, Mapping):
-        for name in list(item.value) if key == EACH else [key]:
+        names: Sequence[str | int] = list(item.value) if key == EACH else [key]
+        for name in names:
             if name in item.value:
-                yield from _found(item.value[str(name)].item, rest, (*path, name))
+                yield from _items_at(item.value[str(name)].item, rest, (*path, name))

@@ -15,28 +15,30 @@ from labctl.pacemaker.cib.configuration import CibConfiguration
 
 
 def identity_problems(form: ComposePart) -> Iterator[Problem]:
-    """Duplicate node names and ids, and settings that do not fit x-lab.cluster.cib."""
+    """Report duplicate node names and ids in a cluster, and settings that conflict with x-lab.cluster.cib."""
     cluster = form.x_lab.cluster
-    taken: dict[tuple[str, object], str] = {}
+    taken: dict[tuple[str, object], str] = {}  # the service that uses each (cluster, name or id)
     for position, (name, service) in enumerate(form.members_first(), start=1):
         settings = service.x_lab
-        claims: dict[str, object] = {"node_name": (settings.node_name or service.hostname).lower()}
+        identity: dict[str, object] = {"node_name": (settings.node_name or service.hostname).lower()}
         if settings.role == "member":
-            claims["node_id"] = settings.node_id or position
-        for key, value in claims.items():
-            other = taken.setdefault((settings.cluster or cluster.name, value), name)
+            identity["node_id"] = settings.node_id or position
+        for key, value in identity.items():
+            first_user = taken.setdefault((settings.cluster or cluster.name, value), name)
             # Duplicate hostnames are reported elsewhere, so one of the nodes must set this key itself.
-            is_explicit = getattr(settings, key) or getattr(form.services[other].x_lab, key)
-            if other != name and is_explicit:
-                found = Text("{address} is already used by {other}", address=value, other=f"services.{other}")
-                yield ("services", name, "x-lab", key), "duplicate-name", found
+            is_explicit = getattr(settings, key) or getattr(form.services[first_user].x_lab, key)
+            if first_user != name and is_explicit:
+                message = Text(
+                    "{address} is already used by {other}", address=value, other=f"services.{first_user}"
+                )
+                yield ("services", name, "x-lab", key), "duplicate-name", message
         if cluster.cib and settings.cluster not in ("", cluster.name):
-            found = Text("a lab with x-lab.cluster.cib has only one cluster")
-            yield ("services", name, "x-lab", "cluster"), "several-clusters", found
+            message = Text("a lab with x-lab.cluster.cib has only one cluster")
+            yield ("services", name, "x-lab", "cluster"), "several-clusters", message
     has_qnetd = any(service.x_lab.role == "qnetd" for service in form.services.values())
     if cluster.quorum_device and not (cluster.cib and has_qnetd):
-        found = Text("requires x-lab.cluster.cib, and a node with role qnetd")
-        yield ("x-lab", "cluster", "quorum_device"), "quorum-device", found
+        message = Text("requires x-lab.cluster.cib, and a node with role qnetd")
+        yield ("x-lab", "cluster", "quorum_device"), "quorum-device", message
 
 
 def with_cib(lab: LabSpec, folder: Path) -> LabSpec:

@@ -54,7 +54,7 @@ class PortForm(ComposeSection):
 
 
 _SHORT: Final = re.compile(
-    r"(?:(?:(?P<ip>[^:]+):)?(?P<published>[0-9-]*):)?(?P<target>[0-9]{1,5})(?:/(?P<protocol>\w+))?"
+    r"(?:(?:(?P<host_ip>[^:]+):)?(?P<published>[0-9-]*):)?(?P<target>[0-9]{1,5})(?:/(?P<protocol>\w+))?"
 )
 
 
@@ -68,8 +68,10 @@ def as_long(value: object) -> object:
     if match is None:
         raise ValueError(Text("must be HOSTPORT:PORT, FIRST-LAST:PORT or PORT, in quotes"))
     long: dict[str, object] = {"target": int(match["target"])}
-    names = {"published": "published", "ip": "host_ip", "protocol": "protocol"}
-    return long | {name: match[group] for group, name in names.items() if match[group]}
+    for key in ("published", "host_ip", "protocol"):
+        if match[key]:
+            long[key] = match[key]
+    return long
 
 
 Published = Annotated[PortForm, BeforeValidator(as_long, json_schema_input_type=str | int | PortForm)]

@@ -19,7 +19,7 @@ from labctl.labfile.parser.compose_section import words
 PLACE: Final = ("x-lab", "cluster", "properties")
 # A name that is this similar to a known one is assumed to be a typo. Any other name may belong to a newer
 # Pacemaker, or to a script.
-SLIP: Final = 0.8
+TYPO_SIMILARITY: Final = 0.8
 
 # As lib/common/strings.c reads them.
 _BOOLEANS: Final = ("true", "false", "on", "off", "yes", "no", "y", "n", "1", "0")
@@ -47,7 +47,7 @@ _CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
 # As lib/common/strings.c reads them (get_multiplier_divisor): any text may follow a unit, as in "5 minutes".
 _TIME: Final = re.compile(r"P.+|\s*[+-]?\d[\d.]*\s*((s|us|m|h).*)?", re.IGNORECASE | re.DOTALL)
 _NUMBER: Final = re.compile(r"\s*[+-]?(\d.*|INFINITY)", re.DOTALL)
-_FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
+_FORMATS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
     **dict.fromkeys(
         words(
             """cluster-delay cluster-recheck-interval dc-deadtime election-timeout fencing-timeout
@@ -67,7 +67,7 @@ _FORMS: Final[Mapping[str, tuple[re.Pattern[str], Text]]] = {
     ),
     "load-threshold": (re.compile(r"\s*\d[\d.]*%.*"), Text("must be a percentage such as 80%")),
 }
-KNOWN: Final = frozenset({*_CHOICES, *_FORMS}) | words(
+KNOWN: Final = frozenset({*_CHOICES, *_FORMATS}) | words(
     """cluster-infrastructure cluster-ipc-limit cluster-name dc-version fencing-watchdog-timeout
     last-lrm-refresh stonith-watchdog-timeout"""
 )
@@ -77,7 +77,7 @@ def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
     """Misspelled property names, and values that are not among a property's choices."""
     for name, value in properties.items():
         path: KeyPath = (*PLACE, name)
-        if name not in KNOWN and (near := _meant(name)):
+        if name not in KNOWN and (near := _similar_property(name)):
             yield (
                 path,
                 "unknown-property",
@@ -95,14 +95,20 @@ def replaced_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     The cluster uses the default for such a property.
     """
     for name, value in properties.items():
-        if name in _FORMS and not _FORMS[name][0].fullmatch(value):
-            yield name, _FORMS[name][1]
+        if name not in _FORMATS:
+            continue
+        pattern, requirement = _FORMATS[name]
+        if not pattern.fullmatch(value):
+            yield name, requirement
 
 
 def unknown_properties(properties: Iterable[str]) -> list[str]:
     """Names that resemble no Pacemaker property. The cluster stores them, but may ignore them."""
-    return [name for name in properties if name not in KNOWN and not _meant(name)]
+    return [name for name in properties if name not in KNOWN and not _similar_property(name)]
 
 
-def _meant(name: str) -> str:
-    return next(iter(get_close_matches(name.lower().replace("_", "-"), sorted(KNOWN), n=1, cutoff=SLIP)), "")
+def _similar_property(name: str) -> str:
+    """Return the known property of which this name is probably a misspelling, or ""."""
+    normalized = name.lower().replace("_", "-")
+    matches = get_close_matches(normalized, sorted(KNOWN), n=1, cutoff=TYPO_SIMILARITY)
+    return matches[0] if matches else ""

@@ -45,6 +45,7 @@ class Variables(Mapping[str, str]):
         return values
 
     def __getitem__(self, name: str) -> str:
+        """Look up a variable. An invalid value in .env is reported only now, when a lab file uses it."""
         if name in self._environment:
             self.used[name] = self._environment[name]
             return self._environment[name]

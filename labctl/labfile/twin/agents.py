@@ -18,7 +18,10 @@ NO_ALERT = "/bin/true"
 def replacements(
     configuration: CibConfiguration, keep: Collection[str]
 ) -> dict[ResourceAgent, ResourceAgent]:
-    """Map each agent in the CIB to the twin's. keep: full names or types to keep. Raises UsageError."""
+    """Map each agent in the CIB to the agent that the twin uses in its place. Raises UsageError.
+
+    keep: the full names or types of the agents that must not be replaced with stubs.
+    """
     resources = configuration.section("resources")
     agents = sorted(
         {ResourceAgent.of(item) for item in resources.iter() if item.tag in ("primitive", "template")}
@@ -32,9 +35,10 @@ def replacements(
     new_agents: dict[ResourceAgent, ResourceAgent] = {}
     taken = {agent.type for agent in agents if agent.provider == STUB_PROVIDER}
     for agent in agents:
+        is_kept_by_user = str(agent) in keep or agent.type in keep
         if agent.standard == "stonith":
             new_agents[agent] = FENCE_AGENT
-        elif agent == REMOTE_AGENT or agent.provider == STUB_PROVIDER or {str(agent), agent.type} & {*keep}:
+        elif agent == REMOTE_AGENT or agent.provider == STUB_PROVIDER or is_kept_by_user:
             new_agents[agent] = agent
         else:
             new_agents[agent] = ResourceAgent("ocf", STUB_PROVIDER, _stub_name(agent, taken))
@@ -68,22 +72,27 @@ def replace(
     for rule in list(configuration.element.iter("rule")):
         for position, expression in enumerate(rule):
             if expression.tag == "rsc_expression":
-                rule[position] = _same_resources(configuration, expression, agents, report)
+                rule[position] = _adapt_expression(configuration, expression, agents, report)
 
 
-def _same_resources(
+def _adapt_expression(
     configuration: CibConfiguration,
     expression: ET.Element,
     agents: Mapping[ResourceAgent, ResourceAgent],
     report: TwinReport,
 ) -> ET.Element:
-    """An expression that selects the same resources by their new agents."""
+    """Return a rule element that selects the same resources as this rsc_expression, by their new agents.
+
+    That is the expression itself if it still does, or else an "or" rule with one expression per new agent.
+    """
     pattern, name = ResourceAgent.of(expression), expression.get("id", "")
     wanted = {new for old, new in agents.items() if pattern.selects(old)}
-    if wanted == set(filter(pattern.selects, agents.values())):
+    selected_now = set(filter(pattern.selects, agents.values()))
+    if wanted == selected_now:
         return expression
     rule = ET.Element("rule", {"id": name, "boolean-op": "or", "score": "0"})
-    for agent in sorted(wanted) or [ResourceAgent("ocf", "none", "none")]:
+    matches_nothing = ResourceAgent("ocf", "none", "none")  # a rule needs at least one expression
+    for agent in sorted(wanted) or [matches_nothing]:
         agent.assign(configuration.add(rule, "rsc_expression", f"{name}-agent"))
     report.add("rule", name, str(pattern), " ".join(map(str, sorted(wanted))))
     return rule

@@ -50,18 +50,28 @@ def declare(
         pairs = [*wanted.get(name, ()), *_agent_pairs(behavior)]  # the stub takes the first value of a name
         if not pairs and name not in promotable:
             continue
-        present, lists = configuration.declared(primitive, PARAMETERS), {}
+        existing = configuration.declared(primitive, PARAMETERS)
+        parameters = {}
         for state in STATES:
-            added = (pair for when, pair in pairs if when == state)
-            if words := " ".join(dict.fromkeys([*present.get(PREFIX + state, "").split(), *added])):
-                lists[PREFIX + state] = words
-                report.add("attribute", f"{name}: {state}", "", words)
+            if assignments := _assignments(state, existing, pairs):
+                parameters[PREFIX + state] = assignments
+                report.add("attribute", f"{name}: {state}", "", assignments)
+        promotion = behavior.promotion
         if name in promotable:
-            lists[PROMOTION] = present.get(PROMOTION) or _scores(behavior.promotion)
-            report.add("attribute", f"{name}: promotion score", "", lists[PROMOTION])
-        configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", lists).set("score", "INFINITY")
-        if behavior.promotion and behavior.promotion.condition and not behavior.promotion.is_typical:
+            parameters[PROMOTION] = existing.get(PROMOTION) or _scores(promotion)
+            report.add("attribute", f"{name}: promotion score", "", parameters[PROMOTION])
+        parameter_set = configuration.add_set(primitive, PARAMETERS, f"{name}-attributes", parameters)
+        parameter_set.set("score", "INFINITY")  # it takes precedence over the other sets
+        depends_on_replication = promotion and promotion.condition and not promotion.is_typical
+        if depends_on_replication:
             configuration.add_set(primitive, META, f"{name}-replicates", {REPLICATES: "true"})
+
+
+def _assignments(state: str, existing: Mapping[str, str], pairs: Sequence[tuple[str, str]]) -> str:
+    """Return a stub's NAME=VALUE list for one state: the entries that it already has, then the new ones."""
+    assignments = existing.get(PREFIX + state, "").split()
+    assignments += [assignment for pair_state, assignment in pairs if pair_state == state]
+    return " ".join(dict.fromkeys(assignments))
 
 
 def _parse_declarations(
@@ -96,14 +106,18 @@ def _agent_pairs(behavior: AgentBehavior) -> list[tuple[str, str]]:
 
 
 def maintained(configuration: CibConfiguration) -> set[str]:
-    """The names of the attributes that the stubs of a twin are told to maintain."""
-    lists = {PREFIX + state for state in STATES}
-    pairs = configuration.element.iterfind("resources//instance_attributes/nvpair")
-    words = (word for pair in pairs if pair.get("name") in lists for word in pair.get("value", "").split())
-    return {word.partition("=")[0] for word in words}
+    """Return the names of the node attributes that the twin's stubs set."""
+    state_parameters = {PREFIX + state for state in STATES}
+    names = set()
+    for parameter in configuration.element.iterfind("resources//instance_attributes/nvpair"):
+        if parameter.get("name") in state_parameters:
+            for assignment in parameter.get("value", "").split():
+                names.add(assignment.partition("=")[0])
+    return names
 
 
 def _scores(promotion: AgentPromotion | None) -> str:
+    """Format an agent's promotion behavior as the value of the stub's PROMOTION parameter."""
     if promotion is None:
         return "none"
     values = promotion.scores._asdict() | {

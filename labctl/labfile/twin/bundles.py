@@ -26,39 +26,50 @@ def replace(cib: ET.Element, report: TwinReport) -> None:
     for bundle in configuration.element.findall("resources/bundle"):
         name = bundle.get("id", "")
         container = next((part for part in bundle if part.tag in ENGINES), ET.Element(ENGINES[0]))
-        promoted = max(0, score(container.get("promoted-max", container.get("masters", "0"))))
-        replicas = max(1, score(container.get("replicas", str(promoted))))
-        per_host = max(1, score(container.get("replicas-per-host", "1")))
-        meta = {STANDS_FOR: "bundle", "clone-max": str(replicas), "clone-node-max": str(per_host)}
-        meta["globally-unique"] = str(per_host > 1).lower()
         primitive = bundle.find("primitive")
-        has_guests = primitive is not None
+        meta = _clone_meta(configuration, container, primitive)
+        has_guests = primitive is not None  # only a bundle with a primitive runs guest nodes
         if primitive is None:
-            primitive = _container(configuration, bundle, container.tag)
-        else:
-            meta["ordered"] = "true"
-            if promoted:
-                meta |= {"promotable": "true", "promoted-max": str(promoted)}
-            if is_true(configuration.meta(primitive).get("notify")):
-                meta["notify"] = "true"
+            primitive = _add_container_resource(configuration, bundle, container.tag)
         bundle.tag = "clone"
         bundle[:] = [part for part in bundle if part.tag in (META, PARAMETERS, "primitive")]
         configuration.add_set(bundle, META, f"{name}-replicas", meta).set("score", "INFINITY")
         report.add("bundle", name, container.tag, f"clone of {primitive.get('id')}")
-        for host in states.values():
-            for history in host.resources:
+        is_unique = meta["globally-unique"] == "true"
+        for node in states.values():
+            for history in node.resources:
+                # Pacemaker names the container resource of a replica BUNDLE-ENGINE-NUMBER.
                 number = history.id.removeprefix(f"{name}-{container.tag}-")
                 is_replica = number != history.id and number.isdecimal()
                 if not is_replica or not history.last_result:
                     continue
-                instance = primitive.get("id", "") + (f":{number}" if per_host > 1 else "")
+                instance = primitive.get("id", "") + (f":{number}" if is_unique else "")
                 if not has_guests:
                     history.element.set("id", instance)
                 elif guest := states.get(f"{name}-{number}".lower()):
-                    _move(guest, host, instance)
+                    _move_from_guest(guest, node, instance)
 
 
-def _container(configuration: CibConfiguration, bundle: ET.Element, engine: str) -> ET.Element:
+def _clone_meta(
+    configuration: CibConfiguration, container: ET.Element, primitive: ET.Element | None
+) -> dict[str, str]:
+    """Return the meta-attributes of the clone for a bundle with this container element and primitive."""
+    promoted = max(0, score(container.get("promoted-max", container.get("masters", "0"))))
+    replicas = max(1, score(container.get("replicas", str(promoted))))
+    per_node = max(1, score(container.get("replicas-per-host", "1")))
+    meta = {STANDS_FOR: "bundle", "clone-max": str(replicas), "clone-node-max": str(per_node)}
+    meta["globally-unique"] = str(per_node > 1).lower()
+    if primitive is not None:
+        meta["ordered"] = "true"
+        if promoted:
+            meta |= {"promotable": "true", "promoted-max": str(promoted)}
+        if is_true(configuration.meta(primitive).get("notify")):
+            meta["notify"] = "true"
+    return meta
+
+
+def _add_container_resource(configuration: CibConfiguration, bundle: ET.Element, engine: str) -> ET.Element:
+    """Add a primitive that stands for the container to a bundle that has no primitive, and return it."""
     primitive = configuration.add(bundle, "primitive", f"{bundle.get('id')}-{engine}")
     ResourceAgent("ocf", "heartbeat", engine).assign(primitive)
     operations, op_id = child(primitive, "operations"), f"{primitive.get('id')}-monitor"
@@ -66,11 +77,11 @@ def _container(configuration: CibConfiguration, bundle: ET.Element, engine: str)
     return primitive
 
 
-def _move(guest: NodeRecord, host: NodeRecord, instance: str) -> None:
+def _move_from_guest(guest: NodeRecord, node: NodeRecord, instance: str) -> None:
     """Move an instance's history and the promotion scores from a guest node to the node that runs it."""
     for history in guest.resources:
         if primitive_of(history.id) == primitive_of(instance) and history.last_result:
             history.element.set("id", instance)
-            child(child(host.element, "lrm"), "lrm_resources").append(history.element)
-    block = child(child(host.element, "transient_attributes"), "instance_attributes")
+            child(child(node.element, "lrm"), "lrm_resources").append(history.element)
+    block = child(child(node.element, "transient_attributes"), "instance_attributes")
     block.extend(pair.element for pair in guest.attributes if pair.name.startswith("master-"))

@@ -23,14 +23,15 @@ from labctl.labfile.twin import (
 from labctl.labfile.twin.lab_file import lab_file
 from labctl.labfile.twin.report import TwinReport
 from labctl.labfile.values import COROSYNC_NAME
-from labctl.pacemaker.agents.behavior import AgentPromotion
+from labctl.pacemaker.agents.behavior import AgentBehavior, AgentPromotion
 from labctl.pacemaker.agents.catalog import AgentCatalog
 from labctl.pacemaker.cib import schema
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
 from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 from labctl.pacemaker.cib.policy import is_fencing_on
 
-FEATURE_SET = "3.1.0"  # of Pacemaker 2.0; `pcs -f` needs one, and a newer one than its own stops Pacemaker
+# The feature set of Pacemaker 2.0. `pcs -f` needs one, and Pacemaker stops if it is newer than it supports.
+FEATURE_SET = "3.1.0"
 OLDEST_KEPT_SCHEMA = (3, 0)  # of Pacemaker 2.0; every family reads these, so they need no upgrade
 
 
@@ -60,9 +61,10 @@ def checked(cib: ET.Element, pacemaker: schema.CommandRunner, name: str, report:
         configuration, accepted = schema.upgraded(pacemaker, configuration, accepted, name)
     if accepted != declared:
         report.add("schema", "validate-with", declared or "none", accepted)
-    found = schema.document(configuration, accepted)
-    found[-1].extend(cib.iterfind("status/*"))
-    return found
+    document = schema.document(configuration, accepted)
+    status = document[-1]
+    status.extend(cib.iterfind("status/*"))
+    return document
 
 
 def convert(
@@ -86,6 +88,7 @@ def convert(
     nodes.refuse_unsupported(configuration)
     settings = corosync.read(corosync_conf, report) if corosync_conf else corosync.CorosyncSettings()
     machines = nodes.machines(configuration, settings, report)
+    # These empty property sets are markers, from which limits.py derives its warnings.
     if settings.has_device_settings:
         configuration.add(configuration.section("crm_config"), PROPERTIES, limits.NO_DEVICE_SETTINGS)
     if not corosync_conf:
@@ -95,28 +98,45 @@ def convert(
     settings.name = _cluster_name(settings.name or configuration.properties().get("cluster-name", ""), report)
     new_agents = agents.replacements(configuration, keep)
     watchdog = properties.adapt(configuration, report)
-    names = [machine.name for machine in machines if machine.role != "qnetd"]
-    fencing.connect(configuration, names, report, watchdog=watchdog)
-    behaviors = {
-        name: replace(behavior, promotion=(promotions or {}).get(name, behavior.promotion))
-        for name, behavior in (catalog or AgentCatalog()).behaviors(configuration).items()
-    }
+    fence_targets = [machine.name for machine in machines if machine.role != "qnetd"]
+    fencing.connect(configuration, fence_targets, report, watchdog=watchdog)
+    behaviors = _agent_behaviors(configuration, catalog or AgentCatalog(), promotions or {})
     agents.replace(configuration, new_agents, report)
     attributes.declare(configuration, behaviors, stub_attributes, report)
     agents.silence_alerts(configuration, report)
     twin = schema.document(configuration.element, cib.get("validate-with", ""))
     twin.attrib.update({"have-quorum": "1", "crm_feature_set": FEATURE_SET})
-    measured = {name for behavior in behaviors.values() if behavior.measures for name in behavior.attributes}
-    twin[-1] = state.carry_over(configuration, next(cib.iterfind("status")), machines, report, measured)
+    old_status, measured = next(cib.iterfind("status")), _measured_attributes(behaviors)
+    twin[-1] = state.carry_over(configuration, old_status, machines, report, measured)  # the status section
     passwords.remove(configuration, report)
     _warn_of_kept(new_agents, report)
     report.warnings += limits.limits(configuration)
-    enabled = is_fencing_on(configuration.properties())
-    text = lab_file(machines, settings, fencing=enabled, family=family)
+    has_fencing = is_fencing_on(configuration.properties())
+    text = lab_file(machines, settings, fencing=has_fencing, family=family)
     return Twin(twin, text, machines, new_agents, len(configuration.primitives()), report)
 
 
+def _agent_behaviors(
+    configuration: CibConfiguration, catalog: AgentCatalog, promotions: Mapping[str, AgentPromotion]
+) -> dict[str, AgentBehavior]:
+    """Return the behavior of each resource's original agent, with the promotion scores found in the CIB."""
+    return {
+        name: replace(behavior, promotion=promotions.get(name, behavior.promotion))
+        for name, behavior in catalog.behaviors(configuration).items()
+    }
+
+
+def _measured_attributes(behaviors: Mapping[str, AgentBehavior]) -> set[str]:
+    """Return the node attributes in which agents store a measurement, such as pingd."""
+    names: set[str] = set()
+    for behavior in behaviors.values():
+        if behavior.measures:
+            names.update(behavior.attributes)
+    return names
+
+
 def _cluster_name(name: str, report: TwinReport) -> str:
+    """Return the cluster name, with the characters that a lab file does not allow replaced."""
     if not name or re.fullmatch(COROSYNC_NAME, name):
         return name
     new = re.sub(r"^[.-]|[^A-Za-z0-9_.-]", "_", name[:64])
@@ -125,8 +145,10 @@ def _cluster_name(name: str, report: TwinReport) -> str:
 
 
 def _warn_of_kept(new_agents: Mapping[ResourceAgent, ResourceAgent], report: TwinReport) -> None:
+    """Warn about each real agent that the user has chosen to keep."""
     for old, new in new_agents.items():
-        if old == new and old != REMOTE_AGENT and old.provider != STUB_PROVIDER and old.standard != "stonith":
+        works_in_any_lab = old == REMOTE_AGENT or old.provider == STUB_PROVIDER or old.standard == "stonith"
+        if old == new and not works_in_any_lab:
             message = Text(
                 "{agent} runs with production's parameters. The nodes need the agent, and the addresses,"
                 " devices and programs that it uses.",

@@ -18,8 +18,8 @@ MAX_LINES = 2000
 MAX_VOTES = 1000
 # For each key of corosync.conf: its key in the lab file, and the minimum and maximum allowed there.
 TOKEN = {"token": ("token_ms", 100, 600_000), "token_coefficient": ("token_coefficient_ms", 0, 60_000)}
-# The lab's own corosync.conf has these, too.
-SAME = {
+# The lab's corosync.conf has the same values, so they are not reported as dropped.
+LAB_DEFAULTS = {
     ("totem.version", "2"), ("totem.transport", "knet"), ("totem.crypto_cipher", "aes256"),
     ("totem.crypto_hash", "sha256"), ("quorum.provider", "corosync_votequorum"),
     ("quorum.device.model", "net"),
@@ -50,7 +50,8 @@ class CorosyncSettings:
 
 def read(text: str, report: TwinReport) -> CorosyncSettings:
     """Parse a corosync.conf, and report each setting that the twin does not keep. Raises BadFile."""
-    conf = parse_corosync_conf(text if len(significant_lines(text)) <= MAX_LINES else "")
+    is_too_long = len(significant_lines(text)) > MAX_LINES
+    conf = parse_corosync_conf("" if is_too_long else text)
     if not (conf.is_complete and conf.has("totem")):
         raise BadFile(
             Text("The corosync.conf is incomplete, or it is another kind of file."),
@@ -68,11 +69,14 @@ def read(text: str, report: TwinReport) -> CorosyncSettings:
         if path == "nodelist.node":
             continue
         for key, value in values.items():
-            if not _keep(settings, path, key, value) and (f"{path}.{key}", value) not in SAME:
-                # The values stay out of the report: they include keys, and the commands of heuristics.
-                report.add("corosync", f"{path}.{key}")
-                if path.startswith("quorum.device") and ("timeout" in key or key.startswith("exec_")):
-                    settings.has_device_settings = True
+            is_kept = _keep(settings, path, key, value)
+            if is_kept or (f"{path}.{key}", value) in LAB_DEFAULTS:
+                continue
+            # The values stay out of the report: they include secret keys, and the commands of heuristics.
+            report.add("corosync", f"{path}.{key}")
+            is_timeout_or_heuristic = "timeout" in key or key.startswith("exec_")
+            if path.startswith("quorum.device") and is_timeout_or_heuristic:
+                settings.has_device_settings = True
     return settings
 
 
@@ -81,8 +85,11 @@ def _keep(settings: CorosyncSettings, path: str, key: str, value: str) -> bool:
     number, device = unsigned(value), settings.quorum_device
     if (path, key) == ("totem", "cluster_name"):
         settings.name = value
-    elif path == "totem" and key in TOKEN and TOKEN[key][1] <= number <= TOKEN[key][2]:
-        settings.cluster[TOKEN[key][0]] = number
+    elif path == "totem" and key in TOKEN:
+        lab_file_key, minimum, maximum = TOKEN[key]
+        if not minimum <= number <= maximum:
+            return False
+        settings.cluster[lab_file_key] = number
     elif path == "totem" and key in get_args(TotemOption) and number >= 0:
         settings.totem[key] = number
     elif path == "quorum" and key in get_args(QuorumOption) and re.fullmatch(NODE_CHOICE, value):

@@ -28,7 +28,7 @@ from labctl.pacemaker.fence_methods import (
 )
 
 ADDED_DEVICE = "fence-lab"
-SWITCH_SECONDS = 60  # for the BMC, in addition to a watchdog's wait
+SWITCH_SECONDS = 60  # the time allowed for the BMC, in addition to the watchdog timeout
 # The parameters of pacemaker-fenced(7) that are independent of the agent, and the agents' common `delay`.
 KEPT = re.compile(r"delay|pcmk_(delay_(base|max)|action_limit|\w+_(timeout|retries))")
 
@@ -41,29 +41,30 @@ def connect(
     Call it before the agents are replaced.
     watchdog: the watchdog timeout in seconds, if the production cluster relies on one.
     """
-    in_levels = _using_watchdog(configuration, nodes)
+    with_watchdog_level = _nodes_with_watchdog_level(configuration, nodes)
     devices = configuration.fence_devices()
     parameters, watchdog_device = {}, ""
     covered: set[str] = set()
     for device in devices:
         agent, name = configuration.agent(device), device.get("id", "")
-        old = configuration.declared(device, PARAMETERS)
-        targets = fence_targets(old, nodes)
+        old_parameters = configuration.declared(device, PARAMETERS)
+        targets = fence_targets(old_parameters, nodes)
         covered.update(map(str.lower, targets))
         if name == WATCHDOG:  # the fencer refuses this id for another agent
             watchdog_device = configuration.rename(device, ADDED_DEVICE)
             report.add("fence-device", name, name, watchdog_device)
-        parameters[device] = _identity(device, targets) | _behavior(agent.type, old, watchdog or 0)
+        behavior = _behavior_parameters(agent.type, old_parameters, watchdog or 0)
+        parameters[device] = _target_parameters(device, targets) | behavior
         report.add("fence-device", name, str(agent), f"{FENCE_AGENT} ({' '.join(targets)})")
-        for key in sorted(old.keys() - parameters[device].keys()):
+        for key in sorted(old_parameters.keys() - parameters[device].keys()):
             report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
     configuration.replace_parameters(parameters)
     if not is_fencing_on(configuration.properties()):
         return
     uncovered = [node for node in nodes if node.lower() not in covered]
-    if watchdog is not None and not watchdog_device and (uncovered or in_levels):
-        targets = [node for node in nodes if node in uncovered or node in in_levels]
-        watchdog_device = _add_device(configuration, targets, watchdog, report)
+    watchdog_targets = [node for node in nodes if node in uncovered or node in with_watchdog_level]
+    if watchdog is not None and watchdog_targets and not watchdog_device:
+        watchdog_device = _add_device(configuration, watchdog_targets, watchdog, report)
     elif not devices:
         report.warn(
             "import.no_fence_device",
@@ -75,12 +76,16 @@ def connect(
             Text("No fence device can fence these nodes: {nodes}", nodes=", ".join(uncovered)),
         )
     if watchdog_device:
-        for level in configuration.element.iter("fencing-level"):
-            names = level.get("devices", "").split(",")
-            level.set("devices", ",".join(watchdog_device if name == WATCHDOG else name for name in names))
+        _replace_watchdog_in_levels(configuration, watchdog_device)
 
 
-def _using_watchdog(configuration: CibConfiguration, nodes: Sequence[str]) -> list[str]:
+def _replace_watchdog_in_levels(configuration: CibConfiguration, device: str) -> None:
+    for level in configuration.element.iter("fencing-level"):
+        names = level.get("devices", "").split(",")
+        level.set("devices", ",".join(device if name == WATCHDOG else name for name in names))
+
+
+def _nodes_with_watchdog_level(configuration: CibConfiguration, nodes: Sequence[str]) -> list[str]:
     """The nodes that have the watchdog in a fencing level."""
     if configuration.element.find("fencing-topology/*") is None:
         return []
@@ -89,7 +94,7 @@ def _using_watchdog(configuration: CibConfiguration, nodes: Sequence[str]) -> li
     return [node for node in nodes if any(WATCHDOG in level for level in levels[node])]
 
 
-def _identity(device: ET.Element, targets: Sequence[str]) -> dict[str, str]:
+def _target_parameters(device: ET.Element, targets: Sequence[str]) -> dict[str, str]:
     """Return the parameters that give a device its targets and its own id.
 
     The agent needs the id to find its injected faults, and the fencer does not pass it.
@@ -97,20 +102,25 @@ def _identity(device: ET.Element, targets: Sequence[str]) -> dict[str, str]:
     return {"pcmk_host_list": " ".join(targets), "device": device.get("id", "")}
 
 
-def _behavior(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, str]:
-    """The parameters that decide how long a device takes, and whether it succeeds."""
+def _behavior_parameters(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, str]:
+    """Return the parameters that make the lab's agent take as long, and fail, as the original agent does.
+
+    old: the device's original parameters.
+    watchdog: the watchdog timeout in seconds; 0 if there is none.
+    """
     new = {key: value for key, value in old.items() if _is_kept(key, value)}
     if old.get("action") == "off":  # an old spelling, which the fencer still maps (fenced_commands.c)
         new.setdefault("pcmk_reboot_action", "off")
     if agent == FENCE_AGENT.type:  # the CIB is that of a twin
         return new | {key: old[key] for key in (METHOD, WAIT) if key in old}
     method = fence_method(agent, old)
-    if method == "watchdog" and not watchdog:  # without a timeout, the others never stop waiting
+    if method == "watchdog" and not watchdog:  # without a timeout, the other nodes wait forever
         method = "manual"
     if method not in ("power", "test"):  # the twin of a test cluster gets real fencing
         new[METHOD] = method
     if method == "kdump":
-        new[WAIT] = str(math.ceil((milliseconds(old.get("timeout", "")) or 0) / 1000 or KDUMP_SECONDS))
+        timeout_ms = milliseconds(old.get("timeout", ""))
+        new[WAIT] = str(math.ceil(timeout_ms / 1000 if timeout_ms else KDUMP_SECONDS))
     elif method == "sbd":
         new[WAIT] = str(math.ceil(SBD_MSGWAIT_SECONDS))
     elif method == "watchdog":
@@ -120,6 +130,7 @@ def _behavior(agent: str, old: Mapping[str, str], watchdog: float) -> dict[str, 
 
 
 def _is_kept(name: str, value: str) -> bool:
+    """Whether the twin's fence device keeps this parameter of the original device."""
     if name in ("pcmk_reboot_action", "pcmk_off_action"):
         return value in ("off", "reboot")
     if name == "power_wait":
@@ -135,10 +146,13 @@ def _add_device(
     device = configuration.add(configuration.section("resources"), "primitive", ADDED_DEVICE)
     name = device.get("id", "")
     FENCE_AGENT.assign(device)
-    configuration.replace_parameters({device: _identity(device, targets) | _behavior(WATCHDOG, {}, watchdog)})
+    configuration.replace_parameters(
+        {device: _target_parameters(device, targets) | _behavior_parameters(WATCHDOG, {}, watchdog)}
+    )
     if "priority-fencing-delay" not in properties:  # placed last, it displaces no other resource
         configuration.add_set(device, "meta_attributes", f"{name}-meta", {"priority": "-1"})
-    if not is_true(properties.get("symmetric-cluster", "true")):
+    is_opt_in_cluster = not is_true(properties.get("symmetric-cluster", "true"))
+    if is_opt_in_cluster:  # allow the device on every node
         constraints = configuration.section("constraints")
         location = configuration.add(constraints, "rsc_location", f"{name}-anywhere", rsc=name)
         rule = configuration.add(location, "rule", f"{name}-rule", score="0")

@@ -18,15 +18,17 @@ from labctl.pacemaker.fence_methods import FenceMethod, fence_method
 NO_COROSYNC_CONF, NO_DEVICE_SETTINGS = "labctl-default-quorum", "labctl-default-quorum-device"
 FROZEN = "labctl-frozen"  # the id prefix of a node's attribute set that was transient in production
 KDUMP = "import.kdump"
+# A drill's figures in chronological order. A difference in one phase also affects the later figures.
 FROM_DETECTION: tuple[DrillFigure, ...] = ("noticed", "fencing", "promoted", "gap", "whole")
 FROM_FENCING, FROM_RECOVERY = FROM_DETECTION[1:], FROM_DETECTION[2:]
 SHOWN_NAMES = 10
 
-Limit = tuple[str, str, Sequence[DrillFigure]]
+Limit = tuple[str, str, Sequence[DrillFigure]]  # a warning's code, its message, and the figures it affects
 
 
 def limits(configuration: CibConfiguration) -> list[TwinWarning]:
-    kinds = (_of_corosync, _of_fencing, _of_resources, _of_attributes)
+    """Return a warning for each way in which this twin behaves differently from the production cluster."""
+    kinds = (_corosync_limits, _fencing_limits, _resource_limits, _attribute_limits)
     return [
         TwinWarning(code=code, message=message, affects=list(affects))
         for kind in kinds
@@ -34,7 +36,7 @@ def limits(configuration: CibConfiguration) -> list[TwinWarning]:
     ]
 
 
-def _of_corosync(configuration: CibConfiguration) -> Iterator[Limit]:
+def _corosync_limits(configuration: CibConfiguration) -> Iterator[Limit]:
     if configuration.has_id(NO_COROSYNC_CONF):
         text = Text(
             "Without --corosync-conf, the twin has the quorum options and timers that pcs would choose."
@@ -45,18 +47,19 @@ def _of_corosync(configuration: CibConfiguration) -> Iterator[Limit]:
         yield "import.quorum_device", text, FROM_DETECTION
 
 
-def _of_fencing(configuration: CibConfiguration) -> Iterator[Limit]:
+def _fencing_limits(configuration: CibConfiguration) -> Iterator[Limit]:
     devices: dict[FenceMethod, list[str]] = {}
     for primitive in configuration.primitives():
         if configuration.agent(primitive) == FENCE_AGENT:
             method = fence_method(FENCE_AGENT.type, configuration.declared(primitive, PARAMETERS))
             devices.setdefault(method, []).append(primitive.get("id", ""))
     for method, names in devices.items():
-        if limit := _of_method(method, _listed(names)):
+        if limit := _method_limit(method, _listed(names)):
             yield *limit, FROM_FENCING
 
 
-def _of_method(method: str, names: str) -> tuple[str, str] | None:
+def _method_limit(method: str, names: str) -> tuple[str, str] | None:
+    """Return the warning's code and message for the devices `names` that use this fence method, if any."""
     texts = {
         "power": Text(
             "{names}: the lab's BMCs switch at once, and its nodes boot in seconds. The device's parameter"
@@ -94,7 +97,7 @@ def _of_method(method: str, names: str) -> tuple[str, str] | None:
     return (codes[method], texts[method]) if method in texts else None
 
 
-def _of_resources(configuration: CibConfiguration) -> Iterator[Limit]:
+def _resource_limits(configuration: CibConfiguration) -> Iterator[Limit]:
     def marked(mark: str) -> list[str]:
         resources = configuration.resources().items()
         return [name for name, resource in resources if mark in configuration.declared(resource, META)]
@@ -118,15 +121,19 @@ def _of_resources(configuration: CibConfiguration) -> Iterator[Limit]:
         yield "import.bundle", text, FROM_RECOVERY
 
 
-def _of_attributes(configuration: CibConfiguration) -> Iterator[Limit]:
+def _attribute_limits(configuration: CibConfiguration) -> Iterator[Limit]:
+    """Warn about node attributes that constraints test, but that are constant or unset in the twin."""
     nodes = configuration.nodes()
-    blocks = [block for node in nodes.values() for block in node.iterfind(PARAMETERS)]
-    present = {pair.get("name") for block in blocks for pair in block}
-    frozen = {
-        pair.get("name") for block in blocks if block.get("id", "").startswith(FROZEN) for pair in block
-    }
-    expected = set(unmaintained(configuration))
-    for name in sorted(_tested(configuration)):
+    present: set[str | None] = set()
+    frozen: set[str | None] = set()
+    for node in nodes.values():
+        for attribute_set in node.iterfind(PARAMETERS):
+            names = {pair.get("name") for pair in attribute_set}
+            present |= names
+            if attribute_set.get("id", "").startswith(FROZEN):
+                frozen |= names
+    missing = set(unmaintained(configuration)) - present
+    for name in sorted(_attributes_in_constraints(configuration)):
         if name in frozen:
             text = Text(
                 "A constraint depends on the node attribute {name!r}, which changes in production but"
@@ -135,13 +142,13 @@ def _of_attributes(configuration: CibConfiguration) -> Iterator[Limit]:
                 name=name,
             )
             yield "import.frozen_attribute", text, FROM_RECOVERY
-        elif name in expected and name not in present:
+        elif name in missing:
             yield "import.missing_attribute", missing_attribute(name, list(nodes)), FROM_RECOVERY
 
 
 def unmaintained(configuration: CibConfiguration) -> list[str]:
     """The attributes that constraints depend on, and that neither Pacemaker nor a stub sets."""
-    names = _tested(configuration) - attributes.maintained(configuration)
+    names = _attributes_in_constraints(configuration) - attributes.maintained(configuration)
     return sorted(name for name in names if not name.startswith(("#", "master-")))
 
 
@@ -154,7 +161,7 @@ def missing_attribute(name: str, nodes: Sequence[str]) -> Text:
     )
 
 
-def _tested(configuration: CibConfiguration) -> set[str]:
+def _attributes_in_constraints(configuration: CibConfiguration) -> set[str]:
     elements = configuration.element.iterfind("constraints//*")
     keys = ("attribute", "score-attribute", "node-attribute")
     return {name for element in elements for key in keys if (name := element.get(key))}

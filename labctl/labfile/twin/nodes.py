@@ -63,41 +63,46 @@ def refuse_unsupported(configuration: CibConfiguration) -> None:
 def machines(
     configuration: CibConfiguration, corosync: CorosyncSettings, report: TwinReport
 ) -> list[TwinNode]:
-    """The machines, members first. Changes the CIB's nodes and connections to fit them. Raises BadFile."""
+    """Return the twin's machines, members first. Raises BadFile.
+
+    This also adapts the node ids and the remote nodes' connections in the CIB to these machines.
+    """
     remotes = [
         primitive
         for primitive in configuration.primitives()
         if configuration.agent(primitive) == REMOTE_AGENT
     ]
     remote_names = [remote.get("id", "") for remote in remotes]
-    others = len(remotes) + (corosync.quorum_device is not None)
-    listed = [
+    non_member_count = len(remotes) + (corosync.quorum_device is not None)
+    cluster_nodes = [
         node
         for node in configuration.section("nodes").iterfind("node")
         if node.get("type") != "remote" and node.get("uname") not in remote_names[:MAX_NODES]
     ]
-    members = _members(configuration, listed, corosync.nodes, report)
-    _require_fit([node.get("uname", "") for node in members], remote_names, others)
-    taken = set(RESERVED)
-    ids = _ids([node.get("id", "") for node in members])
-    found = []
+    members = _members(configuration, cluster_nodes, corosync.nodes, report)
+    _check_count_and_names([node.get("uname", "") for node in members], remote_names, non_member_count)
+    taken_names = set(RESERVED)
+    ids = _new_ids([node.get("id", "") for node in members])
+    twin_nodes = []
     for (node, entry), new_id in zip(members.items(), ids, strict=True):
         name, old_id = node.get("uname", ""), node.get("id", "")
-        service, hostname = _names(name, taken)
-        found.append(TwinNode(name, service, hostname, "member", new_id, old_id, entry.votes if entry else 1))
+        service, hostname = _service_and_hostname(name, taken_names)
+        votes = entry.votes if entry else 1
+        twin_nodes.append(TwinNode(name, service, hostname, "member", new_id, old_id, votes))
         node.set("id", str(new_id))
         report.add("node", name, " ".join(entry.addresses) if entry else "", f"services.{service}")
         if str(new_id) != old_id:
             report.add("node-id", name, old_id, str(new_id))
     for connection in remotes:
         name = connection.get("id", "")
-        found.append(TwinNode(name, *_names(name, taken), "remote"))
-        _connect(configuration, connection, found[-1], report)
+        twin_nodes.append(TwinNode(name, *_service_and_hostname(name, taken_names), "remote"))
+        _connect(configuration, connection, twin_nodes[-1], report)
     if corosync.quorum_device is not None:
-        found.append(TwinNode("qnetd", *_names("qnetd", taken), "qnetd"))
-        report.add("node", "quorum.device", "", f"services.{found[-1].service}")
-    _renumber(configuration, corosync, {node.old_id: str(node.id) for node in found if node.id}, report)
-    return found
+        twin_nodes.append(TwinNode("qnetd", *_service_and_hostname("qnetd", taken_names), "qnetd"))
+        report.add("node", "quorum.device", "", f"services.{twin_nodes[-1].service}")
+    new_id_by_old = {node.old_id: str(node.id) for node in twin_nodes if node.id}
+    _update_id_references(configuration, corosync, new_id_by_old, report)
+    return twin_nodes
 
 
 def _members(
@@ -137,7 +142,11 @@ def _members(
     return found
 
 
-def _require_fit(members: Sequence[str], remotes: Sequence[str], others: int) -> None:
+def _check_count_and_names(members: Sequence[str], remotes: Sequence[str], others: int) -> None:
+    """Raise BadFile if a lab cannot have this many nodes, or nodes with these names.
+
+    others: the number of machines that are not cluster members.
+    """
     names = [*members, *remotes]
     if len(members) < MIN_NODES or len(members) + others > MAX_NODES:
         raise BadFile(
@@ -164,7 +173,7 @@ def _require_fit(members: Sequence[str], remotes: Sequence[str], others: int) ->
             )
 
 
-def _ids(old: Sequence[str]) -> list[int]:
+def _new_ids(old: Sequence[str]) -> list[int]:
     """Return the new id for each old node id.
 
     Ids that corosync 3 accepts are kept. Others, such as Heartbeat's UUIDs and ids derived from addresses,
@@ -185,14 +194,17 @@ def _ids(old: Sequence[str]) -> list[int]:
     return [ids[position] for position in range(len(old))]
 
 
-def _names(name: str, taken: set[str]) -> tuple[str, str]:
-    """A service name and a host name that are as close to the node's name as the lab file allows."""
+def _service_and_hostname(name: str, taken: set[str]) -> tuple[str, str]:
+    """Return a service name and a hostname as close to the node's name as the lab file allows.
+
+    taken: the lowercase names that are in use. Both new names are added to it.
+    """
     is_address = re.fullmatch(r"[0-9.]+", name) is not None
     base = re.sub(r"[^A-Za-z0-9]+", "-", f"node-{name}" if is_address else name.partition(".")[0])
     base = base[:50].strip("-") or "node"
     service = next(candidate for candidate in _numbered(base) if candidate.lower() not in taken)
-    fits = re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) and len(name) <= MAX_HOSTNAME and not is_address
-    hostname = name if fits and name.lower() not in taken else service
+    is_hostname = re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) and len(name) <= MAX_HOSTNAME and not is_address
+    hostname = name if is_hostname and name.lower() not in taken else service
     taken.update((service.lower(), hostname.lower()))
     return service, hostname
 
@@ -214,9 +226,10 @@ def _connect(
         report.add("parameter", f"{machine.name}: {name}")
 
 
-def _renumber(
+def _update_id_references(
     configuration: CibConfiguration, corosync: CorosyncSettings, ids: dict[str, str], report: TwinReport
 ) -> None:
+    """Replace the old node ids in rules and in the tie-breaker options. ids: the new id for each old one."""
     for expression in configuration.element.iterfind(".//expression[@attribute='#id']"):
         old = expression.get("value", "")
         if ids.get(old, old) != old:

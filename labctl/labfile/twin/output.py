@@ -25,7 +25,7 @@ def require_free(directory: Path) -> None:
     except OSError:
         used = True
     if used:
-        raise _exists(directory)
+        raise _exists_error(directory)
     if not directory.absolute().parent.is_dir():
         raise UsageError(
             Text("Directory {path} does not exist.", path=directory.parent),
@@ -42,33 +42,33 @@ def write(directory: Path, files: Mapping[str, str], owner: tuple[int, int]) -> 
     target = directory.resolve()
     # An existing directory is filled in place: it may be a mount point or somebody's working directory.
     in_place = target.is_dir()
-    staging, placed = None, []
+    staging, to_roll_back = None, []
     try:
         staging = Path(tempfile.mkdtemp(prefix=".labctl-import-", dir=target if in_place else target.parent))
         for name, text in files.items():
             with (staging / name).open("x", encoding="utf-8") as file:
                 file.write(text)
                 os.fchmod(file.fileno(), 0o600)
-                _give(file.fileno(), owner)
+                _set_owner(file.fileno(), owner)
         if in_place:
             for name in files:
-                (target / name).touch(0o600, exist_ok=False)  # of two imports, only one gets here
-                placed.append(target / name)
+                (target / name).touch(0o600, exist_ok=False)  # fails if another import was faster
+                to_roll_back.append(target / name)
                 (staging / name).replace(target / name)
         else:
-            _give(staging, owner)
+            _set_owner(staging, owner)
             staging.rename(target)
-        placed = []
+        to_roll_back = []
     except OSError as error:
-        raise _failed(directory, error) from None
+        raise _write_error(directory, error) from None
     finally:
-        for path in placed:
+        for path in to_roll_back:
             path.unlink(missing_ok=True)
         if staging is not None:
             shutil.rmtree(staging, ignore_errors=True)
 
 
-def _give(file: int | Path, owner: tuple[int, int]) -> None:
+def _set_owner(file: int | Path, owner: tuple[int, int]) -> None:
     with contextlib.suppress(PermissionError):  # a file system without owners
         if isinstance(file, int):
             os.fchown(file, *owner)
@@ -76,7 +76,7 @@ def _give(file: int | Path, owner: tuple[int, int]) -> None:
             os.lchown(file, *owner)
 
 
-def _exists(directory: Path) -> UsageError:
+def _exists_error(directory: Path) -> UsageError:
     return UsageError(
         Text("{path} exists, and is not an empty directory.", path=directory),
         fix=Text("Choose another --output, or remove it."),
@@ -84,9 +84,9 @@ def _exists(directory: Path) -> UsageError:
     )
 
 
-def _failed(directory: Path, error: OSError) -> LabError:
+def _write_error(directory: Path, error: OSError) -> LabError:
     if error.errno in (errno.EEXIST, errno.ENOTEMPTY):
-        return _exists(directory)
+        return _exists_error(directory)
     failure = cannot_write(directory, error)
     if isinstance(failure, NotPermitted):  # the exit code of `import` is stable
         return UsageError(failure.message, fix=failure.fix, code=INVALID_PATH)

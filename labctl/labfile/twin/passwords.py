@@ -9,6 +9,7 @@ from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import CibConfiguration
 
 REMOVED = "REMOVED"
+MIN_MASKED_LENGTH = 4
 _WORDS = (
     r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
     r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
@@ -32,7 +33,8 @@ MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
 
 
 def remove(configuration: CibConfiguration, report: TwinReport) -> None:
-    compared = {expression.get("attribute") for expression in configuration.element.iter("expression")}
+    """Remove the CIB's attributes that hold a password, and mask passwords inside of other text."""
+    tested_by_rules = {expression.get("attribute") for expression in configuration.element.iter("expression")}
     unwanted = set()
     for owner in configuration.element.iter():
         subject = owner.get("uname") or owner.get("id") or owner.tag
@@ -42,12 +44,14 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
         for pair in owner.iterfind("*/nvpair"):
             target = configuration.resolved(pair)
             name, value = pair.get("name") or target.get("name", ""), target.get("value", "")
-            # These attributes decide placement, and may be named after any resource.
-            places = owner.tag == "node" and (name in compared or name.startswith("master-"))
-            if value == CIBSECRET or (SECRET_NAME.search(name) and not places):
+            # Such a node attribute is kept: it may be named after a resource whose id looks like a secret.
+            decides_placement = owner.tag == "node" and (
+                name in tested_by_rules or name.startswith("master-")
+            )
+            if value == CIBSECRET or (SECRET_NAME.search(name) and not decides_placement):
                 unwanted |= {pair, target}
                 report.add("password", f"{subject}: {name}")
-            elif value != (cleaned := without_passwords(value)) and not places:
+            elif value != (cleaned := without_passwords(value)) and not decides_placement:
                 target.set("value", cleaned)
                 report.add("password", f"{subject}: {name}", "", REMOVED)
     configuration.remove(unwanted)
@@ -55,19 +59,23 @@ def remove(configuration: CibConfiguration, report: TwinReport) -> None:
 
 def masker(configuration: CibConfiguration) -> Callable[[str], str]:
     """Return a function like without_passwords() that also masks this CIB's passwords in any text."""
-    pairs = (
-        pair for pair in configuration.element.iter("nvpair") if SECRET_NAME.search(pair.get("name", ""))
-    )
-    values = {pair.get("value", "") for pair in pairs} - {"true", "false"}
-    secrets = sorted((value for value in values if len(value) > 3), key=len, reverse=True)
-    # As whole words only, because a weak password may be part of a name.
-    known = re.compile(
-        "|".join(rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(secret)}(?![\w-])" for secret in secrets) or "$^"
-    )
+    secrets = set()
+    for pair in configuration.element.iter("nvpair"):
+        value = pair.get("value", "")
+        is_distinctive = len(value) >= MIN_MASKED_LENGTH and value not in ("true", "false")
+        if is_distinctive and SECRET_NAME.search(pair.get("name", "")):
+            secrets.add(value)
+    # Match only whole words, or directly after -p, because a weak password may be part of a name.
+    patterns = [
+        rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(secret)}(?![\w-])"
+        for secret in sorted(secrets, key=len, reverse=True)
+    ]
+    known = re.compile("|".join(patterns) or "$^")  # "$^" matches no text
     return lambda text: text and without_passwords(known.sub(REMOVED, text))
 
 
 def without_passwords(text: str) -> str:
+    """Replace the passwords that the patterns recognize in the text with REMOVED."""
     lower = text.casefold()
     if not any(stem in lower for stem in _STEMS):
         return text

@@ -20,14 +20,19 @@ def adapt(configuration: CibConfiguration, report: TwinReport) -> float | None:
     has_devices = bool(configuration.fence_devices())
     # The scheduler takes have-watchdog for a fence device (lib/pengine/unpack.c, unpack_config).
     has_watchdog = is_true(values.get("have-watchdog")) and not has_devices
-    timeout = values.get(WATCHDOG_TIMEOUT, "")
-    # A negative value stands for twice SBD's own timeout.
-    seconds = 2 * SBD_WATCHDOG_SECONDS if timeout.startswith("-") else (milliseconds(timeout) or 0) / 1000
+    seconds = _watchdog_seconds(values.get(WATCHDOG_TIMEOUT, ""))
     # Pacemaker exits if it has a watchdog timeout and SBD is not running.
     _drop(configuration, {WATCHDOG_TIMEOUT}, report)
     if is_true(values.get("have-watchdog")):
         _drop(configuration, {"have-watchdog"}, report)
     return seconds if seconds or has_watchdog else None
+
+
+def _watchdog_seconds(timeout: str) -> float:
+    """Parse stonith-watchdog-timeout. A negative value stands for twice SBD's watchdog timeout."""
+    if timeout.startswith("-"):
+        return 2 * SBD_WATCHDOG_SECONDS
+    return (milliseconds(timeout) or 0) / 1000
 
 
 def _rename(configuration: CibConfiguration, report: TwinReport) -> None:

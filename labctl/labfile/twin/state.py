@@ -28,41 +28,44 @@ def carry_over(
     report: TwinReport,
     measured: set[str],
 ) -> ET.Element:
-    """The twin's status section. Call it after the agents are replaced.
+    """Return the twin's status section, in which all nodes are online. Call it after the agents are replaced.
 
     measured: attributes such as pingd. They become permanent, so that `pcs node attribute` can change them.
     """
-    new = ET.Element("status")
-    states = node_records(status)
+    new_status = ET.Element("status")
+    old_states = node_records(status)
     resources = configuration.resources()
     unique = _globally_unique(configuration)
-    maintained, offline = attributes.maintained(configuration) - measured, set()
+    maintained = attributes.maintained(configuration) - measured
+    offline = set()
     for machine in machines:
         if machine.role == "qnetd":
             continue
-        state = _online(new, machine)
-        old = states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
-        if machine.role == "member" and states and not old.is_online:
+        state = _add_online_state(new_status, machine)
+        old_state = old_states.get(machine.name.lower(), NodeRecord(ET.Element("node_state")))
+        was_offline = bool(old_states) and not old_state.is_online
+        if machine.role == "member" and was_offline:
             report.add("status", machine.name, "offline", "online")
             offline.add(machine.name)
             continue
-        values = _transient(old, unique)
-        kept = {name: values.pop(name) for name in list(values) if stays_transient(name, maintained)}
+        values = _transient_attributes(old_state, unique)
+        kept = {name: value for name, value in values.items() if stays_transient(name, maintained)}
+        others = {name: value for name, value in values.items() if name not in kept}
         if kept:
             transient = ET.SubElement(state, "transient_attributes", id=state.get("id", ""))
             configuration.add_set(transient, PARAMETERS, f"status-{state.get('id')}", kept)
-        _make_permanent(configuration, values, state, machine, report)
+        _make_permanent(configuration, others, state, machine, report)
         history = ET.SubElement(ET.SubElement(state, "lrm", id=state.get("id", "")), "lrm_resources")
-        for resource in old.resources:
-            name = re.sub(r":[0-9]+$", "", resource.id)
+        for resource in old_state.resources:
+            name = re.sub(r":[0-9]+$", "", resource.id)  # without a clone's instance number
             if name in resources and (result := resource.last_result):
-                agent = configuration.agent(resources[name])
-                agent.assign(_probed(history, resource.id if name in unique else name, result))
+                instance = resource.id if name in unique else name
+                configuration.agent(resources[name]).assign(_add_probe(history, instance, result))
     _warn_of_missing_attributes(configuration, offline, report)
     if granted := granted_tickets(status):
-        tickets = ET.SubElement(new, "tickets")
+        tickets = ET.SubElement(new_status, "tickets")
         tickets.extend(ET.Element("ticket_state", id=ticket, granted="true") for ticket in granted)
-    return new
+    return new_status
 
 
 def stays_transient(attribute: str, maintained: Collection[str]) -> bool:
@@ -83,13 +86,13 @@ def _globally_unique(configuration: CibConfiguration) -> set[str]:
     }
 
 
-def _online(status: ET.Element, machine: TwinNode) -> ET.Element:
+def _add_online_state(status: ET.Element, machine: TwinNode) -> ET.Element:
     if machine.role == "remote":
         return ET.SubElement(status, "node_state", id=machine.name, uname=machine.name, remote_node="true")
     return ET.SubElement(status, "node_state", {"id": str(machine.id), "uname": machine.name, **ONLINE})
 
 
-def _transient(record: NodeRecord, unique: set[str]) -> dict[str, str]:
+def _transient_attributes(record: NodeRecord, unique: set[str]) -> dict[str, str]:
     """Return a node's transient attributes, without instance numbers in anonymous clones' promotion scores.
 
     Pacemaker 1.1 numbered these scores, and the twin's instance numbers would differ.
@@ -147,7 +150,7 @@ def _warn_of_missing_attributes(
             report.warn("import.missing_attribute", limits.missing_attribute(name, lacking_offline))
 
 
-def _probed(history: ET.Element, instance: str, result: str) -> ET.Element:
+def _add_probe(history: ET.Element, instance: str, result: str) -> ET.Element:
     """Add the record of a probe that found the resource running. labctl.nodes.cluster.own_cib reads it."""
     resource = ET.SubElement(history, "lrm_resource", id=instance)
     key = f"1:0:{result}:00000000-0000-0000-0000-000000000000"

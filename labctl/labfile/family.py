@@ -108,7 +108,7 @@ class Family(FamilyFile, FamilyLifecycle):
 
 
 def sources() -> Path:
-    """The directory with Containerfile.node and images/: in the wheel, or the clone's top."""
+    """The directory with Containerfile.node and images/: the wheel's data, or the root of the clone."""
     return data_file("Containerfile.node").parent
 
 
@@ -118,9 +118,13 @@ def families() -> list[str]:
 
 
 def auto_families() -> list[str]:
-    """The families that `auto` tries, in order. A successor takes the place of a family that has ended."""
-    ranked = map(load_family, ranked_families())
-    names = (family.successor if family.has_ended and family.successor else family.name for family in ranked)
+    """The families that `auto` tries, in order. A family past its end of life yields to its successor."""
+    names = []
+    for family in map(load_family, ranked_families()):
+        if family.has_ended and family.successor:
+            names.append(family.successor)
+        else:
+            names.append(family.name)
     return list(dict.fromkeys(names))
 
 
@@ -130,7 +134,7 @@ def fallback_family() -> str:
 
 
 def ranked_families() -> list[str]:
-    """The families with the key auto, lowest first."""
+    """The families whose family.yaml has the key `auto`, sorted by its value."""
     ranks = {name: load_family(name).auto for name in families()}
     return [name for _, name in sorted((rank, name) for name, rank in ranks.items() if rank is not None)]
 
@@ -156,11 +160,13 @@ def _search_path() -> str:
 
 
 def _directories(search_path: str) -> dict[str, Path]:
+    """Return each family's directory by name: the built-in families, then those in the search path."""
     found = {
         file.parent.name: file.parent.relative_to(sources()) for file in sources().glob(f"images/*/{FILE}")
     }
     for top in dict.fromkeys(Path(part).resolve() for part in search_path.split(":") if part):
-        if not top.is_dir() or (top / FILE).exists():
+        is_itself_a_family = top.is_dir() and (top / FILE).exists()
+        if not top.is_dir() or is_itself_a_family:
             raise UsageError(
                 Text(
                     "The variable {variable} contains {path}, which is not a directory with one"
@@ -190,6 +196,7 @@ def _directories(search_path: str) -> dict[str, Path]:
 
 @cache
 def _load(name: str, search_path: str) -> Family:
+    """Read a family, merge it with its ancestors, and check that the result is complete."""
     known = _directories(search_path)
     if name not in known:
         fix = Text(
@@ -199,10 +206,7 @@ def _load(name: str, search_path: str) -> Family:
         raise unknown(Text("family"), name, sorted(known), fix=fix, code="family.not_found")
     lineage = _lineage(name, known)
     merged = _merged_keys(name, lineage, known)
-    missing = [key for key in ("title", "release", "base", "cpu_model") if not merged.get(key)]
-    named = {f"{part}.{key}" for part in ("units", "paths") for key in merged.get(part, ())}
-    missing += sorted(_REQUIRED.union(merged.get("optional", ())) - named)
-    if missing:
+    if missing := _missing_keys(merged):
         raise BadFile(
             Text(
                 "These required keys are missing in {path}: {keys}.",
@@ -215,6 +219,14 @@ def _load(name: str, search_path: str) -> Family:
     for key in ("title", "base"):
         merged[key] = merged[key].replace("{release}", merged["release"])
     return Family(**merged, directories=tuple(known[file.name] for file in lineage))
+
+
+def _missing_keys(merged: dict[str, Any]) -> list[str]:
+    """Return the required keys that a family lacks. A unit or path listed in `optional` must be defined."""
+    missing = [key for key in ("title", "release", "base", "cpu_model") if not merged.get(key)]
+    defined = {f"{section}.{key}" for section in ("units", "paths") for key in merged.get(section, ())}
+    required = _REQUIRED.union(merged.get("optional", ()))
+    return missing + sorted(required - defined)
 
 
 def _merged_keys(name: str, lineage: list[FamilyFile], known: dict[str, Path]) -> dict[str, Any]:
@@ -263,15 +275,15 @@ def _lineage(name: str, known: dict[str, Path]) -> list[FamilyFile]:
         lineage.insert(0, file)
         if file.extends is None:
             return lineage
-        possible = sorted(known.keys() - {ancestor.name for ancestor in lineage})
-        if file.extends not in possible:
+        valid_parents = sorted(known.keys() - {ancestor.name for ancestor in lineage})
+        if file.extends not in valid_parents:
             raise BadFile(
                 Text(
                     "{path} extends the image family {family!r}, which does not exist or forms a cycle.",
                     path=path,
                     family=file.extends,
                 ),
-                fix=Text("set the key `extends` to one of: {names}", names=", ".join(possible)),
+                fix=Text("set the key `extends` to one of: {names}", names=", ".join(valid_parents)),
                 code="family.invalid_parent",
             )
         name = file.extends

@@ -70,7 +70,7 @@ def promised(family: Family, also: Contents | None = None) -> Contents:
 
 
 def question(wanted: Contents) -> str:
-    """A script for sh that prints one line for each missing thing, e.g. "unit httpd.service"."""
+    """Return a sh script that prints a line for each item that a node lacks, e.g. "unit httpd.service"."""
     kinds = {"unit": wanted.units, "path": wanted.paths, "program": wanted.programs, "agent": wanted.agents}
     return _TESTS + "".join(
         f"need {kind} {shlex.quote(name)}\n" for kind, names in kinds.items() for name in sorted(names)

@@ -149,15 +149,17 @@ def vm_command(lab: str, family: str = AUTO, needs: Iterable[str] = ()) -> str:
 
 
 def feature_of(agent: str, mount: Mapping[str, str]) -> KernelFeature | None:
-    """The feature that a resource uses. agent: as in crm_mon.  mount: a Filesystem resource's parameters."""
-    standard, name = agent.partition(":")[0], agent.rpartition(":")[2]
+    """Return the kernel feature that a resource uses, if any.
+
+    agent: as crm_mon shows it, e.g. ocf:heartbeat:Filesystem or systemd:dlm.
+    mount: the parameters of a Filesystem resource.
+    """
+    standard = agent.partition(":")[0]
+    name = agent.rpartition(":")[2].removesuffix(".service")
     for feature in FEATURES:
         names = feature.agents if standard in ("ocf", "stonith") else feature.units
-        is_on_device = feature.devices and re.fullmatch(feature.devices, mount.get("device", ""))
-        if (
-            name.removesuffix(".service") in names
-            or mount.get("fstype") in feature.file_systems
-            or is_on_device
-        ):
+        uses_file_system = mount.get("fstype") in feature.file_systems
+        uses_device = feature.devices and re.fullmatch(feature.devices, mount.get("device", ""))
+        if name in names or uses_file_system or uses_device:
             return feature
     return None

@@ -24,7 +24,7 @@ from labctl.labfile.model import Interface, LabSpec, Network, NodeSpec, PortForw
 from labctl.labfile.parser.complete import completed
 from labctl.labfile.parser.crosscheck import crosscheck
 from labctl.labfile.parser.extras import Project
-from labctl.labfile.parser.form import REFUSED, ComposeForm, ComposePart
+from labctl.labfile.parser.form import REFUSED, ComposeForm, ComposePart, ServiceForm
 from labctl.labfile.parser.interpolation import interpolate
 from labctl.labfile.parser.merge import merge, without_resets
 from labctl.labfile.parser.moved_subnets import without_outdated
@@ -33,6 +33,7 @@ from labctl.labfile.parser.notices import is_read, notices
 from labctl.labfile.parser.own_cib import with_cib
 from labctl.labfile.parser.ports import LOCAL
 from labctl.labfile.parser.variables import Variables, of_process
+from labctl.labfile.sections import LabSections
 
 SCENARIOS: Final = Path(__file__).resolve().parent / "scenarios"
 
@@ -74,15 +75,18 @@ def load_lab(
         )
     main = file if file is not None else data_file("compose.yaml")
     files = [main, *([scenario_file(scenario)] if scenario else []), *overrides]
+    project_directory = project(file, overrides)
     if environment is None:
-        environment = Variables(of_process(os.environ), project(file, overrides))
-    read = read_files(files, environment, nodes=nodes)
-    if read.form is None or read.mistakes:
-        raise bad_file(read.mistakes, _fix(read.mistakes))
-    for notice in notices(read.root, read.form, built_in=(data_file("compose.yaml"), SCENARIOS)):
+        environment = Variables(of_process(os.environ), project_directory)
+    reading = read_files(files, environment, nodes=nodes)
+    if reading.form is None or reading.mistakes:
+        raise bad_file(reading.mistakes, _fix_for(reading.mistakes))
+    for notice in notices(reading.root, reading.form, built_in=(data_file("compose.yaml"), SCENARIOS)):
         say(notice)
-    lab = _lab(name, main, read.form, Project(project(file, overrides), environment, say))
-    return with_cib(lab if nodes is None else resized(lab, nodes), project(file, overrides))
+    lab = _lab_spec(name, main, reading.form, Project(project_directory, environment, say))
+    if nodes is not None:
+        lab = resized(lab, nodes)
+    return with_cib(lab, project_directory)
 
 
 def project(file: Path | None, overrides: Sequence[Path]) -> Path:
@@ -95,7 +99,7 @@ def project(file: Path | None, overrides: Sequence[Path]) -> Path:
     return first.absolute().parent
 
 
-def _fix(mistakes: Sequence[Mistake]) -> str:
+def _fix_for(mistakes: Sequence[Mistake]) -> str:
     if any(mistake.code == "unreadable" for mistake in mistakes):
         return Text("specify a readable Compose file, or omit the option to use the built-in lab file")
     if any((mistake.code, mistake.path) == ("missing", ("services",)) for mistake in mistakes):
@@ -108,7 +112,10 @@ def _fix(mistakes: Sequence[Mistake]) -> str:
 
 @dataclass(frozen=True)
 class Reading:
-    """The result of reading and merging files. form: None only if a single value is invalid."""
+    """The result of reading and merging lab files.
+
+    form: None if a file is unreadable or does not fit the schema, but not for inconsistent values.
+    """
 
     root: Item
     form: ComposeForm | None
@@ -123,34 +130,40 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     mistakes: list[Mistake] = []
     trees = []
     for path in files:
-        tree, wrong = read_tree(path, fill=lambda text: interpolate(text, environment))
-        mistakes += wrong
-        trees += [tree] if tree else []
+        tree, file_mistakes = read_tree(path, fill=lambda text: interpolate(text, environment))
+        mistakes += file_mistakes
+        if tree:
+            trees.append(tree)
     if isinstance(environment, Variables):
         mistakes += environment.mistakes
-    if len(trees) < len(files):
+    has_unreadable_file = len(trees) < len(files)
+    if has_unreadable_file:
         return Reading(Item(Where(str(files[0]), 1), {}), None, mistakes)
     root = without_resets(trees[0])
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
     root = without_outdated(root)
-    mistakes = [
-        mistake for mistake in mistakes if mistake.code not in ("merge", "variable") or is_read(mistake.path)
-    ]
+    mistakes = [mistake for mistake in mistakes if not _is_in_ignored_value(mistake)]
     if nodes is not None and nodes > 0:
-        root, gone = first_nodes(root, nodes)
-        mistakes = [
-            mistake
-            for mistake in mistakes
-            if mistake.path[:1] != ("services",) or mistake.path[1] not in gone
-        ]
-    form, wrong = validated(ComposeForm, root, refused=REFUSED)
-    part = completed(_readable_part(root.plain()))
-    mistakes += wrong + root.mistakes(crosscheck(part, root.plain(), wanted=nodes))
+        root, dropped = first_nodes(root, nodes)
+        mistakes = [mistake for mistake in mistakes if not _is_in_services(mistake, dropped)]
+    form, schema_mistakes = validated(ComposeForm, root, refused=REFUSED)
+    mistakes += schema_mistakes
+    valid_part = completed(_valid_part(root.plain()))
+    mistakes += root.mistakes(crosscheck(valid_part, root.plain(), wanted=nodes))
     return Reading(root, form and completed(form), mistakes)
 
 
-def _readable_part(data: Data) -> ComposePart:
+def _is_in_ignored_value(mistake: Mistake) -> bool:
+    """Whether this is a merge conflict or a variable error in a value that labctl does not read."""
+    return mistake.code in ("merge", "variable") and not is_read(mistake.path)
+
+
+def _is_in_services(mistake: Mistake, names: frozenset[str]) -> bool:
+    return mistake.path[:1] == ("services",) and mistake.path[1] in names
+
+
+def _valid_part(data: Data) -> ComposePart:
     """Remove everything invalid from the data, in place, and return the remaining model."""
     while True:
         try:
@@ -158,7 +171,7 @@ def _readable_part(data: Data) -> ComposePart:
         except ValidationError as error:
             # Find all paths before removing any, because a removal could change where another one leads.
             paths = {
-                _wrong_part(data, key_path(ComposePart, detail), missing=detail["type"] == "missing")
+                _path_to_remove(data, key_path(ComposePart, detail), missing=detail["type"] == "missing")
                 for detail in error.errors(include_url=False)
             }
             if () in paths:
@@ -167,18 +180,18 @@ def _readable_part(data: Data) -> ComposePart:
                 _remove(data, path)
 
 
-def _wrong_part(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
+def _path_to_remove(data: Data, path: KeyPath, *, missing: bool) -> KeyPath:
     """Return the path to remove for a validation error.
 
     That is the invalid value, the mapping that lacks a required key, or the whole list that contains either.
     """
-    there: list[str] = []
+    existing: list[str] = []
     for part in path[:-1] if missing else path:
         if not isinstance(data, dict) or not isinstance(part, str) or part not in data:
             break
-        there.append(part)
+        existing.append(part)
         data = data[part]
-    return tuple(there)
+    return tuple(existing)
 
 
 def _remove(data: Data, path: KeyPath) -> None:
@@ -201,56 +214,58 @@ def scenario_file(name: str) -> Path:
     return SCENARIOS / f"{name}.yaml"
 
 
-def _lab(name: str, source: Path, form: ComposeForm, around: Project) -> LabSpec:
+def _lab_spec(name: str, source: Path, form: ComposeForm, context: Project) -> LabSpec:
     """Convert a validated and completed lab file into a LabSpec."""
-    part = form.x_lab
-    nodes = []
-    for index, (node, service) in enumerate(form.members_first(), start=1):
-        nics = [
-            Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
-            for network, nic in service.networks.items()
-        ]
-        ports = [
-            PortForward(
-                host_ip=IPv4Address(port.host_ip or LOCAL), host_ports=port.host_ports, port=port.target
-            )
-            for port in service.ports
-        ]
-        nodes.append(
-            NodeSpec(
-                name=node,
-                hostname=service.hostname,
-                index=index,
-                mode=service.x_lab.mode,
-                interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
-                aliases=service.x_lab.aliases,
-                ports=tuple(ports),
-                initiator=part.storage.initiator.replace("{node}", node.lower()),
-                bmc_port=part.fencing.first_port + index - 1,
-                memory_mib=service.x_lab.memory or part.vm.memory,
-                cpus=service.x_lab.cpus or part.vm.cpus,
-                extras=around.extras(node, service, part.packages),
-                role=service.x_lab.role,
-                cluster="" if service.x_lab.cluster == part.cluster.name else service.x_lab.cluster,
-                node_name=service.x_lab.node_name,
-                node_id=service.x_lab.node_id,
-                votes=service.x_lab.votes,
-                family="" if service.x_lab.family == AUTO else service.x_lab.family,
-                base_image=service.x_lab.base_image,
-                groups=service.x_lab.groups,
-                disk_mib=part.disk if service.x_lab.disk is None else service.x_lab.disk,
-                memory_limit_mib=service.x_lab.memory,
-            )
-        )
+    nodes = [
+        _node_spec(node, index, service, form.x_lab, context)
+        for index, (node, service) in enumerate(form.members_first(), start=1)
+    ]
     networks = [
         Network(
-            name=network,
-            subnet=shape.ipam.config[0].subnet,
-            gateway=shape.ipam.config[0].gateway,
-            internal=shape.internal or part.isolated,
-            mtu=shape.mtu,
+            name=network_name,
+            subnet=network.ipam.config[0].subnet,
+            gateway=network.ipam.config[0].gateway,
+            internal=network.internal or form.x_lab.isolated,
+            mtu=network.mtu,
         )
-        for network, shape in form.networks.items()
+        for network_name, network in form.networks.items()
     ]
-    sections: dict[str, Any] = dict(part) | {"disk": None}
+    sections: dict[str, Any] = dict(form.x_lab) | {"disk": None}  # each node now has its disk size
     return LabSpec(name=name, source=source, nodes=tuple(nodes), networks=tuple(networks), **sections)
+
+
+def _node_spec(name: str, index: int, service: ServiceForm, lab: LabSections, context: Project) -> NodeSpec:
+    """Convert a service into a NodeSpec. The lab's settings apply unless the service overrides them."""
+    settings = service.x_lab
+    nics = [
+        Interface(network=network, name=nic.interface_name, address=nic.ipv4_address)
+        for network, nic in service.networks.items()
+    ]
+    ports = [
+        PortForward(host_ip=IPv4Address(port.host_ip or LOCAL), host_ports=port.host_ports, port=port.target)
+        for port in service.ports
+    ]
+    return NodeSpec(
+        name=name,
+        hostname=service.hostname,
+        index=index,
+        mode=settings.mode,
+        interfaces=tuple(sorted(nics, key=lambda nic: nic.name)),
+        aliases=settings.aliases,
+        ports=tuple(ports),
+        initiator=lab.storage.initiator.replace("{node}", name.lower()),
+        bmc_port=lab.fencing.first_port + index - 1,
+        memory_mib=settings.memory or lab.vm.memory,
+        cpus=settings.cpus or lab.vm.cpus,
+        extras=context.extras(name, service, lab.packages),
+        role=settings.role,
+        cluster="" if settings.cluster == lab.cluster.name else settings.cluster,
+        node_name=settings.node_name,
+        node_id=settings.node_id,
+        votes=settings.votes,
+        family="" if settings.family == AUTO else settings.family,
+        base_image=settings.base_image,
+        groups=settings.groups,
+        disk_mib=lab.disk if settings.disk is None else settings.disk,
+        memory_limit_mib=settings.memory,
+    )

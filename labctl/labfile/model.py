@@ -24,6 +24,7 @@ from labctl.labfile.sections import Frozen, LabSections, Mode, Role, Time
 from labctl.labfile.values import Address, HostName, InterfaceName, Iqn, NodeName, Port, Subnet
 
 MOST_NODES_WITH_DEFAULTS = 6
+MAX_PORT = 65535
 
 
 class Network(Frozen):
@@ -87,7 +88,7 @@ class Extras(Frozen):
         return bool(self.packages or self.image or self.build)
 
     def for_machine(self) -> Extras:
-        """The subset that applies to a virtual machine."""
+        """Return the settings that also apply to a VM: environment variables and sysctls."""
         return Extras(environment=self.environment, sysctls=self.sysctls)
 
 
@@ -134,12 +135,12 @@ class NodeSpec(Frozen):
 
     @property
     def is_plain(self) -> bool:
-        """Whether it runs the user's image, with only labctl's thin layer."""
+        """Whether the node runs the user's base_image instead of the image of a family."""
         return bool(self.base_image)
 
     @property
     def services(self) -> frozenset[Service]:
-        """The services whose software its image has. labctl sets up and requires only these."""
+        """The services for which the node's image has the software. labctl sets up and requires no others."""
         return frozenset() if self.is_plain else services_after(self.extras.packages)
 
     @property
@@ -154,7 +155,7 @@ class NodeSpec(Frozen):
 
     @property
     def member_name(self) -> str:
-        """The name that `up` gives it in its cluster; labctl.diagnose.checks.roster knows its actual one."""
+        """The cluster node name that `up` configures. labctl.diagnose.checks.roster has the actual one."""
         return self.node_name or self.hostname
 
     @property
@@ -219,12 +220,12 @@ class LabSpec(LabSections):
 
     @property
     def members(self) -> tuple[NodeSpec, ...]:
-        """The nodes of all clusters, without the machines that belong to none."""
+        """The members of all clusters, i.e. the nodes with the role "member"."""
         return tuple(node for node in self.nodes if node.is_member)
 
     @property
     def others(self) -> tuple[NodeSpec, ...]:
-        """The machines that do not run corosync, remote nodes among them."""
+        """The nodes that are not cluster members: remote nodes, qnetd servers, arbitrators and clients."""
         return tuple(node for node in self.nodes if not node.is_member)
 
     @property
@@ -267,7 +268,7 @@ class LabSpec(LabSections):
         return load_family(node.family or self.family)
 
     def image_name(self, node: NodeSpec) -> str:
-        """Return what the node runs, as the lab file names it: its base image, or else its family."""
+        """Return the lab file's name for the node's image: its base image, or else its family."""
         return node.base_image or node.family or self.family
 
     @property
@@ -287,12 +288,12 @@ class LabSpec(LabSections):
 
     @property
     def bmc_address(self) -> IPv4Address:
-        """Where the nodes' BMCs listen."""
+        """The address on which all BMCs listen: that of the fencing network's bridge."""
         return self.network(self.fencing.network).bridge
 
     @property
     def is_large(self) -> bool:
-        """Whether the nodes compete for the host's CPUs so much that the cluster's defaults do not fit."""
+        """Whether the lab has so many nodes that CPU contention makes the cluster's defaults unsuitable."""
         return len(self.nodes) > MOST_NODES_WITH_DEFAULTS
 
     @property
@@ -325,16 +326,20 @@ class LabSpec(LabSections):
         )
 
     def host_names(self, node: NodeSpec) -> tuple[str, ...]:
-        """The names that resolve to a node; the first label of its host name only if that is unambiguous."""
-        short = node.hostname.partition(".")[0]
-        is_taken = short != node.name and any(
-            name.lower() == short.lower()
-            for other in self.nodes
-            if other.name != node.name
-            for name in (other.name, other.hostname.partition(".")[0], *other.aliases)
-        )
-        names = (node.hostname, node.name, *node.aliases, *([] if is_taken else [short]))
+        """Return the names that resolve to a node. Its short hostname is omitted if another node uses it."""
+        names = [node.hostname, node.name, *node.aliases]
+        short_hostname = node.hostname.partition(".")[0]
+        if short_hostname.lower() not in self._short_names_except(node):
+            names.append(short_hostname)
         return tuple(dict.fromkeys(names))
+
+    def _short_names_except(self, node: NodeSpec) -> set[str]:
+        """Return the names, short hostnames and aliases of all other nodes, in lowercase."""
+        names: list[str] = []
+        for other in self.nodes:
+            if other.name != node.name:
+                names += [other.name, other.hostname.partition(".")[0], *other.aliases]
+        return {name.lower() for name in names}
 
     @property
     def has_arbitrator(self) -> bool:
@@ -376,18 +381,20 @@ def resized(lab: LabSpec, count: int) -> LabSpec:
             fix=f"labctl up --nodes {min(max(count, least), most)}",
             code="lab.invalid_node_count",
         )
-    kept, cut = list(lab.members[:count]), lab.members[count:]
-    last = kept[-1]
-    if cut:
-        inherited = tuple(alias for node in cut for alias in node.aliases)
-        kept[-1] = last.model_copy(update={"aliases": last.aliases + inherited})
-    while len(kept) < count:
-        kept.append(_next_node(lab, kept, last))
-    time = Time(server=last.name) if lab.time.server in {node.name for node in cut} else lab.time
+    nodes, dropped = list(lab.members[:count]), lab.members[count:]
+    last_member = nodes[-1]
+    if dropped:
+        inherited = tuple(alias for node in dropped for alias in node.aliases)
+        nodes[-1] = last_member.model_copy(update={"aliases": last_member.aliases + inherited})
+    while len(nodes) < count:
+        nodes.append(_next_node(lab, nodes, last_member))
+    drops_time_server = lab.time.server in {node.name for node in dropped}
+    time = Time(server=last_member.name) if drops_time_server else lab.time
+    # The other nodes follow the members, so they are renumbered.
     for index, node in enumerate(lab.others, start=count + 1):
-        number = {"index": index, "bmc_port": lab.fencing.first_port + index - 1}
-        kept.append(node.model_copy(update=number))
-    return lab.model_copy(update={"nodes": tuple(kept), "time": time})
+        bmc_port = lab.fencing.first_port + index - 1
+        nodes.append(node.model_copy(update={"index": index, "bmc_port": bmc_port}))
+    return lab.model_copy(update={"nodes": tuple(nodes), "time": time})
 
 
 def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeSpec:
@@ -401,7 +408,7 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
             code="lab.cannot_add_node",
         )
     bmc_port = lab.fencing.first_port + index - 1
-    if bmc_port > 65535:
+    if bmc_port > MAX_PORT:
         raise UsageError(
             Text(
                 "Cannot add node {name}: its BMC port would be {port}, and the maximum is 65535.",
@@ -411,6 +418,9 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
             code="lab.cannot_add_node",
         )
     domain = template.hostname.partition(".")[2]
+    node_id = template.node_id
+    if node_id:  # the lab file sets ids, so the index may be taken
+        node_id = max(node.corosync_id for node in nodes) + 1
     return template.model_copy(
         update={
             "name": name,
@@ -419,7 +429,7 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
             "interfaces": tuple(_next_interface(lab, nodes, nic, name) for nic in template.interfaces),
             "aliases": (),
             "node_name": "",
-            "node_id": template.node_id and max(node.corosync_id for node in nodes) + 1,
+            "node_id": node_id,
             "ports": (),
             "initiator": lab.storage.initiator.replace("{node}", name),
             "bmc_port": bmc_port,
@@ -428,7 +438,10 @@ def _next_node(lab: LabSpec, nodes: list[NodeSpec], template: NodeSpec) -> NodeS
 
 
 def _next_interface(lab: LabSpec, nodes: list[NodeSpec], nic: Interface, name: str) -> Interface:
-    """Return a copy of the interface with the next free address after the last node's, in address steps."""
+    """Return a copy of the interface for the new node `name`. Raises UsageError if the subnet is full.
+
+    Its address is the first free one after the last node's, in steps of scale.address_step.
+    """
     network = lab.network(nic.network)
     taken = {other.address for node in (*nodes, *lab.others) for other in node.interfaces}
     taken |= {lab.vips.nfs, lab.vips.web, lab.vips.mariadb, lab.vips.web_exercise}

@@ -48,9 +48,12 @@ def missing_capabilities(family: str, needs: Iterable[str]) -> list[str]:
 
 
 def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_machines: bool = True) -> str:
-    """The second lab's family, or AUTO to let `up` test it and fall back to another.
+    """Choose the family of a second lab that meets these needs, preferring the first lab's.
 
-    first: the first lab's family, whose image works on this host.  is_auto: the user did not name it.
+    Returns AUTO to let `up` test the families and fall back to another.
+    first: the first lab's family, whose image works on this host.
+    is_auto: labctl chose that family, not the user.
+    for_machines: the second lab consists of VMs.
     """
     needs = tuple(needs)
     if first != AUTO and not missing_capabilities(first, needs):
@@ -59,7 +62,8 @@ def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_
         is_buildable = not (for_machines and family.has_ended)
         if is_buildable and (family.proven or not is_auto):
             return first
-        if not any(missing_capabilities(name, needs) for name in auto_families()):
+        auto_meets_needs = not any(missing_capabilities(name, needs) for name in auto_families())
+        if auto_meets_needs:
             return AUTO
     return next(_capable_families(needs, auto_families()), first)
 

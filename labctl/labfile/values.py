@@ -19,21 +19,23 @@ _LABEL: Final = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
 _HOST_LABEL: Final = _LABEL.replace("a-z", "A-Za-z")
 # RFC 3720, section 3.2.6.3.1: iqn.YYYY-MM.reversed-domain[:string], at most 223 bytes.
 _IQN: Final = re.compile(rf"iqn\.[0-9]{{4}}-(?:0[1-9]|1[0-2])\.{_LABEL}(?:\.{_LABEL})*(?::[a-z0-9.:_-]+)?")
-# Also as Compose's byte values: 512m, 2gb (compose-spec, 11-extension.md).
-ON_HOST = "host"
+MAX_IQN_BYTES: Final = 223
+ON_HOST = "host"  # the disk size of a container whose files are on the host's file system
+# Also accepts Compose's byte values, such as 512m and 2gb (compose-spec, 11-extension.md).
 _SIZE: Final = re.compile(r"([0-9]{1,9}) ?([MGT])(?:I?B)?", re.IGNORECASE)
-_SIZES: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
+_MIB_PER_UNIT: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
 # The dynamic ports of RFC 6335, section 6. They are used if a file publishes a port without choosing one.
 ANY_PORTS: Final = (49152, 65535)
 # Placeholders for omitted values, which labctl.labfile.parser.complete replaces.
 OPEN_ADDRESS: Final = IPv4Address("0.0.0.0")  # noqa: S104 (nobody listens there)
 OPEN_SUBNET: Final = IPv4Network("0.0.0.0/32")
-_UNFIT: Final = tuple(
+_UNUSABLE_RANGES: Final = tuple(
     IPv4Network(net) for net in ("0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3")
 )
 
 
 def _matching(pattern: str, rule: Text) -> AfterValidator:
+    """Return a validator that rejects a value with the message `rule` unless it matches the pattern."""
     compiled = re.compile(pattern)
 
     def check(value: str) -> str:
@@ -60,26 +62,27 @@ def _subnet(value: object) -> IPv4Network:
     if not isinstance(value, str) or "/" not in value:
         raise ValueError(Text("must be an IPv4 subnet such as 192.168.90.0/24"))
     try:
-        loose = IPv4Network(value, strict=False)
+        subnet = IPv4Network(value, strict=False)
     except (AddressValueError, NetmaskValueError, ValueError):
         raise ValueError(Text("must be an IPv4 subnet such as 192.168.90.0/24")) from None
-    if str(loose.network_address) != value.partition("/")[0]:
-        raise ValueError(Text("has host bits set; the subnet is {subnet}", subnet=loose))
-    if not 8 <= loose.prefixlen <= 29:
+    if str(subnet.network_address) != value.partition("/")[0]:
+        raise ValueError(Text("has host bits set; the subnet is {subnet}", subnet=subnet))
+    if not 8 <= subnet.prefixlen <= 29:
         raise ValueError(Text("the prefix length must be between /8 and /29"))
-    if any(loose.overlaps(unfit) for unfit in _UNFIT):
+    if any(subnet.overlaps(unusable) for unusable in _UNUSABLE_RANGES):
         raise ValueError(
             Text("is in an address range that nodes cannot use (loopback, link-local, multicast or reserved)")
         )
-    return loose
+    return subnet
 
 
 def _size(value: object) -> int:
+    """Parse a size with a unit into MiB."""
     match = _SIZE.fullmatch(value) if isinstance(value, str) else None
     if match is None or int(match[1]) == 0:
         raise ValueError(Text("must be a size with a unit, such as 512MiB or 2GiB"))
-    size = int(match[1]) * _SIZES[match[2].upper()]
-    if size > 64 * 1024 * 1024:
+    size = int(match[1]) * _MIB_PER_UNIT[match[2].upper()]
+    if size > 64 * _MIB_PER_UNIT["T"]:
         raise ValueError(Text("must be at most 64 TiB"))
     return size
 
@@ -88,7 +91,7 @@ def _disk_size(value: object) -> int:
     if isinstance(value, str) and value.lower() == ON_HOST:
         return 0
     size = _size(value)
-    if not 1024 <= size <= 1024**2:
+    if not _MIB_PER_UNIT["G"] <= size <= _MIB_PER_UNIT["T"]:
         raise ValueError(Text("must be a size from 1GiB to 1TiB, or host"))
     return size
 
@@ -111,7 +114,7 @@ def _lower(value: object) -> object:
 
 
 def _iqn(value: str) -> str:
-    if len(value) > 223 or _IQN.fullmatch(value) is None:
+    if len(value) > MAX_IQN_BYTES or _IQN.fullmatch(value) is None:
         raise ValueError(Text("must be an iSCSI name (RFC 3720) such as iqn.2023-02.com.example:blocks"))
     return value
 
@@ -141,7 +144,7 @@ def _secret(value: str) -> str:
 
 
 def _chap_word(value: str) -> str:
-    # tgtadm(8) splits its arguments at commas; "NULL" is how LIO says that there is none.
+    # tgtadm(8) splits its arguments at commas; LIO takes "NULL" to mean that the value is unset.
     plain = value.isprintable() and value.isascii() and not set(value) & set(":, ")
     if not value or not plain or value == "NULL":
         raise ValueError(
@@ -158,7 +161,7 @@ HostName = Annotated[
         Text("must be a valid hostname (RFC 1123): letters, digits, and hyphens between them"),
     ),
 ]
-GroupName = Annotated[  # Ansible's rule, and its two groups that always exist
+GroupName = Annotated[  # Ansible's syntax for group names, without its two built-in groups
     str,
     _matching(
         r"(?!(all|ungrouped)$)[A-Za-z][A-Za-z0-9_]{0,63}",
@@ -198,7 +201,7 @@ ChapWord = Annotated[str, Field(max_length=72), AfterValidator(_chap_word)]
 # IPMI 2.0, sections 22.28 and 22.30: names of 16 bytes, passwords of 20.
 BmcUser = Annotated[str, Field(max_length=16), AfterValidator(_secret)]
 BmcPassword = Annotated[str, Field(max_length=20), AfterValidator(_secret)]
-# 32 bytes is what a GFS2 lock table keeps of a cluster's name (mkfs.gfs2(8)).
+# A GFS2 lock table stores 32 bytes of a cluster's name (mkfs.gfs2(8)).
 ClusterName = Annotated[
     str, _matching(r"[A-Za-z0-9_-]{1,32}", Text("must be 1 to 32 letters, digits, hyphens or underscores"))
 ]
@@ -217,7 +220,7 @@ Duration = Annotated[
     ),
 ]
 DiskName = Annotated[str, _matching(r"sd[b-z]", Text("must be a disk name from sdb to sdz"))]
-# IFNAMSIZ is 16 with its closing zero.
+# IFNAMSIZ is 16, including the terminating null byte.
 InterfaceName = Annotated[
     str,
     _matching(

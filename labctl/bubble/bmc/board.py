@@ -24,9 +24,11 @@ from labctl.base.errors import LabError
 from labctl.bubble.bmc.ipmi_session import OK, RAKP1, RAKP3, UNSPECIFIED, Address, IpmiSession, Reply
 from labctl.bubble.bmc.spec import BmcSpec
 
-# Completion codes, table 5-2; the second of table 28-14.
+# Completion codes: NO_SUCH_PARAMETER is from table 28-14, the others are from table 5-2.
 UNKNOWN_COMMAND, NO_SUCH_PARAMETER, BAD_FIELD = 0xC1, 0x80, 0xCC
 IPMI_MESSAGE, OPEN_SESSION = 0x00, 0x10  # payload types, table 13-16
+RMCP_VERSION, RMCP_PLUS = 6, 6  # the first byte of a datagram, and the authentication type of IPMI 2.0
+BOOT_FLAGS = 5  # a boot option, table 28-14
 DIRECTIVES = {0: "off", 1: "on", 2: "cycle", 3: "reset", 5: "soft"}  # table 28-4
 
 ANSWER_AFTER = 4.0  # s; a longer action is answered "accepted" before the client gives up
@@ -58,7 +60,7 @@ class _Action:
 
 
 class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
-    """One node's BMC. All methods except _look() and _work() run in the server's event loop."""
+    """One node's BMC. All methods except _query_engine() and _run_action() run in the server's event loop."""
 
     def __init__(
         self,
@@ -76,26 +78,27 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         # Table 22-15: channel 1, IPMI 2.0 only, user names are needed.
         self.authcap = bytes([0, 1, 0x80, 0x04, 0x02, 0, 0, 0, 0])
         self.sessions: dict[bytes, IpmiSession] = {}
-        # pyghmi removes a session from this table when it has logged in. _open() has the limit.
+        # pyghmi removes a session from this table when it has logged in. _open() limits the sessions.
         self.pending_sessions: dict[Address, IpmiSession] = {}
         self._node, self._power, self._post, self._on_event = spec.node, power, post, on_event
-        self._boot: dict[int, bytes] = {5: bytes(5)}
+        self._boot_options: dict[int, bytes] = {BOOT_FLAGS: bytes(5)}
         self._actions: deque[_Action] = deque()  # the first one runs
-        self._switched = 0  # the number of completed actions
+        self._completed_actions = 0
         self._state_requests: list[Reply] = []
-        self._looking = False
+        self._is_querying = False
 
     def say(self, text: str) -> None:
         self._on_event(f"BMC of {self._node}: {text}.")
 
     def receive(self, data: bytes, sender: Address) -> None:
         """Dispatch a datagram: it needs no session, opens one, or belongs to an existing one (table 13-8)."""
-        is_ipmi_over_rmcp = len(data) >= 16 and data[0] == 6 and data[2:4] == b"\xff\x07"
+        is_ipmi_over_rmcp = len(data) >= 16 and data[0] == RMCP_VERSION and data[2:4] == b"\xff\x07"
         if not is_ipmi_over_rmcp:
             return
-        is_ipmi_2 = data[4] == 6  # the authentication type RMCP+
+        is_ipmi_2 = data[4] == RMCP_PLUS
         kind, session_id = data[5] & 0x3F, data[6:10]
-        if not is_ipmi_2 or (kind == IPMI_MESSAGE and session_id == bytes(4)):
+        is_outside_session = kind == IPMI_MESSAGE and session_id == bytes(4)
+        if not is_ipmi_2 or is_outside_session:
             self.sessionless_data(data, sender)
         elif kind == OPEN_SESSION and len(data) >= 24:
             self._open(data, sender)
@@ -106,6 +109,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 session.receive(data)
 
     def _open(self, data: bytes, sender: Address) -> None:
+        """Open a session, and drop the sessions that are idle or exceed SESSION_LIMIT."""
         session = IpmiSession(self, sender, data[16:])
         self.sessions[session.key] = session
         oldest_first = sorted(self.sessions.values(), key=lambda other: other.used)
@@ -120,65 +124,68 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         match netfn, command:
             case 0x06, 0x01:  # get device id, table 20-2
                 reply(data=bytes([0, 0, 1, 0, 2, 0, 0, 0, 0, 0, 0]))
-            case 0x06, 0x37:  # get system GUID, least byte first (20.8)
+            case 0x06, 0x37:  # get system GUID, least significant byte first (20.8)
                 reply(data=self.uuid.bytes[::-1])
-            case 0x00, 0x01:
+            case 0x00, 0x01:  # get chassis status
                 self._read_power_state(reply)
-            case 0x00, 0x02:
+            case 0x00, 0x02:  # chassis control
                 self._control(data[0] & 0x0F, reply)
             case 0x00, 0x04:  # identify: there is no light to blink
                 self.say("identify")
                 reply()
             case 0x00, 0x08:  # set boot options: they are only stored
-                self._boot[data[0] & 0x7F] = data[1:]
+                self._boot_options[data[0] & 0x7F] = data[1:]
                 reply()
-            case 0x00, 0x09:
-                flags = self._boot.get(data[0] & 0x7F)
-                if flags is None:
+            case 0x00, 0x09:  # get boot options
+                parameter = data[0] & 0x7F
+                value = self._boot_options.get(parameter)
+                if value is None:
                     reply(NO_SUCH_PARAMETER)
                 else:
-                    reply(data=bytes([1, data[0] & 0x7F]) + flags)
+                    reply(data=bytes([1, parameter]) + value)
             case _:
                 reply(UNKNOWN_COMMAND)
 
     def _read_power_state(self, reply: Reply) -> None:
         self._state_requests.append(reply)
-        if self._cutting():
+        if self._is_powering_off():
             self._report_power_state(True)
-        elif not self._looking:
-            self._start_look()
+        elif not self._is_querying:
+            self._start_query()
 
-    def _cutting(self) -> bool:
+    def _is_powering_off(self) -> bool:
         """Whether a power-off is in progress. The node is reported as on until the engine confirms it."""
         return bool(self._actions) and self._actions[0].name != "on"
 
-    def _start_look(self) -> None:
-        self._looking = True
-        _in_thread(self._look, self._switched)
+    def _start_query(self) -> None:
+        self._is_querying = True
+        _in_thread(self._query_engine, self._completed_actions)
 
-    def _look(self, switched: int) -> None:
+    def _query_engine(self, completed_before: int) -> None:
         """Read the power state. Runs in a worker thread."""
         on, failure = False, None
         try:
             on = self._power.is_on(self._node)
         except Exception as error:  # noqa: BLE001 - it goes to on_event and the client
             failure = error
-        self._post(lambda: self._looked(on, failure, switched))
+        self._post(lambda: self._on_state_read(on, failure, completed_before))
 
-    def _looked(self, on: bool, failure: Exception | None, switched: int) -> None:
-        self._looking = False
+    def _on_state_read(self, on: bool, failure: Exception | None, completed_before: int) -> None:
+        """Answer the waiting requests with the result of _query_engine(), or query again if it is stale."""
+        self._is_querying = False
         if not self._state_requests:  # a power change has begun meanwhile, and answered them
             return
         if failure is not None:
-            self.say(f"cannot read the power state: {_line(failure)}")
+            self.say(f"cannot read the power state: {_single_line(failure)}")
             self._report_power_state(None)
             _raise_if_unexpected(failure)
-        elif switched != self._switched:
-            self._start_look()  # the state was read before the last power change, so it is stale
+        elif completed_before != self._completed_actions:
+            self._start_query()  # the state was read before the last power change, so it is stale
         else:
             self._report_power_state(on)
 
     def _report_power_state(self, on: bool | None) -> None:
+        """Answer all waiting chassis status requests. on: None if the state could not be read."""
         readers, self._state_requests = self._state_requests, []
         for reply in readers:
             if on is None:
@@ -187,6 +194,7 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 reply(data=bytes([on, 0, 0]))  # table 28-3
 
     def _control(self, directive: int, reply: Reply) -> None:
+        """Queue a chassis control command, or add the request to an equal command in the queue."""
         name = DIRECTIVES.get(directive)
         if name is None:
             reply(BAD_FIELD)
@@ -195,19 +203,20 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
         # A request joins the same action if that is still queued. It may also join a running "off", because
         # the node is off when that ends. It must not join a running reset, which may have cut the power
         # before this request arrived.
-        if last is not None and last.name == name and (len(self._actions) > 1 or name == "off"):
+        last_is_queued = len(self._actions) > 1
+        if last is not None and last.name == name and (last_is_queued or name == "off"):
             last.replies.append(reply)
         else:
             self._actions.append(_Action(name, [reply]))
             if len(self._actions) == 1:
-                self._begin()
+                self._start_action()
 
-    def _begin(self) -> None:
-        if self._cutting():
+    def _start_action(self) -> None:
+        if self._is_powering_off():
             self._report_power_state(True)
-        _in_thread(self._work, self._actions[0].name)
+        _in_thread(self._run_action, self._actions[0].name)
 
-    def _work(self, name: str) -> None:
+    def _run_action(self, name: str) -> None:
         """Change the power state. Runs in a worker thread. Cycle and reset also start a node that was off."""
         failure = None
         try:
@@ -217,16 +226,17 @@ class BmcBoard(serversession.IpmiServer):  # type: ignore[misc]
                 self._power.power_on(self._node)
         except Exception as error:  # noqa: BLE001 - it goes to on_event and the client
             failure = error
-        self._post(lambda: self._worked(failure))
+        self._post(lambda: self._on_action_done(failure))
 
-    def _worked(self, failure: Exception | None) -> None:
+    def _on_action_done(self, failure: Exception | None) -> None:
+        """Answer the requests that waited for the finished action, and start the next one."""
         action = self._actions.popleft()
-        self._switched += 1
-        self.say(f"power {action.name} " + (f"failed: {_line(failure)}" if failure else "done"))
+        self._completed_actions += 1
+        self.say(f"power {action.name} " + (f"failed: {_single_line(failure)}" if failure else "done"))
         for reply in action.replies:
             reply(UNSPECIFIED if failure else OK)
         if self._actions:
-            self._begin()
+            self._start_action()
         _raise_if_unexpected(failure)
 
     def tick(self) -> None:
@@ -248,6 +258,6 @@ def _raise_if_unexpected(failure: Exception | None) -> None:
         raise failure
 
 
-def _line(error: Exception) -> str:
+def _single_line(error: Exception) -> str:
     """Format an error as a single line, for on_event."""
     return " ".join(str(error).split()) or repr(error)

@@ -23,7 +23,9 @@ UNAUTHORISED_NAME, BAD_INTEGRITY_CHECK = 0x0D, 0x0F
 RAKP1, RAKP3 = 0x12, 0x14
 RAKP1_BYTES = 28  # without the user name, table 13-11
 APPLICATION = 0x06  # network function, table 5-1
-# pyghmi's attributes that say where an answer goes
+SET_PRIVILEGE, CLOSE_SESSION = 0x3B, 0x3C  # commands that pyghmi handles itself
+MAX_HANDSHAKE_ANSWERS = 8  # remembered per session
+# The attributes of pyghmi's session that address a response.
 ROUTE = ("clientaddr", "clientnetfn", "clientcommand", "seqlun", "rqlun")
 
 
@@ -39,7 +41,7 @@ class Controller(Protocol):
 
 
 class Reply:
-    """The return route of one request, kept while the session serves other requests."""
+    """Sends the response to one request, at most once. It stays valid while the session serves others."""
 
     def __init__(self, session: IpmiSession, data: bytes) -> None:
         self._session = session
@@ -87,25 +89,30 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
             with contextlib.suppress(OSError):  # a fault may block the answer
                 self.socket.sendto(self._handshake[data], self.sockaddr)
             return
-        before = self.netpacket
+        previous_packet = self.netpacket  # pyghmi keeps the last packet that it has sent here
         self._handle_ipmi2_packet(bytearray(data))
-        if data[5] in (RAKP1, RAKP3) and self.netpacket is not before and len(self._handshake) < 8:
+        is_answered_handshake = data[5] in (RAKP1, RAKP3) and self.netpacket is not previous_packet
+        if is_answered_handshake and len(self._handshake) < MAX_HANDSHAKE_ANSWERS:
             self._handshake[data] = bytes(self.netpacket)
 
     def _got_rakp1(self, data: bytearray) -> None:
+        """Handle the handshake message with the user name, and refuse an unknown user."""
         if len(data) < RAKP1_BYTES:
             return
-        name = bytes(data[28 : 28 + data[27]]).decode("utf-8", "replace")
+        name_length = data[RAKP1_BYTES - 1]
+        name = bytes(data[RAKP1_BYTES : RAKP1_BYTES + name_length]).decode("utf-8", "replace")
         if self.authdata.get(name) is None:
             self._refuse(data[0], UNAUTHORISED_NAME, "rakp2")
         else:
             super()._got_rakp1(data)
 
     def _got_rakp3(self, data: bytearray) -> None:
+        """Handle the handshake message that proves the password, and refuse a wrong one."""
         super()._got_rakp3(data)
         if self.localsid is None:  # pyghmi drops a wrong proof silently; the client would wait
             self.k1 = None
-            if data[1] == 0:
+            client_has_aborted = data[1] != 0  # the message's status code
+            if not client_has_aborted:
                 self._refuse(data[0], BAD_INTEGRITY_CHECK, "rakp4")
 
     def _refuse(self, tag: int, status: int, step: str) -> None:
@@ -113,15 +120,16 @@ class IpmiSession(serversession.ServerSession):  # type: ignore[misc]
         self.send_payload(payload, constants.payload_types[step], retry=False)
 
     def handle_client_request(self, request: dict[str, Any]) -> None:
+        """Pass a request to the BMC, or repeat the last response if the request is a retransmission."""
         reply = Reply(self, bytes(request["data"]))
         if self._last is not None and self._last.key == reply.key:
             self._last.resend()  # a retransmitted request must not be executed twice
             return
         self._last = reply
         try:
-            if request["netfn"] == APPLICATION and request["command"] in (0x3B, 0x3C):
+            if request["netfn"] == APPLICATION and request["command"] in (SET_PRIVILEGE, CLOSE_SESSION):
                 self._last = None
-                super().handle_client_request(request)  # set privilege, close session
+                super().handle_client_request(request)
             else:
                 self.bmc.handle(request["netfn"], request["command"], bytes(request["data"]), reply)
         except IndexError:

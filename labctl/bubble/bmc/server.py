@@ -57,6 +57,7 @@ def serve(
 
 
 def _bind(spec: BmcSpec) -> socket.socket:
+    """Return a UDP socket that is bound to the BMC's address. Raises HostLacks."""
 
     def refused(reason: str, fix: str) -> HostLacks:
         return HostLacks(
@@ -99,7 +100,7 @@ def _bind(spec: BmcSpec) -> socket.socket:
 
 
 class _Loop:
-    """Waits for datagrams and for what threads post, and handles them one at a time."""
+    """An event loop that handles datagrams, and callbacks posted by other threads, one at a time."""
 
     def __init__(self) -> None:
         self._selector = selectors.DefaultSelector()
@@ -134,15 +135,18 @@ class _Loop:
                 on_crash(error)
 
     def _run_once(self) -> None:
+        """Wait up to TICK for datagrams and handle them, then run the posted callbacks and the ticks."""
         for key, _ in self._selector.select(TICK):
             try:
                 # pyghmi makes its socket blocking whenever it sends
                 data, sender = key.fileobj.recvfrom(4096, socket.MSG_DONTWAIT)  # type: ignore[union-attr]
             except BlockingIOError:
                 continue
-            key.data(data, sender)
+            handle = key.data
+            handle(data, sender)
         while not self._posted.empty():
-            self._posted.get()()
+            work = self._posted.get()
+            work()
         for tick in self._ticks:
             tick()
 

@@ -73,11 +73,11 @@ def inject(connection: LabConnection, fault: Fault) -> ActiveFault:
     _require_no_conflict(connection, kind, fault)
     _require_daemon_support(connection.paths, kind)
     paths, timeout_factor = connection.paths, connection.engine.timeout_factor
-    earlier = {current.id for current in active(paths)}
+    earlier_ids = {current.id for current in active(paths)}
     try:
         injected = _request(paths, {"do": "inject", "fault": asdict(fault), "plan": plan}, timeout_factor)[0]
     except KeyboardInterrupt:
-        _roll_back(paths, earlier, timeout_factor)
+        _roll_back(paths, earlier_ids, timeout_factor)
         raise
     _forget_ssh_connections(paths)
     return injected
@@ -90,12 +90,12 @@ def _forget_ssh_connections(paths: LabPaths) -> None:
         control_socket.unlink(missing_ok=True)
 
 
-def _roll_back(paths: LabPaths, earlier: set[str], timeout_factor: float) -> None:
+def _roll_back(paths: LabPaths, earlier_ids: set[str], timeout_factor: float) -> None:
     """Heal the fault of an interrupted request: the daemon injects it even if no client awaits the reply."""
     with suppress(LabError):
         ids = wait_until(
             Text("the lab daemon to record the fault"),
-            lambda: [current.id for current in active(paths) if current.id not in earlier],
+            lambda: [current.id for current in active(paths) if current.id not in earlier_ids],
             timeout=Deadline.fixed(RECORD_SECONDS),
         )
         heal(paths, ids, timeout_factor=timeout_factor)
@@ -104,7 +104,7 @@ def _roll_back(paths: LabPaths, earlier: set[str], timeout_factor: float) -> Non
 def heal(paths: LabPaths, ids: Iterable[str] = (), *, timeout_factor: float = 1.0) -> tuple[ActiveFault, ...]:
     """Heal the given faults, or all of them, and return those that were healed.
 
-    timeout_factor: the engine's; emulated nodes take minutes to restart a daemon.
+    timeout_factor: pass that of the engine, because emulated nodes take minutes to restart a daemon.
     Raises UsageError for an unknown id, and ActionFailed if a fault cannot be healed yet. The daemon then
     keeps retrying.
     """
@@ -161,10 +161,38 @@ def ensure_healed(
 def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Fault:
     """Validate the fault and normalize its node names. Raises UsageError, HostLacks."""
     lab = connection.lab
-    given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
-    for name in sorted(given - kind.options):
+    _require_valid_options(kind, fault)
+    nodes = [lab.node(name) for name in fault.nodes]
+    if "nodes" in kind.options and not nodes and not fault.between:
         raise UsageError(
-            Text("Fault {kind} does not accept {option}.", kind=kind.name, option=OPTIONS[name]),
+            Text("Fault {kind} requires a node name.", kind=kind.name),
+            code="fault.node_required",
+        )
+    if kind.needs_disks and lab.storage.driver == NONE:
+        raise UsageError(
+            Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
+            fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
+            code="fault.no_shared_disks",
+        )
+    if kind.needs_running:
+        affected = list(nodes)
+        for side in sides(connection, fault):
+            affected += [lab.node(name) for name in side]
+        _require_on(connection, kind, affected)
+        if obstacle := kind.unsupported(connection, affected):
+            message = Text(
+                "Fault {kind} is not supported in this lab: {reason}.", kind=kind.name, reason=obstacle.reason
+            )
+            raise HostLacks(message, fix=obstacle.fix, code="fault.unsupported")
+    return replace(fault, nodes=tuple(dict.fromkeys(node.name for node in nodes)))
+
+
+def _require_valid_options(kind: FaultType, fault: Fault) -> None:
+    """Raise UsageError if the fault has an option that its kind does not accept, or conflicting options."""
+    given = {name for name, value in asdict(fault).items() if value and name not in {"kind", "seconds"}}
+    if unaccepted := sorted(given - kind.options):
+        raise UsageError(
+            Text("Fault {kind} does not accept {option}.", kind=kind.name, option=OPTIONS[unaccepted[0]]),
             code="fault.option_not_accepted",
         )
     if fault.nodes and fault.between:
@@ -177,27 +205,6 @@ def _validated(connection: LabConnection, kind: FaultType, fault: Fault) -> Faul
             Text("Fault {kind} is a single event and does not accept --for.", kind=kind.name),
             code="fault.option_not_accepted",
         )
-    nodes = [lab.node(name) for name in fault.nodes]
-    if not nodes and kind.options >= {"nodes"} and not fault.between:
-        raise UsageError(
-            Text("Fault {kind} requires a node name.", kind=kind.name),
-            code="fault.node_required",
-        )
-    if kind.needs_disks and lab.storage.driver == NONE:
-        raise UsageError(
-            Text("Lab {lab} has no shared disks.", lab=connection.paths.lab),
-            fix=f"labctl up --until all{lab_flag(connection.paths.lab)}",
-            code="fault.no_shared_disks",
-        )
-    if kind.needs_running:
-        affected = [*nodes, *(lab.node(name) for side in sides(connection, fault) for name in side)]
-        _require_on(connection, kind, affected)
-        if obstacle := kind.unsupported(connection, affected):
-            what = Text(
-                "Fault {kind} is not supported in this lab: {reason}.", kind=kind.name, reason=obstacle.reason
-            )
-            raise HostLacks(what, fix=obstacle.fix, code="fault.unsupported")
-    return replace(fault, nodes=tuple(dict.fromkeys(node.name for node in nodes)))
 
 
 def _require_on(connection: LabConnection, kind: FaultType, nodes: Sequence[NodeSpec]) -> None:
@@ -260,12 +267,10 @@ def _request(paths: LabPaths, request: Mapping[str, Any], timeout_factor: float)
             code="fault.unsupported",
         )
     if "error" in reply:
-        raise ActionFailed(
-            Text("The fault could not be injected and was rolled back.")
-            if request["do"] == "inject"
-            else Text("The fault cannot be healed yet. The lab keeps retrying in the background."),
-            details=reply["error"],
-            fix=f"labctl fault list{lab_flag(paths.lab)}",
-            code="fault.inject_failed" if request["do"] == "inject" else HEAL_PENDING,
-        )
+        fix = f"labctl fault list{lab_flag(paths.lab)}"
+        if request["do"] == "inject":
+            message = Text("The fault could not be injected and was rolled back.")
+            raise ActionFailed(message, details=reply["error"], fix=fix, code="fault.inject_failed")
+        message = Text("The fault cannot be healed yet. The lab keeps retrying in the background.")
+        raise ActionFailed(message, details=reply["error"], fix=fix, code=HEAL_PENDING)
     return tuple(ActiveFault.of(entry) for entry in reply["faults"])

@@ -52,7 +52,7 @@ class KillDaemon(FaultType):
         units = {}
         for name in fault.nodes:
             node = connection.engine.node(name)
-            found = _signal(node, 0, fault.daemon)
+            found = _signal(node, 0, fault.daemon)  # signal 0 only tests whether the process exists
             if not found.ok:
                 raise UsageError(
                     Text("{daemon} is not running on {node}.", daemon=fault.daemon, node=name),
@@ -96,6 +96,7 @@ class HangDaemon(KillDaemon):
 
 
 def _signal(node: NodeAccess, number: int, daemon: str) -> RunResult:
+    """Signal the node's processes with this name. The output has each one's systemd unit, or "-"."""
     argv = ["python3", "-IS", "-", str(int(number)), daemon]
     return node.run(argv, stdin=scripts.source("signal_daemon.py"), timeout=SECONDS, check=False)
 
@@ -104,8 +105,8 @@ def _dependents(node: NodeAccess, units: list[str]) -> list[str]:
     """Return the active units that require these units, e.g. pacemaker for corosync."""
     if not units:
         return []
-    asked = ["systemctl", "show", "--property=RequiredBy", "--value", *units]
-    dependents = node.run(asked, timeout=SECONDS).stdout.split()
+    command = ["systemctl", "show", "--property=RequiredBy", "--value", *units]
+    dependents = node.run(command, timeout=SECONDS).stdout.split()
     return [
         unit
         for unit in dependents

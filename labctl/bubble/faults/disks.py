@@ -57,7 +57,10 @@ class TargetGone(FrameFilter):
     options = frozenset()
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
-        """With the lio driver, the host keeps the containers' sessions, which bypass the lab's network."""
+        """Plan to drop the target's traffic, or to take the iSCSI sessions away if the host holds them.
+
+        With the lio driver, the host logs in for the containers, and that traffic bypasses the lab's network.
+        """
         if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
             return {"sessions": True}
         target = (Cable(TARGET, "eth0", connection.lab.storage.network),)
@@ -83,9 +86,11 @@ class TargetGone(FrameFilter):
 def without(document: Mapping[str, Any], disk: str) -> dict[str, Any]:
     """Return a copy of a target configuration (labctl.nodes.storage.saveconfig) without one disk."""
     changed: dict[str, Any] = json.loads(json.dumps(document))
-    for portals in (tpg for target in changed["targets"] for tpg in target["tpgs"]):
-        gone = {lun["index"] for lun in portals["luns"] if lun["storage_object"].endswith(f"/{disk}")}
-        portals["luns"] = [lun for lun in portals["luns"] if lun["index"] not in gone]
-        for acl in portals["node_acls"]:
-            acl["mapped_luns"] = [lun for lun in acl["mapped_luns"] if lun["tpg_lun"] not in gone]
+    for target in changed["targets"]:
+        for portal_group in target["tpgs"]:
+            luns = portal_group["luns"]
+            removed = {lun["index"] for lun in luns if lun["storage_object"].endswith(f"/{disk}")}
+            portal_group["luns"] = [lun for lun in luns if lun["index"] not in removed]
+            for acl in portal_group["node_acls"]:
+                acl["mapped_luns"] = [lun for lun in acl["mapped_luns"] if lun["tpg_lun"] not in removed]
     return changed

@@ -1,4 +1,8 @@
-"""The traffic that a network fault affects: as its plan stores it, and on the bridge ports of the moment."""
+"""Describes the traffic that a network fault affects.
+
+A fault's plan identifies interfaces by MAC address. They are mapped to bridge ports only when the rules are
+installed, because a machine gets new ports whenever it starts.
+"""
 
 from __future__ import annotations
 
@@ -32,15 +36,19 @@ class Flow(NamedTuple):
 
 
 def to_plan(flows: Sequence[Flow]) -> dict[str, Any]:
-    """The keys `flows` and `ports` of a fault's plan. The daemon of an older lab reads only the first."""
-    planned = [
-        {"senders": [cable.address for cable in senders], "receivers": [cable.address for cable in receivers]}
-        for senders, receivers in flows
-    ]
-    return {
-        "flows": planned,
-        "ports": {cable.address: cable for flow in flows for side in flow for cable in side},
-    }
+    """Return the keys `flows` and `ports` of a fault's plan. An older lab's daemon reads only `flows`."""
+    planned = []
+    cable_by_address = {}
+    for senders, receivers in flows:
+        planned.append(
+            {
+                "senders": [cable.address for cable in senders],
+                "receivers": [cable.address for cable in receivers],
+            }
+        )
+        for cable in (*senders, *receivers):
+            cable_by_address[cable.address] = cable
+    return {"flows": planned, "ports": cable_by_address}
 
 
 def machines(plan: Mapping[str, Any]) -> set[str]:
@@ -49,7 +57,10 @@ def machines(plan: Mapping[str, Any]) -> set[str]:
 
 
 def on_ports(plan: Mapping[str, Any], engine: Engine) -> list[PortFlow]:
-    """The plan's flows between the current ports. Raises LabError."""
+    """Map the plan's flows to the current bridge ports. Raises LabError.
+
+    An interface that has no port, because its machine is off, is matched by its MAC address instead.
+    """
     indexes: dict[str, int] = {}
     for address, cable in plan["ports"].items():
         if name := engine.port(*cable):
@@ -58,6 +69,7 @@ def on_ports(plan: Mapping[str, Any], engine: Engine) -> list[PortFlow]:
 
     def group(addresses: Sequence[str]) -> PortGroup:
         ports = tuple(indexes[address] for address in addresses if address in indexes)
-        return PortGroup(ports, tuple(address for address in addresses if address not in indexes))
+        without_port = tuple(address for address in addresses if address not in indexes)
+        return PortGroup(ports, without_port)
 
     return [PortFlow(group(flow["senders"]), group(flow["receivers"])) for flow in plan["flows"]]

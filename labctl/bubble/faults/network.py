@@ -37,7 +37,10 @@ tried=$?
 ip netns delete labctl-try
 exit $tried
 """
+TC_MISSING = 127  # the exit code of TRY_NETEM
 NO_NETEM = Text("the kernel lacks netem, which is needed to delay packets")
+# Frames between containers can be 64 KiB, due to segmentation offload (segmentation-offloads.rst).
+MIN_BURST_BYTES = 128 * 1024
 LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
 
 
@@ -70,10 +73,11 @@ class FrameFilter(FaultType):
         self._interfaces[fault.id] = interfaces
 
     def before_boot(self, fault: ActiveFault, lab: DaemonAccess, node: str) -> None:
+        """Make the rules cover an affected node's new ports before it can send its first frame."""
         if node in flows.machines(fault.plan):
-            self.maintain(fault, lab)  # its address now stands in for the ports that it has lost
+            self.maintain(fault, lab)  # match the node by MAC address, because its old ports are gone
             lab.engine.create_ports(node)
-            self.maintain(fault, lab)
+            self.maintain(fault, lab)  # match its new ports
 
     def maintain(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Install the rules again when the ports have changed: a restarted node has new ones."""
@@ -94,7 +98,7 @@ class Cut(FrameFilter):
 
 
 class Unplug(FrameFilter):
-    """A node that boots has a carrier for a moment; the rules keep it isolated meanwhile."""
+    """Removes the carrier and also drops frames, because a booting node has a carrier for a moment."""
 
     name = "unplug"
     description = Text("Pull the node's network cables, so that its interfaces lose their carrier.")
@@ -104,9 +108,8 @@ class Unplug(FrameFilter):
     breaks = "links"
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
-        if connection.paths.libvirt_uri_file.exists() and any(
-            node.runtime.engine == "libvirt" for node in nodes
-        ):
+        uses_external_libvirt = connection.paths.libvirt_uri_file.exists()
+        if uses_external_libvirt and any(node.runtime.engine == "libvirt" for node in nodes):
             return connection.needs_vm(Text("the lab uses --libvirt-uri"))
         return None
 
@@ -163,9 +166,9 @@ class Rate(FrameFilter):
     options = LINK_OPTIONS | {"amount"}
 
     def action(self, fault: Fault) -> str:
-        size = amount.bytes_per_second(fault.amount or "1mbit")
-        # Frames between containers can be 64 KiB, due to segmentation offload (segmentation-offloads.rst).
-        return f"limit rate over {size} bytes/second burst {max(size // 10, 2**17)} bytes drop"
+        rate = amount.bytes_per_second(fault.amount or "1mbit")
+        burst = max(rate // 10, MIN_BURST_BYTES)
+        return f"limit rate over {rate} bytes/second burst {burst} bytes drop"
 
 
 class Delay(FaultType):
@@ -177,13 +180,13 @@ class Delay(FaultType):
     options = frozenset({"nodes", "networks", "amount"})
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
-        """CentOS ships tc and netem separately, in iproute-tc and kernel-modules-extra."""
+        """Test tc and netem on each node. CentOS ships them in iproute-tc and kernel-modules-extra."""
         for node in nodes:
             done = connection.engine.node(node.name).run(
                 ["sh", "-c", TRY_NETEM], timeout=SECONDS, check=False
             )
             install = f"labctl exec {node.name} --lab {connection.paths.lab} -- dnf install -y"
-            if done.rc == 127:
+            if done.rc == TC_MISSING:
                 return Unsupported(
                     Text("tc is not installed on {node}", node=node.name), f"{install} iproute-tc"
                 )
@@ -213,7 +216,9 @@ class Delay(FaultType):
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node, interfaces in fault.plan["legs"].items():
-            for interface in interfaces if lab.is_running(node) else ():
+            if not lab.is_running(node):
+                continue
+            for interface in interfaces:
                 argv = ["tc", "qdisc", "delete", "dev", interface, "root"]
                 lab.engine.node(node).run(argv, timeout=SECONDS, check=False)  # may not exist
 
@@ -231,17 +236,18 @@ def sides(connection: LabConnection, fault: Fault) -> list[list[str]]:
     """Parse `between` into two groups of nodes; empty if it is not set. Raises UsageError."""
     if not fault.between:
         return []
-    found = [
-        [connection.lab.node(name.strip()).name for name in side.split(",") if name.strip()]
-        for side in fault.between.split("/")
-    ]
-    if len(found) != 2 or not all(found) or set(found[0]) & set(found[1]):
+    groups = []
+    for side in fault.between.split("/"):
+        names = [name.strip() for name in side.split(",")]
+        groups.append([connection.lab.node(name).name for name in names if name])
+    has_two_groups = len(groups) == 2 and all(groups)
+    if not has_two_groups or not set(groups[0]).isdisjoint(groups[1]):
         raise UsageError(
             Text("--between needs two separate groups of nodes, not {between!r}.", between=fault.between),
             fix=connection.command(f"inject {fault.kind} --between node1,node2/node3"),
             code="fault.invalid_groups",
         )
-    return found
+    return groups
 
 
 def _cables(connection: LabConnection, fault: Fault, nodes: Sequence[str]) -> tuple[Cable, ...]:
@@ -257,7 +263,7 @@ def _interfaces(connection: LabConnection, fault: Fault, node: str) -> list[Inte
     """Return the node's interfaces in the fault's networks. Raises UsageError if one is missing."""
     spec = connection.lab.node(node)
     for name in fault.networks:
-        spec.address(connection.lab.network(name).name)
+        spec.address(connection.lab.network(name).name)  # raises if it is unknown, or the node is not in it
     return [
         interface
         for interface in spec.interfaces

@@ -47,10 +47,11 @@ def link_family() -> str:
 def break_links(name: str, flows: Sequence[PortFlow], action: str) -> None:
     """Install or replace a fault's rules in one step. Raises HostLacks."""
     family = link_family()
-    put(_deletion(family, name) + links(name, flows, action, _ports() if family == "netdev" else None))
+    devices = _bridge_ports() if family == "netdev" else None
+    put(_deletion(family, name) + links(name, flows, action, devices))
 
 
-def _ports() -> list[str]:
+def _bridge_ports() -> list[str]:
     listed = json.loads(run(["ip", "-json", "link", "show"], timeout=SECONDS).stdout)
     return [link["ifname"] for link in listed if "master" in link]
 
@@ -72,6 +73,7 @@ def remove(family: str, name: str) -> None:
 
 
 def _deletion(family: str, name: str) -> str:
+    """Return commands that delete a fault's table. Adding it first avoids an error if it does not exist."""
     table = f"table {family} {_table(name)}"
     return f"add {table}\ndelete {table}\n"
 
@@ -88,38 +90,54 @@ def links(name: str, flows: Sequence[PortFlow], action: str, devices: Sequence[s
     action: the nft(8) statements to apply to each flow.
     devices: the bridge ports for the netdev family; None for the bridge family.
     """
-    # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h).
-    marked = sorted({port for flow in flows for port in flow.senders.ports})
-    incoming = [f"iif {port} meta mark set {port}" for port in marked]
+    family = "bridge" if devices is None else "netdev"
+    chains = [f"chain flow{number} {{\n{action}\n}}\n" for number in range(len(flows))]
+    can_attach_hooks = family == "bridge" or bool(devices)  # a netdev hook needs a device
+    if can_attach_hooks:
+        for hook, rules in _rules_by_hook(flows).items():
+            if rules:
+                chains.append(_hook(hook, rules, devices or ()))
+    return f"table {family} {_table(name)} {{\n{''.join(chains)}}}\n"
+
+
+def _rules_by_hook(flows: Sequence[PortFlow]) -> dict[str, list[str]]:
+    """Return the rules that send the frames of each flow to its chain, which is named flowNUMBER."""
+    # netdev's egress hook does not know the incoming port (nf_hook_egress() in netfilter_netdev.h), so each
+    # frame is marked with that port when it arrives.
+    sender_ports = sorted({port for flow in flows for port in flow.senders.ports})
+    incoming = [f"iif {port} meta mark set {port}" for port in sender_ports]
     outgoing: list[str] = []
-    parts: list[str] = []
     for number, flow in enumerate(flows):
-        parts.append(f"chain flow{number} {{\n{action}\n}}\n")
-        for sent in _matches(flow.senders, "meta mark", "ether saddr"):
-            for received in _matches(flow.receivers, "oif", "ether daddr"):
-                rule = f"{sent} {received} jump flow{number}".strip()
-                if not received.startswith("oif"):
+        for sender in _matches(flow.senders, "meta mark", "ether saddr"):
+            for receiver in _matches(flow.receivers, "oif", "ether daddr"):
+                rule = f"{sender} {receiver} jump flow{number}".strip()
+                needs_outgoing_port = receiver.startswith("oif")
+                if not needs_outgoing_port:
                     incoming.append(rule)
                 # A new port has no netdev hooks yet, so its address is also matched on the other ports.
-                if received or sent.startswith("ether"):
+                matches_sender_address = sender.startswith("ether")
+                if receiver or matches_sender_address:
                     outgoing.append(rule)
-    if devices is None or devices:
-        hooks = {"prerouting": incoming, "postrouting": outgoing}
-        parts += [_hook(hook, rules, devices or ()) for hook, rules in hooks.items() if rules]
-    return f"table {'bridge' if devices is None else 'netdev'} {_table(name)} {{\n{''.join(parts)}}}\n"
+    return {"prerouting": incoming, "postrouting": outgoing}
 
 
-def _matches(group: PortGroup, of_port: str, of_address: str) -> list[str]:
-    """The expressions that together match a group; an empty one matches every frame."""
-    by_key = {of_port: group.ports, of_address: group.addresses}
-    return [f"{key} {_set(values)}" for key, values in by_key.items() if values] or [""]
+def _matches(group: PortGroup, port_key: str, address_key: str) -> list[str]:
+    """Return the alternative nft expressions that match a group. For an empty group, "" matches any frame."""
+    expressions = []
+    if group.ports:
+        expressions.append(f"{port_key} {_set(group.ports)}")
+    if group.addresses:
+        expressions.append(f"{address_key} {_set(group.addresses)}")
+    return expressions or [""]
 
 
 def _hook(hook: str, rules: Sequence[str], devices: Sequence[str] = ()) -> str:
-    where = (
-        f"{NETDEV_HOOKS[hook]} devices = {_set([json.dumps(name) for name in devices])}" if devices else hook
-    )
-    return "\n".join([f"chain {hook} {{", f"type filter hook {where} priority 0;", *rules, "}", ""])
+    """Build a base chain with these rules. With devices, it uses the equivalent hook of the netdev family."""
+    attachment = hook
+    if devices:
+        quoted = [json.dumps(name) for name in devices]
+        attachment = f"{NETDEV_HOOKS[hook]} devices = {_set(quoted)}"
+    return "\n".join([f"chain {hook} {{", f"type filter hook {attachment} priority 0;", *rules, "}", ""])
 
 
 def _set(elements: Iterable[object]) -> str:

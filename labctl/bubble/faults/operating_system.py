@@ -54,7 +54,7 @@ class FullDisk(LocalDiskFault):
     drill_target = "node"
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
-        """The daemon of an older lab fills a disk in this way only for the nodes that are listed here."""
+        """List the nodes under "machines": an older lab's daemon uses the FILL script only for those."""
         return {"machines": list(fault.nodes)}
 
     def survives_lab_restart(self, fault: ActiveFault) -> bool:

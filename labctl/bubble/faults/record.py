@@ -52,7 +52,9 @@ class Fault:
         }
         given = [f"{name} {value}" for name, value in options.items() if value]
         given += [f"--network {name}" for name in self.networks]
-        return " ".join([self.kind, *self.nodes, *given, *(["--one-way"] if self.one_way else [])])
+        if self.one_way:
+            given.append("--one-way")
+        return " ".join([self.kind, *self.nodes, *given])
 
 
 @dataclass(frozen=True)

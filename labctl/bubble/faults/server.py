@@ -32,6 +32,7 @@ from labctl.pacemaker.log_events import LogEvent
 log = logging.getLogger("labctl.faults")
 
 POLL_SECONDS = 1.0
+MIN_POLL_SECONDS = 0.05
 
 
 class FaultServer:
@@ -41,7 +42,8 @@ class FaultServer:
         self._paths = paths
         self._access = access
         self._lock = threading.Lock()
-        self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]  # starttime, proc(5)
+        # The start time of the bubble's PID 1 (proc_pid_stat(5)) identifies this run of the lab.
+        self._boot = Path("/proc/1/stat").read_text().rpartition(")")[2].split()[19]
 
     def serve(self) -> None:
         """Serve requests until the process exits."""
@@ -73,7 +75,7 @@ class FaultServer:
 
     @contextlib.contextmanager
     def booting(self, node: str) -> Iterator[None]:
-        """For a block that powers a node on, so that the active faults apply to it from its first moment."""
+        """Enclose the power-on of a node, so that the active faults apply to it from the start."""
         with self._lock:
             for record in self._in_effect():
                 self._maintain(record, partial(KINDS[record.fault.kind].before_boot, node=node))
@@ -93,10 +95,12 @@ class FaultServer:
             log.info("could not maintain %s: %s", record.id, error)
 
     def _recover(self, record: ActiveFault) -> None:
-        kind, here = KINDS.get(record.fault.kind), record.boot == self._boot
-        if kind is None or not (here or kind.survives_lab_restart(record)):
+        """Resume, heal or discard a fault that a previous daemon has recorded."""
+        kind = KINDS.get(record.fault.kind)
+        is_from_this_run = record.boot == self._boot
+        if kind is None or not (is_from_this_run or kind.survives_lab_restart(record)):
             remove_record(self._paths, record)
-        elif here and record.stage == "active":
+        elif is_from_this_run and record.stage == "active":
             self._maintain(record, kind.resume)
         else:
             self._try_heal(record)
@@ -108,16 +112,17 @@ class FaultServer:
             for record in active(self._paths)
             if record.stage == "active" and record.left is not None
         ]
-        return max(0.05, min([POLL_SECONDS, *ending]))
+        return max(MIN_POLL_SECONDS, min([POLL_SECONDS, *ending]))
 
     def _is_cleared(self, record: ActiveFault) -> bool:
         """Whether a reboot of all affected nodes has ended the fault."""
         if not record.machines or not KINDS[record.fault.kind].cleared_by_reboot(record):
             return False
         try:
-            return not set(self._start_times(record.fault).items()) & set(record.machines.items())
+            start_times = self._start_times(record.fault)
         except LabError:  # podman is restarting
             return False
+        return all(start_times.get(name) != started for name, started in record.machines.items())
 
     def _start_times(self, fault: Fault) -> dict[str, str]:
         machines = self._access.engine.observe()
@@ -128,23 +133,23 @@ class FaultServer:
         with self._lock:
             if request["do"] == "inject":
                 return (self._inject(fault_of(request["fault"]), request["plan"]),)
-            ended = [record for record in active(self._paths) if record.id in request["ids"]]
-            errors = [trouble for record in ended if (trouble := self._try_heal(record))]
+            to_heal = [record for record in active(self._paths) if record.id in request["ids"]]
+            errors = [trouble for record in to_heal if (trouble := self._try_heal(record))]
         if errors:
             raise ActionFailed(errors[0], details="\n".join(errors[1:]), code="fault.heal_pending")
-        return tuple(ended)
+        return tuple(to_heal)
 
     def _inject(self, fault: Fault, plan: Mapping[str, Any]) -> ActiveFault:
         """Inject the fault, and roll it back on failure. Raises LabError."""
         kind = KINDS[fault.kind]
         record = ActiveFault(
-            f"{fault.kind}-{next_number(self._paths)}",
-            fault,
-            time.time(),
-            None,
-            plan,
-            self._boot,
-            self._start_times(fault) if fault.nodes else {},
+            id=f"{fault.kind}-{next_number(self._paths)}",
+            fault=fault,
+            since=time.time(),
+            ends=None,
+            plan=plan,
+            boot=self._boot,
+            machines=self._start_times(fault) if fault.nodes else {},
         )
         save(self._paths, record)
         log.info("injecting %s", record.id)

@@ -23,8 +23,8 @@ from labctl.host import processes
 log = logging.getLogger("labctl.bubble")
 
 APPARMOR = Path("/sys/kernel/security/apparmor")
-# Of AppArmor 5's profiles/apparmor.d: lsblk may not read a node's own /sys/block, and curl may write only
-# below home and temporary directories.
+# Profiles of AppArmor 5 (profiles/apparmor.d) that break the nodes: lsblk may not read a node's /sys/block,
+# and curl may write only below home and temporary directories.
 HARMFUL = frozenset({"lsblk (enforce)", "curl (enforce)"})
 # Since AppArmor 4 these have profiles that only name them, and a privileged container inherits the name. A
 # confined program accepts signals only from the label "unconfined" (abstractions/base), so nothing in the
@@ -83,7 +83,9 @@ def confines_nodes(paths: LabPaths) -> bool:
     except OSError:  # podman is restarting
         return False
     # A label in two namespaces is "unconfined//&:NAME:unconfined" (aa_stack_profile(2)).
-    return "//&" in label or not label.startswith(f":{_namespace(paths).name}:")
+    is_stacked = "//&" in label
+    is_in_lab_namespace = label.startswith(f":{_namespace(paths).name}:")
+    return is_stacked or not is_in_lab_namespace
 
 
 def remove_namespace(paths: LabPaths) -> None:
@@ -97,6 +99,7 @@ def _namespace(paths: LabPaths) -> Path:
 
 
 def _has_harmful_profiles() -> bool:
+    """Whether the host has profiles that would break programs in the nodes, or block signals to them."""
     profiles = files.read(APPARMOR / "profiles").splitlines()  # each is "NAME (MODE)"; a name may be a path
     if not HARMFUL.isdisjoint(profiles):
         return True

@@ -1,4 +1,4 @@
-"""The labctl that a running lab's services use, which `git pull` and moving the clone leave unchanged.
+"""Gives a running lab's services a copy of labctl, so that `git pull` or moving the clone cannot break them.
 
 It is in the bubble's private /run: a copy of the packages that the services import, and a bind mount of the
 virtual environment, which follows its directory when that is renamed. The web server and the gateway get a
@@ -20,7 +20,7 @@ from labctl.base.run import python_module, run
 DIRECTORY = Path("/run/labctl-code")
 PYTHON = DIRECTORY / "venv/bin/python"
 PACKAGE = Path(labctl.__file__).resolve().parent
-# The package `bubble` and the rows below it (docs/architecture.md).
+# The package `bubble` and the layers that it may import (docs/architecture.md).
 PARTS = ("__init__.py", "base", "bubble", "guest", "host", "image", "labfile", "nodes", "pacemaker")
 # Arguments: TOP DATA PATTERNS PART…  The patterns select files below DATA, which a wheel has in labctl/data.
 _COPY = """
@@ -67,11 +67,11 @@ def _copy_arguments(top: Path, data: Sequence[str], parts: Sequence[str]) -> lis
 
 
 def command(module: str, *arguments: str) -> list[str]:
-    """The command that runs a module of the lab's labctl, in the bubble."""
-    _, *words = python_module(module, *arguments)
+    """Return the command that runs a module from the bubble's copy of labctl."""
+    _, *python_arguments = python_module(module, *arguments)
     # Libraries may be next to the package, as after `pip install --target`.
-    beside = "" if PACKAGE.is_relative_to(sys.prefix) else f":{PACKAGE.parent}"
-    return ["env", f"PYTHONPATH={DIRECTORY}{beside}", str(PYTHON), *words]
+    library_path = "" if PACKAGE.is_relative_to(sys.prefix) else f":{PACKAGE.parent}"
+    return ["env", f"PYTHONPATH={DIRECTORY}{library_path}", str(PYTHON), *python_arguments]
 
 
 def is_installed(root: Path) -> bool:

@@ -23,10 +23,10 @@ SECONDS = 30.0  # the daemon's imports take a second or more, and longer on a bu
 def renew(paths: LabPaths, settings: BubbleSettings) -> None:
     """Make the daemon reload these settings, and wait for it. Raises HostLacks if a port is in use."""
     path = paths.conf / "bubble.json"
-    had = BubbleSettings.load(path).forwards
+    old_forwards = BubbleSettings.load(path).forwards
     for forward in settings.forwards:
-        if forward not in had:
-            listen(forward.first, forward.last).close()
+        if forward not in old_forwards:
+            listen(forward.first, forward.last).close()  # fail now if the new port is in use
     settings.save(path)
     restart(paths)
 
@@ -37,7 +37,7 @@ def has_lost_python(bubble: start.Bubble) -> bool:
 
 
 def can_restart(paths: LabPaths, bubble: start.Bubble) -> bool:
-    """Whether the daemon can restart. That of an older labctl runs from the clone, which may have moved."""
+    """Whether the daemon's code still exists. An older daemon runs from the clone, which may have moved."""
     if code.is_installed(bubble.root):
         return True
     settings = BubbleSettings.load(paths.conf / "bubble.json")
@@ -51,7 +51,8 @@ def restart(paths: LabPaths) -> None:
     """
     if (bubble := start.find(paths)) and code.is_installed(bubble.root):
         code.install(bubble.enter("--mount", "--pid"))
-    path, before = paths.conf / "bubble.json", files.read_object(paths.ready).get("since")
+    path = paths.conf / "bubble.json"
+    previous_start = files.read_object(paths.ready).get("since")  # the daemon writes it when it is ready
     crashes.clear(paths)
     for pid, argv in processes.owned():
         if MODULE in argv and str(path) in argv:
@@ -59,7 +60,7 @@ def restart(paths: LabPaths) -> None:
     with internal_failures.raising(paths, tolerate_restarts=True):
         wait_until(
             Text("the lab daemon to reload its settings"),
-            lambda: files.read_object(paths.ready).get("since") != before,
+            lambda: files.read_object(paths.ready).get("since") != previous_start,
             timeout=Deadline(SECONDS, BubbleSettings.load(path).pace),
             every=0.05,
         )

@@ -44,7 +44,9 @@ def exits(
                 elif event.get("Status") == "died":
                     yield event["Name"], event.get("ContainerExitCode", 0)  # podman 4 omits a code of 0
             current = log.stat()
-            if not os.path.samestat(current, os.fstat(file.fileno())) or current.st_size < file.tell():
+            is_replaced = not os.path.samestat(current, os.fstat(file.fileno()))
+            is_truncated = current.st_size < file.tell()
+            if is_replaced or is_truncated:
                 return
 
 

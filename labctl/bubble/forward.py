@@ -41,16 +41,16 @@ async def start_forwarding(
             writer.close()
             return
         try:
-            far_reader, far_writer = await asyncio.wait_for(
+            node_reader, node_writer = await asyncio.wait_for(
                 asyncio.open_connection(address, port), CONNECT_SECONDS
             )
         except (OSError, TimeoutError):
             writer.close()
             return
         with contextlib.suppress(asyncio.CancelledError):  # the forward is being closed
-            await asyncio.gather(pump(reader, far_writer), pump(far_reader, writer))
+            await asyncio.gather(pump(reader, node_writer), pump(node_reader, writer))
         writer.close()
-        far_writer.close()
+        node_writer.close()
 
     return await asyncio.start_server(relay, sock=listener)
 
@@ -64,26 +64,27 @@ def serve(bubble: Bubble, listener: socket.socket, address: str, port: int, stop
         stack.enter_context(listener)
         connections = os.open(CONNECTIONS, os.O_RDONLY | os.O_CLOEXEC)
         stack.callback(os.close, connections)
-        lab = os.pidfd_open(bubble.init)  # readable when it has ended
-        stack.callback(os.close, lab)
+        init_pidfd = os.pidfd_open(bubble.init)  # becomes readable when the lab stops
+        stack.callback(os.close, init_pidfd)
         permitted = PeerUidFilter(connections, frozenset(callers()))
         _enter_network(bubble)
 
         async def until_stopped() -> None:
             stopped = asyncio.Event()
-            for descriptor in (stop, lab):
+            for descriptor in (stop, init_pidfd):
                 asyncio.get_running_loop().add_reader(descriptor, stopped.set)
             server = await start_forwarding(listener, address, port, permitted)
             await stopped.wait()
             server.close()
 
         asyncio.run(until_stopped())
-        if select.select([lab], [], [], 0)[0]:
+        lab_has_stopped = bool(select.select([init_pidfd], [], [], 0)[0])
+        if lab_has_stopped:
             raise _not_running(bubble)
 
 
 def lab_socket(bubble: Bubble) -> socket.socket:
-    """An unconnected TCP socket in the lab's network, for any thread. Raises ActionFailed."""
+    """Create a TCP socket in the lab's network, without moving the caller there. Raises ActionFailed."""
 
     def create() -> socket.socket:
         try:

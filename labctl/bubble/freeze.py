@@ -31,22 +31,23 @@ STOP_SECONDS = 5.0
 # A process in a system call freezes only when the call returns. One that waits for a frozen server, such as
 # that of a shared disk, never returns from it. After this time, such a process counts as stopped.
 GRACE_SECONDS = 0.2
-STILL = frozenset("DTtZX")  # states of proc_pid_stat(5) in which a thread runs no code of its own
-TRAPPED = frozenset({"do_freezer_trap", "get_signal"})  # the former is mostly inlined in the latter
+STOPPED_STATES = frozenset("DTtZX")  # a thread in these states runs no user code (proc_pid_stat(5))
+# The kernel functions in which a frozen thread waits (/proc/PID/wchan). The first is usually inlined.
+FREEZER_FUNCTIONS = frozenset({"do_freezer_trap", "get_signal"})
 PF_KTHREAD = 0x00200000  # in the field `flags` of proc_pid_stat(5); include/linux/sched.h
 
 
 def cgroup(paths: LabPaths) -> Path | None:
     """The control group of a running lab as the host sees it; None if it is not running."""
-    folders = (root / paths.cgroup for root in cgroup2_mounts())
-    return next((folder for folder in folders if (folder / "cgroup.freeze").exists()), None)
+    candidates = (root / paths.cgroup for root in cgroup2_mounts())
+    return next((path for path in candidates if (path / "cgroup.freeze").exists()), None)
 
 
 class Freezer:
-    """Freezes one lab, once or several times, while the guard watches. A context manager."""
+    """A context manager that freezes a lab, once or several times, with the guard process as a safeguard."""
 
     def __init__(self, paths: LabPaths, *, longest: float = LONGEST) -> None:
-        """longest: seconds after which the guard thaws the lab by itself."""
+        """Start the guard process. longest: the seconds after which it thaws the lab by itself."""
         found = cgroup(paths)
         if found is None:
             raise HostLacks(
@@ -56,6 +57,7 @@ class Freezer:
             )
         self._cgroup = found
         paths.logs.mkdir(mode=0o700, exist_ok=True)
+        # Two pipes to the guard. The local variables are its ends, which are closed here once it has them.
         commands, self._commands = os.pipe()
         self._answers, answers = os.pipe()
         try:
@@ -82,7 +84,7 @@ class Freezer:
         Raises ActionFailed, with the lab running, when one does not stop.
         """
         self._command(b"f")
-        _write(self._cgroup, "1")
+        _set_freeze(self._cgroup, "1")
         grace = Deadline.fixed(GRACE_SECONDS)
         try:
             wait_until(
@@ -106,9 +108,9 @@ class Freezer:
 
     def thaw(self) -> bool:
         """Thaw the lab. Returns False if the guard has already thawed it."""
-        throughout = _frozen(self._cgroup)
-        _write(self._cgroup, "0")
-        return throughout
+        was_frozen = _is_freeze_set(self._cgroup)
+        _set_freeze(self._cgroup, "0")
+        return was_frozen
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
@@ -124,15 +126,15 @@ class Freezer:
             kill_group(self._guard)
             raise
 
-    def _command(self, word: bytes) -> None:
+    def _command(self, command: bytes) -> None:
         """Send a command to the guard and wait for its acknowledgement, which starts its timer."""
         try:
-            os.write(self._commands, word)
+            os.write(self._commands, command)
             ready, _, _ = select.select([self._answers], [], [], START_SECONDS)
-            heard = bool(ready) and os.read(self._answers, 1) == word
+            acknowledged = bool(ready) and os.read(self._answers, 1) == command
         except BrokenPipeError:
-            heard = False
-        if not heard:
+            acknowledged = False
+        if not acknowledged:
             raise ActionFailed(
                 Text("Cannot pause the lab: the helper process that resumes it after a crash did not start."),
                 fix=Text("try again"),
@@ -146,34 +148,38 @@ def thaw_if_left(paths: LabPaths) -> bool:
     The caller must hold the lab's lock, because another command may otherwise have frozen it on purpose.
     """
     found = cgroup(paths)
-    if found is None or not _frozen(found):
+    if found is None or not _is_freeze_set(found):
         return False
-    _write(found, "0")
+    _set_freeze(found, "0")
     return True
 
 
 def is_still(top: Path, *, patient: bool = False) -> bool:
-    """Whether all processes of the cgroup have stopped. patient: accept only the kernel's frozen state."""
+    """Whether all processes of the cgroup have stopped.
+
+    patient: wait for the kernel to report the cgroup as frozen. Otherwise, a thread that is blocked in the
+    kernel also counts as stopped.
+    """
     if "frozen 1" in (top / "cgroup.events").read_text().splitlines():
         return True
     return not patient and not moving(top)
 
 
-def moving(top: Path) -> list[str]:
+def moving(cgroup_path: Path) -> list[str]:
     """List the cgroup's threads that are neither frozen nor blocked in the kernel, as "name (id)"."""
-    found = []
-    for folder, _, names in os.walk(top):
+    threads = []
+    for directory, _, names in os.walk(cgroup_path):
         if "cgroup.events" not in names:
             continue
         with contextlib.suppress(OSError):
-            if "frozen 1" in Path(folder, "cgroup.events").read_text().splitlines():
+            if "frozen 1" in Path(directory, "cgroup.events").read_text().splitlines():
                 continue
-            for pid in Path(folder, "cgroup.procs").read_text().split():
-                found += _threads(pid)
-    return found
+            for pid in Path(directory, "cgroup.procs").read_text().split():
+                threads += _running_threads(pid)
+    return threads
 
 
-def _threads(pid: str) -> list[str]:
+def _running_threads(pid: str) -> list[str]:
     """The running threads of a process.
 
     Kernel threads never freeze, and run none of the lab's code. KVM adds one to QEMU's cgroup in kernels
@@ -186,23 +192,23 @@ def _threads(pid: str) -> list[str]:
                 name, _, rest = (task / "stat").read_text().partition("(")[2].rpartition(")")
                 fields = rest.split()
                 state, flags = fields[0], int(fields[6])
-                if state in STILL or flags & PF_KTHREAD:
+                if state in STOPPED_STATES or flags & PF_KTHREAD:
                     continue
-                if (task / "wchan").read_text() not in TRAPPED:
+                if (task / "wchan").read_text() not in FREEZER_FUNCTIONS:
                     found.append(f"{name} ({task.name})")
     return found
 
 
-def _frozen(top: Path) -> bool:
+def _is_freeze_set(top: Path) -> bool:
     return files.read(top / "cgroup.freeze") == "1"
 
 
-def _write(top: Path, value: str) -> None:
+def _set_freeze(top: Path, value: str) -> None:
     try:
         (top / "cgroup.freeze").write_text(value)
     except OSError as error:
         if value == "0":
-            return  # the lab has ended, and its cgroup with it
+            return  # the lab has stopped, so its cgroup is gone
         raise ActionFailed(
             Text("Cannot pause the lab's processes."),
             details=str(error),

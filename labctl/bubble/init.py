@@ -76,7 +76,7 @@ def main() -> int:
         # The nodes run as root, but share the clock, the kernel modules, the kernel log and raw memory with
         # the host.
         kernel.drop_capabilities()
-    except Exception as error:  # noqa: BLE001 (PID 1 has nobody above it; the host side shows this)
+    except Exception as error:  # noqa: BLE001 (labctl on the host reports the error)
         log.error("bubble: %s", error)
         if isinstance(error, LabError) and error.fix:
             tell(settings, {"error": error.message, "fix": error.fix, "code": error.code})
@@ -96,7 +96,7 @@ def tell(settings: BubbleSettings, what: dict[str, object]) -> None:
 
 
 def own_mounts() -> int:
-    """Enter a new mount namespace. Returns a descriptor of the previous one, the host's."""
+    """Enter a new mount namespace, and return a file descriptor of the host's."""
     before = os.open("/proc/self/ns/mnt", os.O_RDONLY)
     kernel.unshare(kernel.CLONE_NEWNS)
     return before
@@ -108,12 +108,12 @@ def enter_cgroup(name: Path, *, limits_memory: bool = False) -> None:
     The new mount also works on hosts with hybrid cgroups, which have v2, but not at /sys/fs/cgroup. The
     nodes' cgroups are created below this root, and are removed with it.
     """
-    run([*REMOUNTED, "true"], timeout=20)
-    ours = CGROUP / name
-    ours.mkdir(parents=True, exist_ok=True)
+    run([*REMOUNTED, "true"], timeout=20)  # mounts the whole cgroup v2 tree at CGROUP
+    lab_cgroup = CGROUP / name
+    lab_cgroup.mkdir(parents=True, exist_ok=True)
     if limits_memory:
         memory_limits.delegate(CGROUP, name)
-    (ours / "cgroup.procs").write_text("0")
+    (lab_cgroup / "cgroup.procs").write_text("0")
     kernel.unshare(kernel.CLONE_NEWCGROUP)
     # Inside a cgroup namespace, a mount leaves the options of the hierarchy alone.
     run(["umount", str(CGROUP)], timeout=10)
@@ -154,29 +154,29 @@ def private_run(settings: BubbleSettings) -> None:
 
     Their runtime state must end with the bubble, because the processes that it describes do.
     """
-    resolver = Path(os.path.realpath("/etc/resolv.conf"))
+    resolv_conf = Path(os.path.realpath("/etc/resolv.conf"))
     content = f"nameserver {RESOLVER}\n" if settings.outside else "# this lab has no outside\n"
     libvirt_sockets = Path(os.path.realpath(settings.seen)) if settings.seen else Path("/")
-    before = os.open(libvirt_sockets, os.O_PATH)
+    sockets_fd = os.open(libvirt_sockets, os.O_PATH)  # keeps it reachable after the mount hides it
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=256m", "labctl", "/run"], timeout=10)
     Path("/run/lock").mkdir()
     if libvirt_sockets.is_relative_to("/run"):
         # The VMs run in the host's libvirtd, and labd needs its socket to control their power.
         libvirt_sockets.mkdir(parents=True)
         run(
-            ["mount", "--no-canonicalize", "--bind", f"/proc/self/fd/{before}", str(libvirt_sockets)],
+            ["mount", "--no-canonicalize", "--bind", f"/proc/self/fd/{sockets_fd}", str(libvirt_sockets)],
             timeout=10,
-            pass_fds=[before],
+            pass_fds=[sockets_fd],
         )
-    os.close(before)
-    if resolver.is_relative_to("/run"):
-        resolver.parent.mkdir(parents=True, exist_ok=True)
-        resolver.write_text(content)
+    os.close(sockets_fd)
+    if resolv_conf.is_relative_to("/run"):
+        resolv_conf.parent.mkdir(parents=True, exist_ok=True)
+        resolv_conf.write_text(content)
         return
-    ours = Path(settings.root) / "conf" / "resolv.conf"
-    ours.write_text(content)
-    if resolver.exists():
-        run(["mount", "--bind", str(ours), str(resolver)], timeout=10)
+    lab_resolv_conf = Path(settings.root) / "conf" / "resolv.conf"
+    lab_resolv_conf.write_text(content)
+    if resolv_conf.exists():
+        run(["mount", "--bind", str(lab_resolv_conf), str(resolv_conf)], timeout=10)
 
 
 def private_dev(devices: Sequence[str]) -> None:
@@ -184,39 +184,39 @@ def private_dev(devices: Sequence[str]) -> None:
 
     This limits the nodes, because a privileged container gets every device in its engine's /dev.
     """
-    kept = {}
+    device_nodes = {}
     for name in devices:
         with contextlib.suppress(OSError):
-            about = Path("/dev", name).stat()
-            kept[name] = (about.st_mode, about.st_rdev)
+            status = Path("/dev", name).stat()
+            device_nodes[name] = (status.st_mode, status.st_rdev)
     run(["mount", "-t", "tmpfs", "-o", "mode=0755,size=1m", "labctl", "/dev"], timeout=10)
-    mask = os.umask(0)
-    for name, (mode, number) in kept.items():
+    old_umask = os.umask(0)
+    for name, (mode, number) in device_nodes.items():
         path = Path("/dev", name)
         path.parent.mkdir(exist_ok=True)
         os.mknod(path, mode, number)
-    os.umask(mask)
+    os.umask(old_umask)
     for name, target in {"fd": "/proc/self/fd", "stdin": "fd/0", "stdout": "fd/1", "stderr": "fd/2"}.items():
         Path("/dev", name).symlink_to(target)
     Path("/dev/pts").mkdir()
-    terminals = "newinstance,ptmxmode=0666,mode=620,gid=5"
-    run(["mount", "-t", "devpts", "-o", terminals, "devpts", "/dev/pts"], timeout=10)
+    devpts_options = "newinstance,ptmxmode=0666,mode=620,gid=5"
+    run(["mount", "-t", "devpts", "-o", devpts_options, "devpts", "/dev/pts"], timeout=10)
     Path("/dev/ptmx").symlink_to("pts/ptmx")
-    shared = Path("/dev", "shm")
-    shared.mkdir()
-    run(["mount", "-t", "tmpfs", "-o", "mode=1777", "shm", str(shared)], timeout=10)
+    shm = Path("/dev", "shm")
+    shm.mkdir()
+    run(["mount", "-t", "tmpfs", "-o", "mode=1777", "shm", str(shm)], timeout=10)
 
 
 def private_libvirt(folder: Path) -> None:
     """Mount the lab's directories over libvirt's standard ones, so that it never touches the host's VMs."""
     for name in LIBVIRT_FOLDERS:
-        ours, place = folder / name.replace("/", "-"), Path("/", name)
-        ours.mkdir(mode=0o755, parents=True, exist_ok=True)
-        if not place.is_dir():
-            place.mkdir(mode=0o755)
+        lab_directory, mount_point = folder / name.replace("/", "-"), Path("/", name)
+        lab_directory.mkdir(mode=0o755, parents=True, exist_ok=True)
+        if not mount_point.is_dir():
+            mount_point.mkdir(mode=0o755)
             with made_for_libvirt(folder.parents[1]).open("a") as made:  # labctl.lab.down removes it
-                made.write(f"{place}\n")
-        run(["mount", "--bind", str(ours), str(place)], timeout=10)
+                made.write(f"{mount_point}\n")
+        run(["mount", "--bind", str(lab_directory), str(mount_point)], timeout=10)
 
 
 def own_accounts(folder: Path) -> None:
@@ -225,15 +225,15 @@ def own_accounts(folder: Path) -> None:
     They exist only in the bubble. Debian creates them in libvirt-daemon-system, but installing that package
     would also start a libvirtd on the host.
     """
-    fields = {"passwd": ":x:64055:64055::/nonexistent:/usr/sbin/nologin", "group": ":x:64055:"}
-    for name, rest in fields.items():
-        known = Path("/etc", name).read_text()
-        missing = [user for user in LIBVIRT_ACCOUNTS if not re.search(rf"(?m)^{user}:", known)]
+    entry_suffixes = {"passwd": ":x:64055:64055::/nonexistent:/usr/sbin/nologin", "group": ":x:64055:"}
+    for name, suffix in entry_suffixes.items():
+        content = Path("/etc", name).read_text()
+        missing = [user for user in LIBVIRT_ACCOUNTS if not re.search(rf"(?m)^{user}:", content)]
         if missing:
-            ours = folder / name
-            ours.write_text(known + "".join(f"{user}{rest}\n" for user in missing))
-            ours.chmod(0o644)
-            run(["mount", "--bind", str(ours), f"/etc/{name}"], timeout=10)
+            copy = folder / name
+            copy.write_text(content + "".join(f"{user}{suffix}\n" for user in missing))
+            copy.chmod(0o644)
+            run(["mount", "--bind", str(copy), f"/etc/{name}"], timeout=10)
 
 
 @dataclass(frozen=True)
@@ -256,21 +256,22 @@ class Services:
         host: HostHandles,
         policy_namespace: str = "",
     ) -> None:
-        ports = [at.fileno() for _, at in listeners]
-        namespaces = [f"--mount=/proc/self/fd/{host.mounts}", f"--net=/proc/self/fd/{host.network}"]
-        inherited = [host.network, host.connections, *ports]
+        listener_fds = [listener.fileno() for _, listener in listeners]
+        host_namespaces = [f"--mount=/proc/self/fd/{host.mounts}", f"--net=/proc/self/fd/{host.network}"]
+        labd_fds = [host.network, host.connections, *listener_fds]
+        # A service with an empty command is not needed in this lab.
         commands: dict[str, list[str]] = {
             "podman": [*settings.podman, "system", "service", "--time", "0", f"unix://{settings.socket}"],
-            "labd": code.command("labctl.bubble.labd", str(settings_file), *map(str, inherited)),
+            "labd": code.command("labctl.bubble.labd", str(settings_file), *map(str, labd_fds)),
             # It forwards DNS queries to the server in /etc/resolv.conf (libslirp, get_dns_addr), so it
             # needs the host's current file. The bubble's file names this service itself.
-            "outside": ["nsenter", *namespaces, "--", *settings.outside] if settings.outside else [],
+            "outside": ["nsenter", *host_namespaces, "--", *settings.outside] if settings.outside else [],
             "wires": code.command("labctl.bubble.wires", settings.wires) if settings.wires else [],
             "exports": settings.exports,
             "libvirtd": settings.libvirtd,
         }
-        self._commands = {name: words for name, words in commands.items() if words}
-        self._descriptors = {"labd": inherited, "outside": [host.mounts, host.network]}
+        self._commands = {name: argv for name, argv in commands.items() if argv}
+        self._descriptors = {"labd": labd_fds, "outside": [host.mounts, host.network]}
         self._policy_namespaces = {"podman": policy_namespace}  # AppArmor's
         self._paths = LabPaths(settings.lab, Path(settings.root))
         self._environment = settings.environment
@@ -297,6 +298,7 @@ class Services:
         log.info("started %s (%d)", name, process.pid)
 
     def _record_exit(self, name: str, status: int, *, lasting: bool) -> None:
+        """Record a service's crash. status: its exit code, or minus the signal. lasting: it stays down."""
         if status < 0:
             output, reason = "", f"signal {-status} ({signal.strsignal(-status)})"
         else:
@@ -312,20 +314,22 @@ class Services:
             except ChildProcessError:
                 return 1
             name = self._running.pop(pid, "")
-            if not name:
+            if not name:  # an orphan, not a service
                 continue
             log.info("%s ended with status %d", name, status)
-            recent = [at for at in self._started[name] if at > time.monotonic() - 60]
-            gives_up = len(recent) >= RESTARTS_PER_MINUTE
+            recent_starts = [started for started in self._started[name] if started > time.monotonic() - 60]
+            gives_up = len(recent_starts) >= RESTARTS_PER_MINUTE
             if name in ESSENTIAL:
                 self._record_exit(name, os.waitstatus_to_exitcode(status), lasting=gives_up)
             if gives_up:
                 if name not in ESSENTIAL:
                     log.error(
-                        "%s ended %d times within a minute; the lab continues without it", name, len(recent)
+                        "%s ended %d times within a minute; the lab continues without it",
+                        name,
+                        len(recent_starts),
                     )
                     continue
-                log.error("%s ended %d times within a minute; the lab ends", name, len(recent))
+                log.error("%s ended %d times within a minute; the lab ends", name, len(recent_starts))
                 return 1
             self._start(name)
 

@@ -49,38 +49,44 @@ APPLIANCE_STARTS_PER_MINUTE = 5
 
 
 def main() -> int:
+    """Start a thread for each of the daemon's tasks, write ready.json, and then forward ports forever."""
     logging.basicConfig(level=logging.INFO, stream=sys.stderr, format="%(asctime)s %(levelname)s %(message)s")
     settings = BubbleSettings.load(Path(sys.argv[1]))
+    host_network_fd, connections_fd, *listener_fds = map(int, sys.argv[2:])
+    has_vms = bool(settings.machines)
     paths = LabPaths(settings.lab, Path(settings.root))
     crashes.clear(paths)
     threading.excepthook = lambda hook: report_crash(paths, "labd", hook.exc_value)
-    inherited = [socket.socket(fileno=int(fd)) for fd in sys.argv[4:]]
-    listeners = fitting(settings.listeners, inherited, int(sys.argv[2]))
+    inherited = [socket.socket(fileno=fd) for fd in listener_fds]
+    listeners = fitting(settings.listeners, inherited, host_network_fd)
     stop = threading.Event()
-    timeout_factor = 1.0 if settings.machines else settings.pace
+
+    timeout_factor = 1.0 if has_vms else settings.pace  # in a lab with VMs, the factor applies only to them
     containers = PodmanEngine(settings.lab, Path(settings.socket), timeout_factor=timeout_factor)
     engine = _all_machines(settings, containers)
     keeper = None
-    if settings.storage == LIO and not settings.machines:
+    if settings.storage == LIO and not has_vms:
         # It imports the lab file's model, which would be a third of the daemon's memory.
         from labctl.nodes.storage.lio_daemon import LioKeeper
 
-        keeper = LioKeeper(Path(settings.root) / "conf", engine, int(sys.argv[2]))
+        keeper = LioKeeper(Path(settings.root) / "conf", engine, host_network_fd)
         threading.Thread(target=keeper.watch, args=(stop,), daemon=True).start()
+
+    abort_disk_io = partial(_cut_everywhere, engine) if has_vms else cut
     # The BMCs and the reboot watcher share one supply, so that a BMC's power-off cancels a pending reboot.
-    sever = partial(_cut_everywhere, engine) if settings.machines else cut
-    supply = PowerSupply(settings, engine, keeper, sever)
+    supply = PowerSupply(settings, engine, keeper, abort_disk_io)
     faults = FaultServer(paths, DaemonAccess(engine, supply, keeper))
     supply.around_boot = faults.booting
     tracer = ResetTracer(containers, supply, settings.addresses)
-    on_start = partial(_started, containers, tracer, settings.memory_limits or {})
+    on_start = partial(_on_container_start, containers, tracer, settings.memory_limits or {})
     threading.Thread(target=watch_resets, args=(containers, supply, on_start, stop), daemon=True).start()
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, supply, stop), daemon=True).start()
     threading.Thread(target=switch.serve, args=(paths.power, supply), daemon=True).start()
     threading.Thread(target=faults.serve, daemon=True).start()
     threading.Thread(target=faults.watch, args=(stop,), daemon=True).start()
-    peer_filter = PeerUidFilter(int(sys.argv[3]), frozenset(settings.callers))
+
+    peer_filter = PeerUidFilter(connections_fd, frozenset(settings.callers))
     forwards = list(zip(settings.listeners, listeners, strict=True))
     ready = settings.ready([listener.getsockname()[1] for listener in listeners])
     abilities = {switch.CONFIRMS: True, KINDS_OF_DAEMON: list(KINDS)}
@@ -108,19 +114,20 @@ def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
 
 
 def _all_machines(settings: BubbleSettings, containers: PodmanEngine) -> Engine:
-    """Add the lab's virtual machines to its container engine."""
+    """Return the engine that controls all of the lab's machines: containers, VMs, or both."""
     if not settings.machines:
         return containers
     from labctl.nodes.engine.hypervisors import hypervisor_of
     from labctl.nodes.engine.libvirt import LibvirtEngine
     from labctl.nodes.engine.mixed import MixedEngine
 
-    machines = LibvirtEngine(
+    vms = LibvirtEngine(
         hypervisor_of(LabPaths(settings.lab, Path(settings.root))), timeout_factor=settings.pace
     )
-    if set(settings.addresses) <= set(settings.machines):
-        return machines
-    return MixedEngine(containers, machines, settings.machines)
+    all_nodes_are_vms = set(settings.addresses) <= set(settings.machines)
+    if all_nodes_are_vms:
+        return vms
+    return MixedEngine(containers, vms, settings.machines)
 
 
 async def serve_forwards(
@@ -130,12 +137,13 @@ async def serve_forwards(
 
     SIGHUP restarts the daemon with changed settings (labctl.bubble.daemon).
     """
-    again = python_module("labctl.bubble.labd", *sys.argv[1:])
-    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, again[0], again)
+    argv = python_module("labctl.bubble.labd", *sys.argv[1:])
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, os.execv, argv[0], argv)
     servers = [
-        await start_forwarding(listener, to.address, to.port, peer_filter) for to, listener in forwards
+        await start_forwarding(listener, forward.address, forward.port, peer_filter)
+        for forward, listener in forwards
     ]
-    await asyncio.Event().wait()
+    await asyncio.Event().wait()  # forever; `servers` keeps them referenced
     del servers
 
 
@@ -152,7 +160,9 @@ def serve_bmcs(paths: LabPaths, settings: BubbleSettings, supply: PowerSupply, s
     )
 
 
-def _started(engine: PodmanEngine, tracer: ResetTracer, limits_mib: dict[str, int], name: str) -> None:
+def _on_container_start(
+    engine: PodmanEngine, tracer: ResetTracer, limits_mib: dict[str, int], name: str
+) -> None:
     """Trace a container that has started, and set its memory limit."""
     tracer.follow(name)
     root = "/" / CGROUPS
@@ -178,7 +188,7 @@ def watch_resets(
                 log.info("%s went down with exit code %d", name, code)
                 if name in engine.appliances():
                     # An appliance that was stopped on purpose exits with 0, and stays off.
-                    if code != 0 and _allowed(starts.setdefault(name, [])):
+                    if code != 0 and _may_restart(starts.setdefault(name, [])):
                         engine.start(name)
                 elif code == EXIT_REBOOT:
                     supply.power_on(name)
@@ -187,10 +197,10 @@ def watch_resets(
             stop.wait(0.5)
 
 
-def _allowed(starts: list[float]) -> bool:
-    """Whether the rate limit allows another start, which is then counted."""
+def _may_restart(starts: list[float]) -> bool:
+    """Whether the rate limit allows another start of an appliance. If so, add that start to `starts`."""
     now = time.monotonic()
-    starts[:] = [at for at in starts if at > now - 60]
+    starts[:] = [started for started in starts if started > now - 60]
     if len(starts) >= APPLIANCE_STARTS_PER_MINUTE:
         return False
     starts.append(now)

@@ -27,15 +27,17 @@ def listen(first: int, last: int) -> socket.socket:
             continue
         return listener
     reason = reason.lower()
-    raise HostLacks(
-        Text("Cannot listen on port {port} of 127.0.0.1 ({reason}).", port=first, reason=reason)
-        if first == last
-        else Text(
+    if first == last:
+        message = Text("Cannot listen on port {port} of 127.0.0.1 ({reason}).", port=first, reason=reason)
+    else:
+        message = Text(
             "No port from {first} to {last} is available on 127.0.0.1 ({reason}).",
             first=first,
             last=last,
             reason=reason,
-        ),
+        )
+    raise HostLacks(
+        message,
         fix=Text(
             "ss -ltnp 'sport = :{first}'   (shows which process uses it), or choose another port in the lab"
             " file",
@@ -54,6 +56,7 @@ def fitting(
     Raises OSError, HostLacks.
     host: a file descriptor of the host's network namespace.
     """
+    # A socket that an earlier start of the daemon has shut down no longer accepts connections.
     unused = [
         candidate for candidate in inherited if candidate.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
     ]
@@ -70,10 +73,10 @@ def fitting(
     for listener in unused:
         listener.shutdown(socket.SHUT_RDWR)
         listener.detach()  # keep the descriptor open: the daemon's next start gets the same arguments
-    return [reused.get(position) or _on_host(host, wanted) for position, wanted in enumerate(forwards)]
+    return [reused.get(position) or _listen_on_host(host, wanted) for position, wanted in enumerate(forwards)]
 
 
-def _on_host(host: int, wanted: BubbleForward) -> socket.socket:
+def _listen_on_host(host: int, wanted: BubbleForward) -> socket.socket:
     """Open a new listener in a thread that enters the host's network namespace."""
 
     def enter_and_listen() -> socket.socket:

@@ -46,33 +46,33 @@ def _rule_name(paths: LabPaths) -> str:
 
 def remember(labs: Path) -> None:
     """Record which loop devices exist, unless this directory has a record from the host's current boot."""
-    note = labs / NOTE
-    if not files.read(note).startswith(boot_id()):
-        note.write_text(" ".join([boot_id(), *map(str, sorted(_present()))]))
+    record = labs / NOTE
+    if not files.read(record).startswith(boot_id()):
+        record.write_text(" ".join([boot_id(), *map(str, sorted(_existing_numbers()))]))
 
 
 def tidy(labs: Path, *, last: bool) -> None:
-    """Remove the unused loop devices that were not there before the first lab.
+    """Remove the unused loop devices that have been created since remember() made its record.
 
-    last: no lab is left, so the note is removed, too.
+    last: no lab is left, so the record is removed, too.
     """
-    note = labs / NOTE
+    record = labs / NOTE
     with contextlib.suppress(OSError, ValueError):
-        boot, _, numbers = note.read_text().partition(" ")
+        recorded_boot, _, numbers = record.read_text().partition(" ")
         if last:
-            note.unlink()
-        if boot != boot_id():
+            record.unlink()
+        if recorded_boot != boot_id():
             return
-        before = {int(word) for word in numbers.split()}
+        preexisting = {int(word) for word in numbers.split()}
         control = os.open(CONTROL, os.O_RDWR | os.O_CLOEXEC)
         try:
-            for number in sorted(_present() - before):
+            for number in sorted(_existing_numbers() - preexisting):
                 with contextlib.suppress(OSError):  # EBUSY: another lab or program is using it
                     fcntl.ioctl(control, LOOP_CTL_REMOVE, number)
         finally:
             os.close(control)
 
 
-def _present() -> set[int]:
+def _existing_numbers() -> set[int]:
     names = (path.name.removeprefix("loop") for path in Path("/sys/block").glob("loop*"))
     return {int(name) for name in names if name.isdigit()}

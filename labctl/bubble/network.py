@@ -11,6 +11,7 @@ from labctl.bubble import kernel
 from labctl.bubble.settings import Bridge
 
 MULTICAST = "224.0.0.0/4"
+LOWEST_PRIORITY = "4294967295"  # the highest route metric, so that a bridge's route takes precedence
 
 
 def own_network(subnets: list[str]) -> None:
@@ -22,7 +23,7 @@ def own_network(subnets: list[str]) -> None:
     kernel.unshare(kernel.CLONE_NEWNET)
     run(["ip", "link", "set", "lo", "up"], timeout=10)
     for subnet in subnets:
-        run(["ip", "route", "add", "unreachable", subnet, "metric", "4294967295"], timeout=10)
+        run(["ip", "route", "add", "unreachable", subnet, "metric", LOWEST_PRIORITY], timeout=10)
     for name, value in {
         "net/ipv4/ip_forward": "1",
         # BMCs bind the bridge's address before the first node makes the bridge.
@@ -41,10 +42,8 @@ def make_bridge(bridge: Bridge) -> None:
     run(argv, timeout=10)
     run(["ip", "address", "add", bridge.address, "dev", bridge.name], timeout=10)
     # An MTU that is set after the bridge's creation no longer follows its ports (br_change_mtu()).
-    run(
-        ["ip", "link", "set", bridge.name, *(["mtu", str(bridge.mtu)] if bridge.mtu else []), "up"],
-        timeout=10,
-    )
+    mtu = ["mtu", str(bridge.mtu)] if bridge.mtu else []
+    run(["ip", "link", "set", bridge.name, *mtu, "up"], timeout=10)
     if bridge.shared:
         # netavark removes a bridge with its last port, so add a port that stays. It is named after the MAC
         # address, because shortened network names may collide.
@@ -63,7 +62,7 @@ def enable_nat(bridges: Iterable[Bridge]) -> None:
 def ruleset(addresses: Iterable[str]) -> str:
     """The nftables ruleset that masquerades packets leaving these bridges' networks (nft(8)).
 
-    One ruleset for all nodes; netavark makes none (labctl.lab.bubble).
+    It covers all nodes, because netavark is configured to create no rules (labctl.lab.bubble).
     """
     networks = [str(ip_interface(address).network) for address in addresses]
     rules = [

@@ -18,7 +18,7 @@ from labctl.host.packages import find_program
 # pasta may not open /proc/1/ns, so the bubble's network namespace is bound to a file, as by ip-netns(8).
 # AppArmor's profile for pasta lets it open files in /tmp. pasta gets a private /tmp, and no other process
 # does, because the labctl that starts it may be installed in the host's.
-NETNS = "/tmp/netns"  # noqa: S108 (nobody else's /tmp)
+NETNS = "/tmp/netns"  # noqa: S108 (a private /tmp)
 WITH_NETNS = f'mount -t tmpfs labctl /tmp && : >{NETNS} && mount --bind /proc/1/ns/net {NETNS} && exec "$@"'
 # slirp4netns(1). It reads /etc/resolv.conf again when that changes.
 SLIRP4NETNS = ("--configure", "--mtu=65520", "--disable-host-loopback", "1", "tap0")

@@ -25,6 +25,7 @@ log = logging.getLogger("labctl.power")
 
 START_SECONDS = 60.0  # how long a start that the engine refuses is retried
 RETRY_SECONDS = 1.0
+HOLD_POLL_SECONDS = 0.3
 
 
 class PowerSupply:
@@ -41,23 +42,26 @@ class PowerSupply:
         keeper: LioKeeper | None = None,
         cut: Callable[[Sequence[str]], None] = cut,
     ) -> None:
-        """keeper: attaches and detaches the disks of nodes that do not log in by themselves.
+        """Create the power supply for all nodes of a lab.
+
+        keeper: attaches and detaches the disks of nodes that do not log in to the iSCSI target themselves.
         cut: aborts the pending disk I/O from these addresses; raises if that cannot be confirmed.
         """
         self._keeper = keeper
-        self._cut = cut
+        self._abort_disk_io = cut
         self._addresses = settings.addresses
-        self._machines = frozenset(settings.machines)
+        self._vms = frozenset(settings.machines)
         self._timeout_factor = settings.pace
         self._engine = engine
+        # Nodes that are waiting to boot, each with the event that cancels its start.
         self._starting: dict[str, threading.Event] = {}
         # Nodes that were powered on although their container or VM has been removed. They are reported as on:
         # if the BMC refused the request, the cluster would never consider such a node fenced.
         self._without_machine: set[str] = set()
         # Nodes that have lost power, but may still have writes in flight to a shared disk. They are reported
         # as on until the target confirms that none is left.
-        self._not_cut: set[str] = set()
-        self._held: set[str] = set()
+        self._io_pending: set[str] = set()
+        self._held: set[str] = set()  # nodes that a fault keeps from booting
         # Nodes that their BMC has powered off. A fence agent polls until it sees "off", so a start that
         # something else requests is not reported before it happens.
         self._off_by_bmc: set[str] = set()
@@ -65,27 +69,29 @@ class PowerSupply:
         self.around_boot: Callable[[str], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
     def is_on(self, name: str) -> bool:
+        """Return the power state that the BMC reports, which may be "on" while the machine is not running."""
         if name in self._without_machine and name in self._engine.observe():
             self._without_machine.discard(name)  # `labctl up` has recreated it
         is_starting = name in self._starting or name in self._without_machine
         if is_starting and name not in self._off_by_bmc:
             return True
-        return name in self._not_cut or self._engine.is_on(name)
+        return name in self._io_pending or self._engine.is_on(name)
 
     def power_off(self, name: str, *, by_bmc: bool = False) -> None:
+        """Cancel a pending start, stop the machine, and return once its pending disk I/O is aborted."""
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.add(name)
-            cancelled = self._starting.pop(name, None)
+            cancel_start = self._starting.pop(name, None)
             self._without_machine.discard(name)
-            self._not_cut.add(name)
-        if cancelled is not None:
-            cancelled.set()
+            self._io_pending.add(name)
+        if cancel_start is not None:
+            cancel_start.set()
         if self._keeper is not None:
             self._keeper.cut(name)
         self._engine.power_off(name)
-        self._cut(self._addresses.get(name, ()))
-        self._not_cut.discard(name)
+        self._abort_disk_io(self._addresses.get(name, ()))
+        self._io_pending.discard(name)
 
     @contextlib.contextmanager
     def losing_power(self, name: str) -> Iterator[None]:
@@ -94,14 +100,15 @@ class PowerSupply:
         As in power_off(), the node is reported as on until its pending disk I/O has been aborted.
         """
         with self._lock:
-            is_switched_off = name in self._not_cut  # power_off() is in progress, and aborts the I/O
-            self._not_cut.add(name)
+            is_switched_off = name in self._io_pending  # power_off() is in progress, and aborts the I/O
+            self._io_pending.add(name)
         yield
         if not is_switched_off:
-            self._cut(self._addresses.get(name, ()))
-            self._not_cut.discard(name)
+            self._abort_disk_io(self._addresses.get(name, ()))
+            self._io_pending.discard(name)
 
     def power_on(self, name: str, *, by_bmc: bool = False) -> None:
+        """Start a node in the background, unless it is already running or starting."""
         with self._lock:
             if by_bmc:
                 self._off_by_bmc.discard(name)
@@ -122,9 +129,10 @@ class PowerSupply:
         self._held.discard(name)
 
     def _start(self, name: str, cancelled: threading.Event) -> None:
+        """Wait until the node may boot, then start it and attach its disks. Runs in its own thread."""
         try:
             while name in self._held:  # a fault keeps it from booting
-                if cancelled.wait(0.3):
+                if cancelled.wait(HOLD_POLL_SECONDS):
                     return
             addresses = self._addresses.get(name, ())
             gate = BootGate(
@@ -132,7 +140,7 @@ class PowerSupply:
                 name,
                 addresses,
                 timeout_factor=self._timeout_factor,
-                is_vm=name in self._machines,
+                is_vm=name in self._vms,
             )
             while delay := gate.delay():
                 if cancelled.wait(host_seconds(delay)):
@@ -143,7 +151,7 @@ class PowerSupply:
                 self._keeper.attach(name)
         finally:
             with self._lock:
-                if self._starting.get(name) is cancelled:
+                if self._starting.get(name) is cancelled:  # a later start may have replaced this one
                     del self._starting[name]
 
     def _boot(self, name: str, cancelled: threading.Event) -> bool:
@@ -158,7 +166,7 @@ class PowerSupply:
                         self._without_machine.add(name)
                         return False
                     self._engine.power_on(name)
-                    self._not_cut.discard(name)
+                    self._io_pending.discard(name)
                     self._off_by_bmc.discard(name)
                     return True
             except LabError as error:

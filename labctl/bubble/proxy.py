@@ -27,7 +27,7 @@ from labctl.bubble.forward import lab_socket, pump
 from labctl.bubble.start import Bubble
 from labctl.host.proxy import HostProxy
 
-SETTINGS = "run/labctl-proxy.json"  # in the bubble's memory: no snapshot has it
+SETTINGS = "run/labctl-proxy.json"  # on the bubble's tmpfs, so that no snapshot contains the password
 TIMEOUT_SECONDS = 30.0
 END_OF_HEAD = b"\r\n\r\n"
 DEFAULT_PORTS = {"http": 80, "https": 443}
@@ -67,7 +67,8 @@ class RelaySettings:
 def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: int) -> None:
     """Apply the settings to later requests. Starts the relay if there is a proxy; it ends with the lab."""
     file = bubble.root / SETTINGS
-    if settings.proxy == HostProxy() and not file.exists():
+    has_proxy = settings.proxy != HostProxy()
+    if not has_proxy and not file.exists():
         return
     files.write(file, json.dumps(asdict(settings)), mode=0o600)
     with lab_socket(bubble) as listener:
@@ -95,14 +96,20 @@ async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.St
         try:
             await _relay(bubble, (reader, writer), cleanup)
         except RequestRefused as refusal:
-            _answer(writer, *refusal.args)
+            _send_error(writer, *refusal.args)
         except (ValueError, asyncio.LimitOverrunError):
-            _answer(writer, "400 Bad Request", "The request or the address of the host's proxy is invalid.")
+            _send_error(
+                writer, "400 Bad Request", "The request or the address of the host's proxy is invalid."
+            )
         except (OSError, EOFError) as error:
-            _answer(writer, "502 Bad Gateway", f"The connection failed: {type(error).__name__}.")
+            _send_error(writer, "502 Bad Gateway", f"The connection failed: {type(error).__name__}.")
 
 
 async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack) -> None:
+    """Read one request, and forward it to the host's proxy or directly to its server.
+
+    Raises RequestRefused, and ValueError for a malformed request.
+    """
     reader, writer = client
     settings = RelaySettings.load(bubble.root / SETTINGS)
     head = await asyncio.wait_for(reader.readuntil(END_OF_HEAD), TIMEOUT_SECONDS)
@@ -112,7 +119,8 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
     url = urlsplit(f"https://{target}" if is_tunnel else target)
     if not url.hostname or url.scheme not in DEFAULT_PORTS:
         raise ValueError(target)
-    if not _is_within(writer.get_extra_info("peername")[0], settings.clients):
+    client_address = writer.get_extra_info("peername")[0]
+    if not _is_within(client_address, settings.clients):
         raise RequestRefused("403 Forbidden", "This network is internal.")
     # A proxy on the host would reach the host's 127.0.0.1, and TRACE would echo the password.
     if _is_loopback(url.hostname) or method.upper() == "TRACE":
@@ -131,17 +139,16 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
     if is_tunnel and not upstream:
         writer.write(b"HTTP/1.1 200 Connection established" + END_OF_HEAD)
     else:
-        far_writer.write(
-            "\r\n".join([f"{method} {target} {version}", *headers]).encode("latin-1") + END_OF_HEAD
-        )
+        forwarded_head = "\r\n".join([f"{method} {target} {version}", *headers])
+        far_writer.write(forwarded_head.encode("latin-1") + END_OF_HEAD)
     sending = asyncio.create_task(pump(reader, far_writer))
     cleanup.callback(sending.cancel)
     if upstream and upstream.password:
-        await _pass_head(far_reader, writer)
+        await _forward_response_head(far_reader, writer)
     await pump(far_reader, writer)
 
 
-async def _pass_head(far_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _forward_response_head(far_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     """Forward a response's head. Raises RequestRefused for an error, whose page may quote the password."""
     while True:
         head = await far_reader.readuntil(END_OF_HEAD)
@@ -153,7 +160,7 @@ async def _pass_head(far_reader: asyncio.StreamReader, writer: asyncio.StreamWri
             return
 
 
-def _answer(writer: asyncio.StreamWriter, status: str, text: str) -> None:
+def _send_error(writer: asyncio.StreamWriter, status: str, text: str) -> None:
     body = f"labctl: {text}\n"
     head = (
         f"HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {len(body)}\r\nConnection: close"
@@ -205,7 +212,9 @@ def _is_loopback(host: str) -> bool:
 def _is_within(host: str, networks: list[str]) -> bool:
     """Whether the host is an address in one of the networks. Entries that are names are skipped."""
     address = _address(host)
-    for network in networks if address else ():
+    if address is None:
+        return False
+    for network in networks:
         with contextlib.suppress(ValueError):
             if address in ip_network(network.strip(), strict=False):
                 return True

@@ -37,11 +37,12 @@ class ResetTracer:
         self._lock = threading.Lock()
 
     def follow(self, name: str) -> None:
-        """Trace a container until it exits, unless it is no node, is off, or is traced already."""
+        """Trace a container in the background until it exits, if it is a running node and not yet traced."""
         if name in self._nodes:
             threading.Thread(target=self._follow, args=(name,), daemon=True).start()
 
     def _follow(self, name: str) -> None:
+        """Wait until the container's init exits, and cut its power if it was killed. Runs in a thread."""
         try:
             container = self._engine.running_container(name)
         except LabError as error:
@@ -64,15 +65,16 @@ class ResetTracer:
             self._traced.discard(container)
 
     def _cut_power(self, name: str, container: RunningContainer) -> None:
+        """Disconnect a node whose init is stopped, then let the init continue and wait for it to exit."""
         with contextlib.ExitStack() as descriptors, container.mounts_kept():
-            init = os.pidfd_open(container.pid)
-            descriptors.callback(os.close, init)
+            init_pidfd = os.pidfd_open(container.pid)
+            descriptors.callback(os.close, init_pidfd)
             with self._supply.losing_power(name):
                 container.cut_power()
                 kernel.ptrace(kernel.PTRACE_DETACH, container.pid)
-            exited = select.poll()
-            exited.register(init, select.POLLIN)
-            exited.poll(EXIT_SECONDS * 1000)
+            poller = select.poll()
+            poller.register(init_pidfd, select.POLLIN)
+            poller.poll(EXIT_SECONDS * 1000)
 
 
 def await_kill(pid: int) -> bool:
@@ -86,13 +88,13 @@ def await_kill(pid: int) -> bool:
         _, status = os.waitpid(pid, kernel.WAIT_ALL)
         if not os.WIFSTOPPED(status):
             return False
-        event, number = status >> 16, os.WSTOPSIG(status)
+        event, signal_number = status >> 16, os.WSTOPSIG(status)
         if event == kernel.PTRACE_EVENT_EXIT and _is_killed(pid):
             return True
         # The kernel shields an init from the SIGSTOP of its own namespace only while it is not traced.
-        is_delivered = not event and number != signal.SIGSTOP
+        is_delivered = not event and signal_number != signal.SIGSTOP
         with contextlib.suppress(ProcessLookupError):  # killed while stopped: the next wait reports it
-            kernel.ptrace(kernel.PTRACE_CONT, pid, number if is_delivered else 0)
+            kernel.ptrace(kernel.PTRACE_CONT, pid, signal_number if is_delivered else 0)
 
 
 def _is_killed(pid: int) -> bool:

@@ -46,7 +46,8 @@ class BubbleSettings:
     addresses: each node's IP addresses, by which corosync and the iSCSI targets know it.
     storage: the name of the driver that serves the shared disks, or "none".
     subnets: the lab's subnets, which are never routed to the outside.
-    machines: the names of the virtual machines.
+    outside: the command that provides outbound network access; empty if the lab has none.
+    machines: the names of the VMs.
     libvirtd: the command of the lab's private libvirtd, if it has one.
     wires: the directory of the VMs' network sockets, if they run in another libvirtd.
     exports: the command that serves the VMs' disks, if they run on a remote host.
@@ -69,9 +70,9 @@ class BubbleSettings:
     machines: list[str] = field(default_factory=list)
     bridges: list[Bridge] = field(default_factory=list)
     libvirtd: list[str] = field(default_factory=list)
-    pace: float = 1.0  # the timeout factor, by its name in bubble.json
+    pace: float = 1.0  # the timeout factor; the name is a stored key of bubble.json
     wires: str = ""
-    seen: str = ""  # the socket directory of that other libvirtd, by its name in bubble.json
+    seen: str = ""  # the socket directory of the other libvirtd (see wires); the name is a stored key
     exports: list[str] = field(default_factory=list)
     callers: list[int] = field(default_factory=lambda: [0])
     ssh: dict[str, BubbleForward] = field(default_factory=dict)

@@ -29,6 +29,7 @@ from labctl.host.cgroups import cgroup2_mounts, move
 from labctl.host.namespaces import PRIVATE, unshare
 
 MODULE = "labctl.bubble.init"
+LOG_TAIL = 2000  # the number of characters of a log that an error shows
 
 
 @dataclass(frozen=True)
@@ -56,7 +57,11 @@ class Bubble:
 
 
 def find(paths: LabPaths) -> Bubble | None:
-    """The lab's running bubble, or None."""
+    """Return the lab's running bubble, or None.
+
+    Two processes have the settings file as their last argument: the starter, which is unshare(1), and its
+    child, the bubble's PID 1.
+    """
     settings_file = str(_settings_file(paths))
     outer = None
     for pid, argv in processes.owned():
@@ -83,10 +88,15 @@ def running(labs: Path) -> list[str]:
     """Names of the labs below this directory whose bubbles are running, even if their directory is gone."""
     names = set()
     for pid, argv in processes.owned():
-        if len(argv) >= 3 and argv[-2] == MODULE:
-            root = Path(argv[-1]).parent.parent
-            if root.parent == labs and (processes.parent_of_init(pid) or not processes.is_nested(pid)):
-                names.add(root.name)
+        runs_a_bubble = len(argv) >= 3 and argv[-2] == MODULE
+        if not runs_a_bubble:
+            continue
+        lab_root = Path(argv[-1]).parent.parent  # the last argument is LAB/conf/bubble.json
+        if lab_root.parent != labs:
+            continue
+        # Count a bubble's PID 1 and its starter, but not a labctl in a container, which has the same paths.
+        if processes.parent_of_init(pid) or not processes.is_nested(pid):
+            names.add(lab_root.name)
     return sorted(names)
 
 
@@ -98,8 +108,8 @@ def start(
     lasting: the bubble outlives labctl. Otherwise it is killed when this thread ends (setpriv(1)).
     Raises HostLacks if the host refuses a namespace, a mount or a port.
     """
-    for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
-        folder.mkdir(parents=True, exist_ok=True)
+    for directory in (paths.conf, paths.logs, paths.storage, paths.networks):
+        directory.mkdir(parents=True, exist_ok=True)
     loops.remember(paths.root.parent)
     loops.hide(paths)
     paths.ready.unlink(missing_ok=True)
@@ -110,66 +120,71 @@ def start(
     log_file = paths.logs / "bubble.log"
     log_file.unlink(missing_ok=True)
     podman_log = paths.logs / "podman.log"
-    before = podman_log.stat().st_size if podman_log.exists() else 0
-    ours = [] if lasting else ["setpriv", "--pdeathsig", "KILL"]
+    podman_log_start = podman_log.stat().st_size if podman_log.exists() else 0
+    die_with_parent = [] if lasting else ["setpriv", "--pdeathsig", "KILL"]
     process = spawn(
-        [*ours, *unshare(*PRIVATE), *python_module(MODULE, str(settings_file))],
+        [*die_with_parent, *unshare(*PRIVATE), *python_module(MODULE, str(settings_file))],
         log_file=log_file,
         env=settings.environment,
     )
 
-    def answer() -> dict[str, object]:
+    def startup_result() -> dict[str, object]:
+        """Return ready.json, or {} during the startup. A failure has the key "error" or "podman"."""
         if paths.ready.exists():
             ready: dict[str, object] = json.loads(paths.ready.read_text())
-            there = not settings.libvirtd or paths.libvirt_socket.exists()
-            if "error" in ready or (there and _accepts(paths.socket)):
+            libvirt_is_up = not settings.libvirtd or paths.libvirt_socket.exists()
+            if "error" in ready or (libvirt_is_up and _accepts(paths.socket)):
                 return ready
         if process.poll() is not None:
-            output = log_file.read_text()[-2000:].strip()
+            output = log_file.read_text()[-LOG_TAIL:].strip()
             if "podman ended" in output:  # labctl.bubble.init, Services.reap
-                return {"podman": podman_log.read_text()[before:][-2000:].strip()}
+                return {"podman": podman_log.read_text()[podman_log_start:][-LOG_TAIL:].strip()}
             return {"error": output or Text("the lab's init process exited immediately")}
         return {}
 
     try:
         ready = wait_until(
             Text("the lab's podman and libvirt services to start"),
-            answer,
+            startup_result,
             timeout=Deadline(timeout, settings.pace),
             every=0.01,
         )
     except BaseException:
         stop(paths)
         raise
-    if "podman" in ready:
+    if "podman" in ready or "error" in ready:
         stop(paths)
-        raise HostLacks(
-            Text("The lab's podman service failed to start."),
-            details=str(ready["podman"]),
-            fix="labctl doctor",
-            code="podman.service_failed",
-        )
-    if "error" in ready:
-        stop(paths)
-        reason = str(ready["error"])
-        if fix := str(ready.get("fix", "")):
-            raise HostLacks(reason, fix=fix, code=str(ready.get("code", "")))
-        raise HostLacks(
-            Text("Cannot create the lab's namespaces."),
-            details=reason,
-            fix="labctl doctor",
-            code="lab.start_failed",
-        )
+        raise _startup_error(ready)
     bubble = find(paths)
     if bubble is None:
         raise crashes.lasting(paths) or ActionFailed(
             Text("The lab's init process exited during startup."),
-            details=log_file.read_text()[-2000:],
+            details=log_file.read_text()[-LOG_TAIL:],
             code="lab.start_failed",
         )
     _leave_session(paths, bubble, lasting=lasting)
     process.returncode = 0  # it outlives us, or stop() reaps it, so Popen must not wait for it
     return bubble
+
+
+def _startup_error(result: dict[str, object]) -> HostLacks:
+    """Return the error for a failed start. result: has podman's log as "podman", or PID 1's "error"."""
+    if "podman" in result:
+        return HostLacks(
+            Text("The lab's podman service failed to start."),
+            details=str(result["podman"]),
+            fix="labctl doctor",
+            code="podman.service_failed",
+        )
+    reason = str(result["error"])
+    if fix := str(result.get("fix", "")):
+        return HostLacks(reason, fix=fix, code=str(result.get("code", "")))
+    return HostLacks(
+        Text("Cannot create the lab's namespaces."),
+        details=reason,
+        fix="labctl doctor",
+        code="lab.start_failed",
+    )
 
 
 def clear_sockets(paths: LabPaths, libvirtd: Sequence[str]) -> None:
@@ -219,14 +234,17 @@ def forwards(paths: LabPaths) -> list[tuple[int, int, str, int]]:
     """Return the running bubble's forwards as (host port, requested port, node address, node port)."""
     try:
         ready = json.loads(paths.ready.read_text())
-        return [(int(a), int(b), str(c), int(d)) for a, b, c, d in ready["forwards"]]
+        return [
+            (int(host_port), int(requested), str(address), int(port))
+            for host_port, requested, address, port in ready["forwards"]
+        ]
     except (OSError, ValueError, KeyError, TypeError):
         return []
 
 
 def ssh_ports(paths: LabPaths) -> dict[str, int]:
     """The port on the host's 127.0.0.1 that leads to each node's ssh server."""
-    ports = files.read_object(paths.ready).get("ssh", {})  # an older labctl's has none
+    ports = files.read_object(paths.ready).get("ssh", {})  # an older labctl does not write this key
     return {str(name): int(port) for name, port in ports.items()}
 
 
@@ -266,20 +284,20 @@ def remove_cgroups(paths: LabPaths) -> None:
     The kernel empties a killed cgroup a moment after its last process is gone. Raises TimedOut.
     """
     for root in cgroup2_mounts()[:1]:  # every mount shows the whole tree
-        ours = root / paths.cgroup
+        lab_cgroup = root / paths.cgroup
 
-        def gone(top: Path = ours) -> bool:
-            for folder, _, _ in os.walk(top, topdown=False):
+        def try_remove(top: Path = lab_cgroup) -> bool:
+            for directory, _, _ in os.walk(top, topdown=False):
                 with contextlib.suppress(OSError):
-                    Path(folder).rmdir()
+                    Path(directory).rmdir()
             return not top.exists()
 
         wait_until(
             Text("the cgroups of lab {lab} to become empty", lab=paths.lab),
-            gone,
+            try_remove,
             timeout=Deadline.fixed(10),
             every=0.02,
         )
         with contextlib.suppress(OSError):
-            ours.parent.rmdir()
-            ours.parent.parent.rmdir()
+            lab_cgroup.parent.rmdir()
+            lab_cgroup.parent.parent.rmdir()

@@ -26,7 +26,7 @@ CONFIRMS: Final = "confirms_power"  # a key of ready.json; the daemons of labctl
 def serve(path: Path, supply: PowerSupply) -> None:
     """Serve power requests until the process exits."""
 
-    def switched(line: str) -> str:
+    def handle(line: str) -> str:
         action, _, name = line.strip().partition(" ")
         log.info("power %s of %s", action, name)
         try:
@@ -38,21 +38,22 @@ def serve(path: Path, supply: PowerSupply) -> None:
             return str(error)
         return DONE
 
-    daemon_socket.serve(path, switched)
+    daemon_socket.serve(path, handle)
 
 
 def switch(paths: LabPaths, action: str, name: str) -> None:
     """Change a node's power state; "off" and "cycle" return after it has stopped. Raises ActionFailed."""
-    silent = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
+    no_answer = Text("The power control service of lab {lab} is not responding.", lab=paths.lab)
     confirms = files.read_object(paths.ready).get(CONFIRMS)
 
     def refusal(answer: str) -> str:
+        """Return the daemon's error message, or "" for success."""
         if confirms and not answer:
             raise ValueError("the connection ended without an answer")
         return "" if answer == DONE else answer
 
     refused = daemon_socket.ask(
-        paths, paths.power, f"{action} {name}", read=refusal, timeout=ANSWER_SECONDS, silent=silent
+        paths, paths.power, f"{action} {name}", read=refusal, timeout=ANSWER_SECONDS, silent=no_answer
     )
     if refused:
         raise ActionFailed(

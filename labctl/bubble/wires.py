@@ -33,29 +33,31 @@ NAME = re.compile(r"(?P<port>[A-Za-z0-9_.-]{1,15})@(?P<bridge>[A-Za-z0-9_.-]{1,1
 LOOK = 0.2  # seconds between scans for newly started VMs
 LOOK_FAR = 2.0  # seconds between attempts on a socket that is forwarded to a remote host
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000  # linux/if_tun.h
-FRAME_MAX = 65536 + 14
-AT_ONCE = 256  # frames per wire before the next gets its turn; at the usual size, more than CHUNK
-CHUNK = 256 * 1024  # bytes
+FRAME_MAX = 65536 + 14  # the largest payload, and the Ethernet header
+AT_ONCE = 256  # the frames that are read from a bridge at a time; with an MTU of 1500, more bytes than CHUNK
+CHUNK = 256 * 1024  # the bytes that are read from QEMU at a time
+PREFIX_BYTES = 4  # the length that precedes each frame
 
 
-def frames(held: bytearray) -> Iterator[bytes]:
+def frames(buffer: bytearray) -> Iterator[bytes]:
     """Yield the complete frames at the start of the data from QEMU, and remove them from the buffer.
 
     Raises ValueError for a length above FRAME_MAX.
     """
-    at = 0
+    consumed = 0
     try:
-        while len(held) - at >= 4:
-            size = int.from_bytes(held[at : at + 4], "big")
+        while len(buffer) - consumed >= PREFIX_BYTES:
+            start = consumed + PREFIX_BYTES
+            size = int.from_bytes(buffer[consumed:start], "big")
             if size > FRAME_MAX:
                 raise ValueError(f"a frame of {size} bytes")
-            if len(held) - at - 4 < size:
+            end = start + size
+            if end > len(buffer):  # the rest has not arrived yet
                 return
-            frame = bytes(held[at + 4 : at + 4 + size])
-            at += 4 + size
-            yield frame
+            consumed = end
+            yield bytes(buffer[start:end])
     finally:
-        del held[:at]
+        del buffer[:consumed]
 
 
 def framed(frame: bytes) -> bytes:
@@ -64,55 +66,60 @@ def framed(frame: bytes) -> bytes:
 
 
 class Wire:
-    """The connection between a VM's network interface and its bridge."""
+    """The connection between a VM's network interface and its bridge.
+
+    link: the socket to QEMU.
+    tap: the file descriptor of the TAP device on the bridge.
+    heard: QEMU has sent data, which proves that the VM is running.
+    """
 
     def __init__(self, path: Path, link: socket.socket, tap: int) -> None:
         self.path = path
         self.link = link
         self.tap = tap
         self.heard = False
-        self._from_machine = bytearray()
-        self._to_machine = bytearray()
+        self._from_vm = bytearray()
+        self._to_vm = bytearray()
 
     @property
     def waits(self) -> bool:
         """Whether QEMU's socket is full; the TAP device then queues or drops incoming frames."""
-        return bool(self._to_machine)
+        return bool(self._to_vm)
 
     def from_machine(self) -> bool:
         """Forward frames from QEMU to the bridge. False if QEMU has disconnected."""
         try:
-            got = self.link.recv(CHUNK)
+            data = self.link.recv(CHUNK)
         except BlockingIOError:
             return True
         except OSError:
             return False
-        self._from_machine += got
-        if got and not self.heard:
+        self._from_vm += data
+        if data and not self.heard:
             self.heard = True
             log.info("%s joined", self.path.name)
         try:
-            for frame in frames(self._from_machine):
+            for frame in frames(self._from_vm):
                 with contextlib.suppress(OSError):  # a frame that the bridge refuses is lost, as on a cable
                     os.write(self.tap, frame)
         except ValueError as error:
             log.error("%s: %s", self.path.name, error)
             return False
-        return bool(got)
+        return bool(data)
 
     def from_bridge(self) -> bool:
         """Forward frames from the bridge to QEMU. False if QEMU has disconnected."""
         with contextlib.suppress(OSError):  # no frames are left, or the interface is down
             for _ in range(AT_ONCE):
-                self._to_machine += framed(os.read(self.tap, FRAME_MAX))
+                self._to_vm += framed(os.read(self.tap, FRAME_MAX))
         return self.flush()
 
     def flush(self) -> bool:
         """Send buffered frames to QEMU. False if QEMU has disconnected."""
         try:
-            while self._to_machine:
-                sent = self.link.send(self._to_machine)
-                del self._to_machine[:sent]
+            while self._to_vm:
+                sent = self.link.send(self._to_vm)
+                del self._to_vm[:sent]
         except BlockingIOError:
             return True
         except OSError:
@@ -128,13 +135,13 @@ class Relay:
     """All wires of a lab."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        self._directory = folder
         self._wires: dict[Path, Wire] = {}
         # Connected in the last scan, but not yet joined to a bridge.
-        self._links: dict[Path, socket.socket] = {}
-        self._later: dict[Path, float] = {}  # when to retry a socket that had no VM behind it
+        self._pending_links: dict[Path, socket.socket] = {}
+        self._retry_at: dict[Path, float] = {}  # when to retry a socket that had no VM behind it
         self._selector = selectors.DefaultSelector()
-        self._due = 0.0
+        self._next_scan = 0.0
 
     def serve(self) -> None:
         """Forward frames until the process exits."""
@@ -143,62 +150,67 @@ class Relay:
 
     def step(self) -> None:
         """Connect newly started VMs if a scan is due, then forward frames until the next scan."""
-        if time.monotonic() >= self._due:
+        if time.monotonic() >= self._next_scan:
             self._join_new()
-            self._due = time.monotonic() + LOOK
-        for key, events in self._selector.select(max(0.0, self._due - time.monotonic())):
-            self._carry(key.data, key.fileobj, events)
+            self._next_scan = time.monotonic() + LOOK
+        for key, events in self._selector.select(max(0.0, self._next_scan - time.monotonic())):
+            self._handle_event(key.data, key.fileobj, events)
 
     def close(self) -> None:
-        """Disconnect all machines."""
+        """Disconnect all VMs."""
         for wire in self._wires.values():
             wire.close()
-        for link in self._links.values():
+        for link in self._pending_links.values():
             link.close()
         self._selector.close()
 
     def _join_new(self) -> None:
+        """Scan for new sockets. Each is connected in one scan, and joined to its bridge in the next."""
         with contextlib.suppress(FileNotFoundError):
-            for path in sorted(self._folder.iterdir()):
-                if path in self._wires or time.monotonic() < self._later.get(path, 0.0):
+            for path in sorted(self._directory.iterdir()):
+                if path in self._wires or time.monotonic() < self._retry_at.get(path, 0.0):
                     continue
-                if path not in self._links:
+                if path not in self._pending_links:
                     if link := reach(path):
-                        self._links[path] = link
+                        self._pending_links[path] = link
                     continue
                 # If the socket is forwarded and has no VM behind it, ssh has closed it since the last scan.
-                link = self._links.pop(path)
+                link = self._pending_links.pop(path)
                 if ended(link):
-                    self._later[path] = time.monotonic() + LOOK_FAR
+                    self._retry_at[path] = time.monotonic() + LOOK_FAR
                     link.close()
                 elif wire := join(path, link):
                     self._wires[path] = wire
                     self._selector.register(wire.link, selectors.EVENT_READ, wire)
                     self._selector.register(wire.tap, selectors.EVENT_READ, wire)
 
-    def _carry(self, wire: Wire, ready: object, events: int) -> None:
+    def _handle_event(self, wire: Wire, ready: object, events: int) -> None:
+        """Forward frames for a wire whose TAP device or socket is ready, and remove it if QEMU is gone."""
         if self._wires.get(wire.path) is not wire:
             return  # an earlier event of this round has closed it
-        waited = wire.waits
+        was_blocked = wire.waits
         if ready == wire.tap:
             alive = wire.waits or wire.from_bridge()
         else:
-            alive = not events & selectors.EVENT_WRITE or wire.flush()
-            alive = alive and (not events & selectors.EVENT_READ or wire.from_machine())
+            alive = True
+            if events & selectors.EVENT_WRITE:
+                alive = wire.flush()
+            if alive and events & selectors.EVENT_READ:
+                alive = wire.from_machine()
         if not alive:
             self._selector.unregister(wire.link)
-            if not waited:
+            if not was_blocked:  # a blocked wire's TAP device is not registered
                 self._selector.unregister(wire.tap)
             wire.close()
             del self._wires[wire.path]
             if wire.heard:
                 log.info("%s ended", wire.path.name)
             else:  # ssh accepted the connection, but the remote VM is not running
-                self._later[wire.path] = time.monotonic() + LOOK_FAR
-        elif wire.waits != waited:
-            self._turn(wire)
+                self._retry_at[wire.path] = time.monotonic() + LOOK_FAR
+        elif wire.waits != was_blocked:
+            self._update_backpressure(wire)
 
-    def _turn(self, wire: Wire) -> None:
+    def _update_backpressure(self, wire: Wire) -> None:
         """Stop reading from the bridge while QEMU's socket is full, or resume once the buffer is sent."""
         if wire.waits:
             self._selector.unregister(wire.tap)
@@ -222,7 +234,7 @@ def reach(path: Path) -> socket.socket | None:
 
 
 def ended(link: socket.socket) -> bool:
-    """Whether the other end has closed it."""
+    """Whether the peer has closed the socket. This consumes no data."""
     try:
         return not link.recv(1, socket.MSG_PEEK)
     except BlockingIOError:
@@ -237,9 +249,9 @@ def join(path: Path, link: socket.socket) -> Wire | None:
     tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
         fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", port.encode(), IFF_TAP | IFF_NO_PI))
-        [link_of_bridge] = json.loads(run(["ip", "-json", "link", "show", bridge], timeout=10).stdout)
+        [bridge_details] = json.loads(run(["ip", "-json", "link", "show", bridge], timeout=10).stdout)
         run(
-            ["ip", "link", "set", port, "mtu", str(link_of_bridge["mtu"]), "master", bridge, "up"], timeout=10
+            ["ip", "link", "set", port, "mtu", str(bridge_details["mtu"]), "master", bridge, "up"], timeout=10
         )
     except (OSError, LabError) as error:
         log.error("%s: %s", path.name, error)

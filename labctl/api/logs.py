@@ -51,7 +51,7 @@ def logs(lab: LabHandle, node: str | None = None, *, unit: str | None = None, li
     if lines < 1:
         raise UsageError(Text("The number of lines must be at least 1."), code="logs.invalid_lines")
     target = node is not None and is_target(description, node)
-    has_journal = not target or description.has_machines  # the target's container runs no systemd
+    has_journal = not target or description.has_vms  # the target's container runs no systemd
     if unit and not has_journal:
         raise _not_for_target(lab, "--unit")
     sections = []

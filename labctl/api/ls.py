@@ -48,7 +48,7 @@ def states(_: Context) -> dict[str, bool]:
 def _info(name: str) -> LabInfo:
     paths = lab_paths(name)
     try:
-        version, nodes, family = record.glance(paths) or ("?", 0, "?")
+        version, nodes, family = record.read_summary(paths) or ("?", 0, "?")
     except LabError:
         version, nodes, family = Text("unknown (the lab's state file is unreadable)"), 0, "?"
     running = bubble.find(paths) is not None

@@ -199,7 +199,7 @@ def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> in
         )
     names = [node.name for node in transport.lab.nodes]
     code = _in_parallel({name: _copy_command(transport, source, name + target) for name in names}, on_line)
-    if code and transport.lab.has_machines:  # podman can copy into a container that is off
+    if code and transport.lab.has_vms:  # podman can copy into a container that is off
         _report_stopped(lab, names)
     return code
 
@@ -244,7 +244,7 @@ def serial_console(lab: LabHandle, node: str) -> int:
     description = lab.description()
     target = is_target(description, node)
     name = TARGET if target else description.node(node).name
-    if not (description.has_machines if target else description.node(node).runtime.engine == "libvirt"):
+    if not (description.has_vms if target else description.node(node).runtime.engine == "libvirt"):
         raise UsageError(
             Text("{node} is a container and has no console.", node=name),
             fix=f"labctl {'logs' if target else 'exec'} {name}{lab.flag}",
@@ -260,7 +260,7 @@ def virsh(lab: LabHandle, arguments: Sequence[str]) -> int:
 
     lab.require_running()
     description = lab.description()
-    if not description.has_machines:
+    if not description.has_vms:
         raise UsageError(
             Text("Lab {lab} has no virtual machines.", lab=lab.name),
             fix=f"labctl podman{lab.flag} -- ps -a",

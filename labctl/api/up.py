@@ -165,7 +165,7 @@ def _run_steps(request: UpRequest, progress: UpProgress) -> UpOutcome:
         from labctl.trials.acceptance.selection import complete, select  # slow to import
 
         lab = prepared.asked.lab
-        if lab.has_machines and not request.dry_run:
+        if lab.has_vms and not request.dry_run:
             machines.require_host(lab, prepared.hypervisor)  # a lab that does not fit must not cost a build
         asked = prepared.asked.model_copy(update={"lab": select(lab, request, progress)})
         outcome = carry_out(replace(prepared, asked=asked), progress)

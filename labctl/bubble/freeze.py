@@ -89,7 +89,7 @@ class Freezer:
         try:
             wait_until(
                 Text("the lab's processes to pause"),
-                lambda: is_still(self._cgroup, patient=not grace.expired),
+                lambda: has_stopped(self._cgroup, patient=not grace.expired),
                 timeout=Deadline.fixed(STOP_SECONDS),
                 every=0.002,
                 last_seen=lambda: ", ".join(moving(self._cgroup)[:5]),
@@ -142,7 +142,7 @@ class Freezer:
             )
 
 
-def thaw_if_left(paths: LabPaths) -> bool:
+def thaw_if_frozen(paths: LabPaths) -> bool:
     """Thaw a lab that a killed labctl has left frozen. Returns whether it was frozen.
 
     The caller must hold the lab's lock, because another command may otherwise have frozen it on purpose.
@@ -154,7 +154,7 @@ def thaw_if_left(paths: LabPaths) -> bool:
     return True
 
 
-def is_still(top: Path, *, patient: bool = False) -> bool:
+def has_stopped(top: Path, *, patient: bool = False) -> bool:
     """Whether all processes of the cgroup have stopped.
 
     patient: wait for the kernel to report the cgroup as frozen. Otherwise, a thread that is blocked in the

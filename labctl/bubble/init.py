@@ -31,8 +31,8 @@ from labctl.base.run import run, spawn, succeeds
 from labctl.base.threads import ThreadPool
 from labctl.bubble import apparmor, code, kernel, memory_limits
 from labctl.bubble.listeners import listen
-from labctl.bubble.network import enable_nat, make_bridge, own_network
-from labctl.bubble.settings import BubbleForward, BubbleSettings, made_for_libvirt
+from labctl.bubble.network import enable_nat, enter_network_namespace, make_bridge
+from labctl.bubble.settings import BubbleForward, BubbleSettings, libvirt_mount_points_file
 from labctl.host import filesystems
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.peers import CONNECTIONS
@@ -53,7 +53,7 @@ def main() -> int:
     settings = BubbleSettings.load(settings_file)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     try:
-        host_mounts = own_mounts()
+        host_mounts = enter_mount_namespace()
         connections = os.open(CONNECTIONS, os.O_RDONLY)
         paths = LabPaths(settings.lab, Path(settings.root))
         enter_cgroup(paths.cgroup, limits_memory=bool(settings.memory_limits))
@@ -63,12 +63,12 @@ def main() -> int:
         private_run_and_dev(settings)
         if settings.libvirtd:
             private_libvirt(Path(settings.root) / "libvirt")
-            own_accounts(Path(settings.root) / "libvirt")
+            add_libvirt_accounts(Path(settings.root) / "libvirt")
         listeners = [(forward, listen(forward.first, forward.last)) for forward in settings.listeners]
         host_network = os.open("/proc/self/ns/net", os.O_RDONLY)
         with ThreadPool(1) as pool:
             installation = pool.submit(code.install)  # while the network is set up
-            own_network(settings.subnets)
+            enter_network_namespace(settings.subnets)
             for bridge in settings.bridges:
                 make_bridge(bridge)
             enable_nat(settings.bridges)
@@ -95,7 +95,7 @@ def tell(settings: BubbleSettings, what: dict[str, object]) -> None:
     files.write(Path(settings.root) / "ready.json", json.dumps(what))
 
 
-def own_mounts() -> int:
+def enter_mount_namespace() -> int:
     """Enter a new mount namespace, and return a file descriptor of the host's."""
     before = os.open("/proc/self/ns/mnt", os.O_RDONLY)
     kernel.unshare(kernel.CLONE_NEWNS)
@@ -214,12 +214,12 @@ def private_libvirt(folder: Path) -> None:
         lab_directory.mkdir(mode=0o755, parents=True, exist_ok=True)
         if not mount_point.is_dir():
             mount_point.mkdir(mode=0o755)
-            with made_for_libvirt(folder.parents[1]).open("a") as made:  # labctl.lab.down removes it
+            with libvirt_mount_points_file(folder.parents[1]).open("a") as made:  # labctl.lab.down removes it
                 made.write(f"{mount_point}\n")
         run(["mount", "--bind", str(lab_directory), str(mount_point)], timeout=10)
 
 
-def own_accounts(folder: Path) -> None:
+def add_libvirt_accounts(folder: Path) -> None:
     """Add the accounts that libvirtd needs in order to start, although the VMs run as root (qemu.conf).
 
     They exist only in the bubble. Debian creates them in libvirt-daemon-system, but installing that package

@@ -40,7 +40,7 @@ from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
 from labctl.nodes.engine.running_container import CGROUPS
 from labctl.nodes.storage.base import LIO
-from labctl.nodes.storage.cut import cut, cut_by_machine
+from labctl.nodes.storage.cut import cut, cut_at_vm_target
 
 log = logging.getLogger("labctl.labd")
 
@@ -109,7 +109,7 @@ def report_crash(paths: LabPaths, service: str, error: BaseException | None) -> 
 
 def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
     """Disconnect initiators from the target VM, and from targets that learners run in containers."""
-    cut_by_machine(engine, addresses)
+    cut_at_vm_target(engine, addresses)
     cut(addresses)
 
 

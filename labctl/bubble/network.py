@@ -14,7 +14,7 @@ MULTICAST = "224.0.0.0/4"
 LOWEST_PRIORITY = "4294967295"  # the highest route metric, so that a bridge's route takes precedence
 
 
-def own_network(subnets: list[str]) -> None:
+def enter_network_namespace(subnets: list[str]) -> None:
     """Enter a new network namespace, in which the lab's subnets are unreachable until their bridges exist.
 
     A packet for a node would otherwise follow the default route, and reach whoever has that address on the

@@ -109,7 +109,7 @@ class BubbleSettings:
         return cls(**raw)
 
 
-def made_for_libvirt(labs: Path) -> Path:
+def libvirt_mount_points_file(labs: Path) -> Path:
     """The file that lists the directories that were created on the host as mount points for libvirt.
 
     labs: the directory of all labs; `down` of the last lab removes the mount points.

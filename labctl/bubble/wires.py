@@ -30,8 +30,8 @@ from labctl.base.run import run
 log = logging.getLogger("labctl.wires")
 
 NAME = re.compile(r"(?P<port>[A-Za-z0-9_.-]{1,15})@(?P<bridge>[A-Za-z0-9_.-]{1,15})")
-LOOK = 0.2  # seconds between scans for newly started VMs
-LOOK_FAR = 2.0  # seconds between attempts on a socket that is forwarded to a remote host
+SCAN_SECONDS = 0.2  # seconds between scans for newly started VMs
+REMOTE_RETRY_SECONDS = 2.0  # seconds between attempts on a socket that is forwarded to a remote host
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000  # linux/if_tun.h
 FRAME_MAX = 65536 + 14  # the largest payload, and the Ethernet header
 AT_ONCE = 256  # the frames that are read from a bridge at a time; with an MTU of 1500, more bytes than CHUNK
@@ -152,7 +152,7 @@ class Relay:
         """Connect newly started VMs if a scan is due, then forward frames until the next scan."""
         if time.monotonic() >= self._next_scan:
             self._join_new()
-            self._next_scan = time.monotonic() + LOOK
+            self._next_scan = time.monotonic() + SCAN_SECONDS
         for key, events in self._selector.select(max(0.0, self._next_scan - time.monotonic())):
             self._handle_event(key.data, key.fileobj, events)
 
@@ -177,7 +177,7 @@ class Relay:
                 # If the socket is forwarded and has no VM behind it, ssh has closed it since the last scan.
                 link = self._pending_links.pop(path)
                 if ended(link):
-                    self._retry_at[path] = time.monotonic() + LOOK_FAR
+                    self._retry_at[path] = time.monotonic() + REMOTE_RETRY_SECONDS
                     link.close()
                 elif wire := join(path, link):
                     self._wires[path] = wire
@@ -206,7 +206,7 @@ class Relay:
             if wire.heard:
                 log.info("%s ended", wire.path.name)
             else:  # ssh accepted the connection, but the remote VM is not running
-                self._retry_at[wire.path] = time.monotonic() + LOOK_FAR
+                self._retry_at[wire.path] = time.monotonic() + REMOTE_RETRY_SECONDS
         elif wire.waits != was_blocked:
             self._update_backpressure(wire)
 

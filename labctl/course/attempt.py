@@ -86,9 +86,9 @@ def reset_for(
     require(exercise, env.lab)
     state = progress.of_lab(paths)
     saved = ""
-    if not is_new and not state.owner and not state.exercises and BACKUP not in env.host.snapshots():
+    if not is_new and not state.owner and not state.exercises and BACKUP not in env.control.snapshots():
         say(Text("saving the lab as snapshot {name} before the first exercise", name=BACKUP))
-        env.host.create_snapshot(BACKUP, Text("the lab before the course"))
+        env.control.create_snapshot(BACKUP, Text("the lab before the course"))
         saved = BACKUP
     _deactivate(paths)
     say(Text("resetting the lab for {id}", id=exercise.id))
@@ -99,7 +99,7 @@ def reset_for(
     clean = state.at == exercise.start and not state.active and not reset
     if not prepared and not is_new and not (clean and is_unchanged(env, state.rest)):
         # A preparation that waits for an idle cluster also waits for the fence devices.
-        env.host.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
+        env.control.go_to(exercise.start, fencing=not any(step.settle for step in exercise.prepare))
         env.disconnect()
     if progress.of_lab(paths).active:  # the disk was full until now
         _deactivate(paths)
@@ -116,7 +116,7 @@ def reset_for(
             raise
         if snapshot:
             _delete_outdated(env, snapshot)
-            env.host.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
+            env.control.create_snapshot(snapshot, Text("the start of {exercise}", exercise=exercise.id))
     intent.save(paths, Intent(frozenset(exercise.standby), frozenset(exercise.maintenance)))
     intact.record_start(env, exercise)
     shell_history.start_recording(env)
@@ -177,10 +177,10 @@ def _deactivate(paths: LabPaths) -> None:
 
 
 def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:
-    if snapshot not in env.host.snapshots():
+    if snapshot not in env.control.snapshots():
         return False
     try:
-        env.host.restore_snapshot(snapshot, discard_first=True)
+        env.control.restore_snapshot(snapshot, discard_first=True)
     except (BadFile, UsageError):  # damaged, or taken with another lab description
         return False
     env.disconnect()
@@ -189,10 +189,10 @@ def _try_restore(env: ExerciseEnv, snapshot: str) -> bool:
 
 def _delete_outdated(env: ExerciseEnv, snapshot: str) -> None:
     """Delete all snapshots of this exercise's preparation."""
-    for name in list(env.host.snapshots()):
+    for name in list(env.control.snapshots()):
         if name.rpartition("-")[0] == snapshot.rpartition("-")[0]:
             with contextlib.suppress(LabError):  # an outdated one only takes up space
-                env.host.delete_snapshot(name)
+                env.control.delete_snapshot(name)
 
 
 def is_unchanged(env: ExerciseEnv, recorded: str) -> bool:
@@ -214,7 +214,7 @@ def finish(env: ExerciseEnv, paths: LabPaths, exercise: Exercise, *, clean_up: b
     """Run the exercise's cleanup and restore its start state. Raises LabError; it can be called again."""
     if clean_up:
         run_steps(env, exercise, exercise.cleanup, keep_going=True)
-    env.host.go_to(exercise.start)
+    env.control.go_to(exercise.start)
     env.disconnect()
     state = _digest(env)
 

@@ -59,7 +59,7 @@ class ExerciseEnv:
     """
 
     lab: LabSpec
-    host: LabControl
+    control: LabControl
     variables: Mapping[str, str]
     units: Mapping[str, str]
     is_slow: bool = False
@@ -70,7 +70,7 @@ class ExerciseEnv:
     def engine(self) -> Engine:
         with self._connecting:
             if self._engine is None:
-                self._engine = self.host.engine()
+                self._engine = self.control.engine()
             return self._engine
 
     def disconnect(self) -> None:

@@ -20,7 +20,7 @@ from labctl.course.variables import of_lab, used
 from labctl.labfile.family import AUTO, load_family
 from labctl.labfile.kernel_features import NEED_VM
 from labctl.labfile.model import LabSpec
-from labctl.labfile.other_lab import family_with, missing_capabilities, name_next_to, proven_family
+from labctl.labfile.other_lab import family_with, missing_capabilities, proven_family, second_lab_name
 from labctl.labfile.profile import Service
 from labctl.labfile.sections import MIN_NODES
 
@@ -125,9 +125,9 @@ def other_lab(
     kind, options = _options(exercise, lab)
     if needs_vms(exercise) and not scenario_of(exercise):
         options = {**MACHINES, **_shared_size(exercise, course)}
-    for_machines = options.get("mode") == "vm"
-    options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_machines=for_machines)
-    stem = name_next_to(lab.name, kind)
+    for_vms = options.get("mode") == "vm"
+    options["family"] = family_with(exercise.needs, lab.family, is_auto=is_auto, for_vms=for_vms)
+    stem = second_lab_name(lab.name, kind)
     taken = {**existing, lab.name: lab}
 
     def usable(candidate: str) -> bool:
@@ -143,7 +143,7 @@ def proven_lab(exercise: Exercise, lab: LabSpec) -> OtherLab | None:
     family = proven_family(exercise.needs)
     if not family or lab.family == AUTO or load_family(lab.family).proven:
         return None
-    name = name_next_to(lab.name, f"vm-{family}" if needs_vms(exercise) else family)
+    name = second_lab_name(lab.name, f"vm-{family}" if needs_vms(exercise) else family)
     return OtherLab(name, {**options_for(exercise, lab), "family": family})
 
 
@@ -185,7 +185,7 @@ def _options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, str | int
     elif _lacks_disks(exercise, lab):
         names.append("disks")
         # For containers, `auto` may settle for no disks again, and only one lab of a host can have `lio`.
-        options |= MACHINES if lab.has_machines else {"storage": "userspace"}
+        options |= MACHINES if lab.has_vms else {"storage": "userspace"}
     if scenario := scenario_of(exercise):
         names.append(scenario)
         options["scenario"] = scenario

@@ -326,12 +326,12 @@ def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> lis
 
 
 def _restored(env: ExerciseEnv, observed: ExerciseFacts, check: RestoredCheck) -> list[str]:
-    age = env.host.snapshots().get(check.snapshot)
+    age = env.control.snapshots().get(check.snapshot)
     if age is None:
         return [Text("the lab has no snapshot {name}", name=check.snapshot)]
     if check.only_exists:
         return []
-    last, since = env.host.restored()
+    last, since = env.control.restored()
     if last != check.snapshot or since >= age:
         return [
             Text("the lab has not been restored from snapshot {name} since it was taken", name=check.snapshot)

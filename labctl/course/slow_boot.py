@@ -58,8 +58,8 @@ class WatchedBoot:
 
 def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: ProgressCallback) -> str:
     """The evidence that a node booted too slowly, or "". since: a value of monotonic()."""
-    gave_up, usual_seconds = monotonic(), scaled(NODE_STARTS, env.engine)
-    if gave_up - since <= usual_seconds:
+    init_has_exited, usual_seconds = monotonic(), scaled(NODE_STARTS, env.engine)
+    if init_has_exited - since <= usual_seconds:
         return ""
     facts = gather_facts(env, before.answered)
     is_changing = bool(unsettled(replace(before, facts=facts), ()))
@@ -76,7 +76,7 @@ def slow_boot(env: ExerciseEnv, before: ExerciseFacts, since: float, say: Progre
         if not (isinstance(last, NodeFacts) and has_rebooted(last)):
             return ""
         try:
-            boot = _watched(env, name, before.answered[name], first, last, gave_up=gave_up)
+            boot = _watched(env, name, before.answered[name], first, last, init_has_exited=init_has_exited)
         except LabError:
             return ""
         text = Text(
@@ -117,14 +117,14 @@ def _watched(
     first: NodeFacts | ProbeFailure,
     last: NodeFacts,
     *,
-    gave_up: float,
+    init_has_exited: float,
 ) -> WatchedBoot:
     """The node's facts: before the proof, when it gave up, and now. Raises LabError."""
 
     def output(*argv: str) -> str:
         return env.node(name).run(argv, timeout=COMMAND_SECONDS).stdout.strip().partition("\n")[0]
 
-    age = last.uptime - (monotonic() - gave_up)
+    age = last.uptime - (monotonic() - init_has_exited)
     has_advanced = not isinstance(first, NodeFacts) or set(last.jobs) < set(first.jobs)
     has_errors = not set(last.failed_units) <= set(before.failed_units) or bool(output(*TIMED_OUT_JOBS))
     if last.boot not in ("running", "degraded"):

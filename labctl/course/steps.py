@@ -113,16 +113,16 @@ def _nodes_of(env: ExerciseEnv, exercise: Exercise, step: ExerciseStep) -> Seque
 def _on_host(env: ExerciseEnv, command: str) -> StepOutput:
     """Perform `labctl snapshot ACTION NAME`, the only command that crosscheck allows on the host."""
     *_, action, name = shlex.split(command)
-    host = env.host
-    if action == "delete" and name not in host.snapshots():
+    control = env.control
+    if action == "delete" and name not in control.snapshots():
         return StepOutput(node=HOST, skipped=True, stdout="", stderr="")
     try:
         if action == "create":
-            host.create_snapshot(name)
+            control.create_snapshot(name)
         elif action == "restore":
-            host.restore_snapshot(name)
+            control.restore_snapshot(name)
         else:
-            host.delete_snapshot(name)
+            control.delete_snapshot(name)
     except LabError as error:
         details = Joined("\n", filter(None, [f"# {command}", error.message, error.details]))
         raise StepFailed(Text("An exercise step failed on the host."), details=details) from error

@@ -1,5 +1,6 @@
 """Judges a cluster without changing it.
 
-probe.py collects the facts of a lab's nodes. checks/ holds the checks of `validate` and `status`, and why/
-the causes that `why` confirms with the scheduler. A new check or a new cause belongs here.
+gather.py collects the facts of a lab's nodes. checks/ holds the checks of `validate` and `status`, and why/
+the causes that `why` confirms with the scheduler. audit/ predicts the effect of failures, and incidents/
+explains past ones from the logs.
 """

@@ -282,7 +282,7 @@ def _run_mmdebstrap(
     )
     if made.ok:
         return
-    if log.tells_why:
+    if log.has_cause:
         raise log.error(family.name, store.root, made.describe())
     raise CommandFailed(
         Text("mmdebstrap failed to build the {title} base image.", title=family.title),
@@ -314,10 +314,10 @@ def get_base(
     if base is not None:
         return base
     pulled, why = pull(store, family.base, on_line)
-    return pulled or instead_from_packages(store, family, why, on_line, bare=bare)
+    return pulled or build_after_failed_pull(store, family, why, on_line, bare=bare)
 
 
-def instead_from_packages(
+def build_after_failed_pull(
     store: ImageStore, family: Family, why: str, on_line: ProgressCallback, *, bare: bool
 ) -> BaseImage:
     """Build the base image from packages, after pulling it has failed. Raises HostLacks.

@@ -73,7 +73,7 @@ class BuildLog:
                 self.unfetched = self.unfetched or found[1]
 
     @property
-    def tells_why(self) -> bool:
+    def has_cause(self) -> bool:
         """Whether error() can name the reason."""
         return self.disk_full or bool(self.packages or self.unfetched)
 

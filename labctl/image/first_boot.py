@@ -78,7 +78,7 @@ class Console:
         return new_lines
 
     @property
-    def spoke(self) -> bool:
+    def has_boot_output(self) -> bool:
         """Whether the kernel or user space has printed anything; boot loader output does not count."""
         return bool(self.steps) or any(mark in line for line in self.lines for mark in _BOOT_OUTPUT_MARKS)
 
@@ -181,7 +181,7 @@ def _ended(console: Console, kind: Kind, qemu_log: Path) -> bool:
     if _judge(console, kind, LIMITS[kind], 0.0):
         return True
     qemu_output = qemu_log.read_text(errors="replace").strip()
-    if not console.spoke and qemu_output:
+    if not console.has_boot_output and qemu_output:
         raise HostLacks(
             Text("QEMU failed to start the cloud image (accelerator {kind}).", kind=kind),
             details=qemu_output[-2000:],
@@ -215,7 +215,7 @@ def _judge(console: Console, kind: Kind, limit: Limits, seconds: float) -> bool:
             fix=fix,
             code="cloud_image.prepare_failed",
         )
-    if seconds > limit.first and not console.spoke and kind == "kvm":
+    if seconds > limit.first and not console.has_boot_output and kind == "kvm":
         raise HostLacks(
             Text("The VM did not start booting with /dev/kvm within {seconds:.0f} s.", seconds=limit.first),
             code="vm.start_failed",

@@ -122,7 +122,7 @@ def _obtain(name: str, store: ImageStore, on_line: ProgressCallback) -> str:
         environment = reference.login_environment(reference.parse(full_name))
         pulled, reason = base_image.pull(store, full_name, on_line, environment)
         if pulled is None and family:
-            pulled = base_image.instead_from_packages(store, family, reason, on_line, bare=True)
+            pulled = base_image.build_after_failed_pull(store, family, reason, on_line, bare=True)
     if pulled is None:
         raise HostLacks(
             Text("Cannot pull the base image {base} ({failure}).", base=full_name, failure=reason),

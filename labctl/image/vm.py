@@ -23,7 +23,7 @@ from labctl.image.build_log import BuildLog
 from labctl.image.disk import pack
 from labctl.image.inputs import Files, below, family_files, hashed, read_files, stage
 from labctl.image.store import ImageStore
-from labctl.image.vm_kernel import startable
+from labctl.image.vm_kernel import pvh_kernel
 from labctl.labfile.family import load_family, sources
 
 LAYER_LABEL = "labctl.vm-inputs"
@@ -185,7 +185,7 @@ def provide_layer(image: BuiltImage, store: ImageStore, on_line: ProgressCallbac
     if result.ok:
         return
     fix = Text("see the output above, and check that this host can reach the distribution's mirror")
-    if log.tells_why:
+    if log.has_cause:
         raise log.error(image.family, store.root, result.describe(), fix=fix)
     raise ActionFailed(
         Text("Cannot build the image {tag} on top of {base}.", tag=tag, base=image.id),
@@ -219,7 +219,7 @@ def _pack(store: ImageStore, family: str, folder: Path, source: Path) -> None:
 
 def complete(folder: Path) -> None:
     """Add an unpacked copy of a new disk's kernel if possible, and make the files read-only."""
-    kernel = startable((folder / _KERNEL).read_bytes())
+    kernel = pvh_kernel((folder / _KERNEL).read_bytes())
     if kernel is not None:
         (folder / _UNPACKED).write_bytes(kernel)
         (folder / _UNPACKED).chmod(0o444)

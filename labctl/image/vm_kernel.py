@@ -21,7 +21,7 @@ _SECTOR_BYTES = 512
 _DEFAULT_SETUP_SECTS = 4  # applies if the header's field is 0
 
 
-def startable(bzimage: bytes) -> bytes | None:
+def pvh_kernel(bzimage: bytes) -> bytes | None:
     """The ELF kernel inside a bzImage, None if it cannot be unpacked or has no PVH entry.
 
     It supports xz, lzma and gzip. Python 3.11 has no modules for the other formats (zstd, lz4).

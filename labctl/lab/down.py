@@ -10,7 +10,7 @@ from labctl.base.paths import GONE, LabPaths, lab_paths, labs_root
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import loops
 from labctl.bubble import start as bubble
-from labctl.bubble.settings import made_for_libvirt
+from labctl.bubble.settings import libvirt_mount_points_file
 from labctl.host import processes
 from labctl.lab import images, lent_key, lock
 from labctl.lab.snapshots.copying import force_remove
@@ -68,7 +68,7 @@ def end_processes(paths: LabPaths) -> bool:
 
 def _remove_libvirt_mount_points(labs_directory: Path) -> None:
     """Remove the empty directories that were created as libvirt's mount points, unless a lab still runs."""
-    list_file = made_for_libvirt(labs_directory)
+    list_file = libvirt_mount_points_file(labs_directory)
     if not list_file.exists() or bubble.running(labs_directory):
         return
     mount_points = list_file.read_text().splitlines()

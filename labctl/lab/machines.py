@@ -44,7 +44,7 @@ def nodes(lab: LabSpec) -> list[NodeSpec]:
 
 def names(lab: LabSpec) -> list[str]:
     """The names of all VMs, including the iSCSI target; empty for a lab of containers."""
-    return [*(node.name for node in nodes(lab)), TARGET] if lab.has_machines else []
+    return [*(node.name for node in nodes(lab)), TARGET] if lab.has_vms else []
 
 
 def require_host(lab: LabSpec, hypervisor: Hypervisor) -> None:

@@ -32,7 +32,7 @@ def held_mib(paths: LabPaths) -> int:
     return kib // 1024
 
 
-def require_room(record: ResolvedLab, directory: Path, freed_mib: int = 0) -> None:
+def require_free_memory(record: ResolvedLab, directory: Path, freed_mib: int = 0) -> None:
     """Raise HostLacks if the host lacks the memory to start an existing lab, even with freed_mib more."""
     lab, host = record.lab, capacity.read_host(directory).with_freed(freed_mib)
     memory = {node.name: CONTAINER_MIB for node in lab.nodes}

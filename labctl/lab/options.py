@@ -121,9 +121,11 @@ class LabOptions(BasicLabOptions):
         Returns the options, extended by the environment variables that the files use, and the lab.
         """
         from labctl.labfile.load import load_lab, project
-        from labctl.labfile.parser.variables import Variables, of_process
+        from labctl.labfile.parser.variables import Variables, user_environment
 
-        variables = Variables(of_process(os.environ), project(self.file, self.overrides), self.variables)
+        variables = Variables(
+            user_environment(os.environ), project(self.file, self.overrides), self.variables
+        )
         described = load_lab(
             lab,
             file=self.file,
@@ -199,7 +201,7 @@ def _without_unsupported(lab: LabSpec, say: ProgressCallback) -> LabSpec:
 
 def _without_container_settings(node: NodeSpec, say: ProgressCallback) -> NodeSpec:
     """Return a VM node without the settings that apply only to containers, and report those."""
-    vm_extras = node.extras.for_machine()
+    vm_extras = node.extras.for_vm()
     ignored = [name for name, value in node.extras if value != getattr(vm_extras, name) and name != "context"]
     if node.disk_mib is not None:
         ignored.append("x-lab.disk")

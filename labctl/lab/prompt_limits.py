@@ -10,7 +10,7 @@ from labctl.guest import scripts
 from labctl.lab.prompt_rule import Rule, literal
 from labctl.labfile.kernel_features import FEATURES, KernelFeature, vm_command
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.labfile.other_lab import name_next_to
+from labctl.labfile.other_lab import second_lab_name
 from labctl.nodes.cluster.cib import fence_options
 from labctl.pacemaker.fence_methods import INSUFFICIENT_AGENTS, TEST_AGENTS, UNFENCING_AGENTS
 
@@ -182,7 +182,7 @@ def _already_built(lab: LabSpec) -> Iterator[Rule]:
     """Yield the rules for setup steps that this lab has already done, or has no machines for."""
 
     def up_command(kind: str, option: str) -> str:
-        return f"labctl up --lab {name_next_to(lab.name, kind)} {option}"
+        return f"labctl up --lab {second_lab_name(lab.name, kind)} {option}"
 
     yield Rule(
         "failed",

@@ -20,7 +20,7 @@ FORMAT_WITH_LIMITS = 5  # as format 4, with a container's disk or memory limit
 FORMAT_WITH_PROFILES = 6  # as format 5, with a node's family or base image
 
 
-def glance(paths: LabPaths) -> tuple[str, int, str] | None:
+def read_summary(paths: LabPaths) -> tuple[str, int, str] | None:
     """Return a lab's labctl version, node count and family; None without lab.json. Raises BadFile."""
     raw = read(paths.record, paths.lab)
     if raw is None:

@@ -88,7 +88,7 @@ def _new_lab(request: UpRequest, options: LabOptions, described: LabSpec) -> Res
     until = reachable_stage(described, request.until, is_explicit=bool(request.options.until))
     timeout_factor = configured_timeout_factor()
     # The timeouts of VMs are set by machines.choose(), which may measure a higher timeout factor.
-    lab = described if described.has_machines else machines.fitted(described, timeout_factor, {})
+    lab = described if described.has_vms else machines.fitted(described, timeout_factor, {})
     return ResolvedLab(
         options=options, described=described, lab=lab, until=until, container_pace=timeout_factor
     )
@@ -210,7 +210,7 @@ def _require_vms_for_vm_options(lab: LabSpec, options: UpOptions) -> None:
         ("vm-image", options.vm_image),
         ("libvirt-uri", options.libvirt_uri),
     ):
-        if value and not lab.has_machines:
+        if value and not lab.has_vms:
             raise UsageError(
                 Text("--{option} requires virtual machines, but this lab has none.", option=option),
                 fix=f"labctl up --lab {lab.name} --mode vm --{option} {shlex.quote(str(value))}",

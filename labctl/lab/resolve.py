@@ -33,7 +33,7 @@ def hypervisor_for(
     asked: ResolvedLab, request: UpRequest, paths: LabPaths, progress: UpProgress
 ) -> Hypervisor:
     """Return the lab's hypervisor. For a new lab of VMs, first check that it is usable. Raises HostLacks."""
-    if asked.machines or not asked.lab.has_machines:
+    if asked.machines or not asked.lab.has_vms:
         return hypervisor_of(paths)
     hypervisor = new_hypervisor(paths, request.options.libvirt_uri)
     hypervisor.require(progress.say)
@@ -74,7 +74,7 @@ def resolve(
     Raises HostLacks, and for a cloud image UsageError, BadFile, ActionFailed.
     """
     lab, hardware, base_disk = asked.lab, asked.machines, None
-    needs_new_vms = lab.has_machines and hardware is None
+    needs_new_vms = lab.has_vms and hardware is None
     if hardware:
         machines.require_accelerator(lab.name, hardware, hypervisor)
     if needs_new_vms:

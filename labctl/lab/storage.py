@@ -14,7 +14,7 @@ from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import StorageFacts
 from labctl.nodes.storage import disks, lio_host
 from labctl.nodes.storage.base import ASKED_FOR, LIO, NONE, TARGET, USERSPACE, DriverChoice
-from labctl.nodes.storage.choose import choose, choose_for_machines, userspace_lacks
+from labctl.nodes.storage.choose import choose, choose_for_vms, userspace_lacks
 from labctl.nodes.storage.driver import Driver
 from labctl.nodes.storage.trial import trial
 
@@ -22,8 +22,8 @@ from labctl.nodes.storage.trial import trial
 def choice(lab: LabSpec) -> DriverChoice:
     """Choose the storage driver for this lab on this host. Raises HostLacks."""
     wanted = lab.storage.driver
-    if lab.has_machines:
-        return choose_for_machines(wanted, userspace_lacks() if lab.has_containers else "")
+    if lab.has_vms:
+        return choose_for_vms(wanted, userspace_lacks() if lab.has_containers else "")
     userspace_obstacle = "" if wanted == NONE else userspace_lacks()
     lio_obstacle: str = ""
     if userspace_obstacle or wanted == LIO:  # LIO is inspected only if it may be used
@@ -47,7 +47,7 @@ def driver(lab: LabSpec, until: Until = Until.ALL) -> Driver | None:
     """The lab's driver; None without storage, or when `up` stops before it."""
     if lab.storage.driver == NONE or not until.with_storage:
         return None
-    if lab.has_machines:
+    if lab.has_vms:
         from labctl.nodes.storage.machines import VmLio
         from labctl.nodes.storage.mixed import Mixed
 

@@ -142,7 +142,7 @@ class Transport:
 
     def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
         """Return the command that copies a file or a directory tree."""
-        if self.lab.has_machines:
+        if self.lab.has_vms:
             # -3: data passes through the host, so the nodes need not trust each other.
             scp = [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths)]
             return [*scp, self._scp_argument(source), self._scp_argument(target)]

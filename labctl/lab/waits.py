@@ -83,7 +83,7 @@ def await_boot(context: UpContext, nodes: Sequence[NodeSpec] | None = None) -> N
             elif restart_deadline is None:
                 # Start the deadline only now: on a busy host, one query can outlast it.
                 restart_deadline = Deadline(OFF_SECONDS, context)
-            elif restart_deadline.expired or gave_up(context.engine, node.name):
+            elif restart_deadline.expired or init_has_exited(context.engine, node.name):
                 message = Text("{node} powered off while booting.", node=node.name)
                 raise _boot_failure(context, node.name, message, member)
             _require_not_stuck(context, node, member)
@@ -127,7 +127,7 @@ def _add_boot_log(error: ActionFailed, context: UpContext, name: str) -> None:
     error.fix = f"labctl logs {name} --lab {context.lab.name}"
 
 
-def gave_up(engine: Engine, name: str) -> bool:
+def init_has_exited(engine: Engine, name: str) -> bool:
     """Whether a node's init has exited by itself, so that the node will not be restarted.
 
     After a reboot or a fencing, in contrast, the init was ended by a signal.

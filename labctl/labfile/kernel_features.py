@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from labctl.base.text import Text
 from labctl.labfile.family import AUTO
 from labctl.labfile.model import LabSpec
-from labctl.labfile.other_lab import family_with, name_next_to
+from labctl.labfile.other_lab import family_with, second_lab_name
 
 
 @dataclass(frozen=True)
@@ -145,7 +145,7 @@ def vm_command(lab: str, family: str = AUTO, needs: Iterable[str] = ()) -> str:
     if family != AUTO:
         family = family_with(needs, family)
     option = "" if family == AUTO else f" --family {family}"
-    return f"labctl up --lab {name_next_to(lab, 'vm')} --mode vm{option}"
+    return f"labctl up --lab {second_lab_name(lab, 'vm')} --mode vm{option}"
 
 
 def feature_of(agent: str, mount: Mapping[str, str]) -> KernelFeature | None:

@@ -27,12 +27,12 @@ from labctl.labfile.parser.extras import Project
 from labctl.labfile.parser.form import REFUSED, ComposeForm, ComposePart, ServiceForm
 from labctl.labfile.parser.interpolation import interpolate
 from labctl.labfile.parser.merge import merge, without_resets
-from labctl.labfile.parser.moved_subnets import without_outdated
+from labctl.labfile.parser.moved_subnets import without_stale_addresses
 from labctl.labfile.parser.nodes import first_nodes
 from labctl.labfile.parser.notices import is_read, notices
 from labctl.labfile.parser.own_cib import with_cib
 from labctl.labfile.parser.ports import LOCAL
-from labctl.labfile.parser.variables import Variables, of_process
+from labctl.labfile.parser.variables import Variables, user_environment
 from labctl.labfile.sections import LabSections
 
 SCENARIOS: Final = Path(__file__).resolve().parent / "scenarios"
@@ -77,7 +77,7 @@ def load_lab(
     files = [main, *([scenario_file(scenario)] if scenario else []), *overrides]
     project_directory = project(file, overrides)
     if environment is None:
-        environment = Variables(of_process(os.environ), project_directory)
+        environment = Variables(user_environment(os.environ), project_directory)
     reading = read_files(files, environment, nodes=nodes)
     if reading.form is None or reading.mistakes:
         raise bad_file(reading.mistakes, _fix_for(reading.mistakes))
@@ -142,7 +142,7 @@ def read_files(files: Sequence[Path], environment: Mapping[str, str], *, nodes: 
     root = without_resets(trees[0])
     for tree in trees[1:]:
         root = merge(root, tree, mistakes)
-    root = without_outdated(root)
+    root = without_stale_addresses(root)
     mistakes = [mistake for mistake in mistakes if not _is_in_ignored_value(mistake)]
     if nodes is not None and nodes > 0:
         root, dropped = first_nodes(root, nodes)

@@ -87,7 +87,7 @@ class Extras(Frozen):
         """Whether the node may need a custom image."""
         return bool(self.packages or self.image or self.build)
 
-    def for_machine(self) -> Extras:
+    def for_vm(self) -> Extras:
         """Return the settings that also apply to a VM: environment variables and sysctls."""
         return Extras(environment=self.environment, sysctls=self.sysctls)
 
@@ -297,7 +297,7 @@ class LabSpec(LabSections):
         return len(self.nodes) > MOST_NODES_WITH_DEFAULTS
 
     @property
-    def has_machines(self) -> bool:
+    def has_vms(self) -> bool:
         """Whether any node is a virtual machine. The iSCSI target is then a VM, too."""
         return any(node.runtime.engine == "libvirt" for node in self.nodes)
 

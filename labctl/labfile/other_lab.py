@@ -15,7 +15,7 @@ MAX_PREFIX = 19  # leaves room for "-nodes-16-99" in a lab name of 31 characters
 NEED_FAMILY = frozenset({"dlm", "drbd"})
 
 
-def name_next_to(lab: str, kind: str) -> str:
+def second_lab_name(lab: str, kind: str) -> str:
     """Return the name of a second lab of this kind, e.g. `vm` for the default lab, and `kim-vm` for lab kim.
 
     The prefix keeps students on one host from sharing a lab.
@@ -31,7 +31,7 @@ def no_cluster(lab: str, *, fix: str = "") -> UsageError:
     """The error for a request that needs Pacemaker. fix: what to do in this lab; by default, a second lab."""
     second_lab = Text(
         "create a second lab that has one: {command}",
-        command=f"labctl up --lab {name_next_to(lab, 'cluster')}",
+        command=f"labctl up --lab {second_lab_name(lab, 'cluster')}",
     )
     return UsageError(
         Text("This needs a Pacemaker cluster, but lab {lab} has none.", lab=lab),
@@ -47,19 +47,19 @@ def missing_capabilities(family: str, needs: Iterable[str]) -> list[str]:
     return sorted(wanted - load_family(family).capabilities) if wanted and family != AUTO else []
 
 
-def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_machines: bool = True) -> str:
+def family_with(needs: Iterable[str], first: str, *, is_auto: bool = False, for_vms: bool = True) -> str:
     """Choose the family of a second lab that meets these needs, preferring the first lab's.
 
     Returns AUTO to let `up` test the families and fall back to another.
     first: the first lab's family, whose image works on this host.
     is_auto: labctl chose that family, not the user.
-    for_machines: the second lab consists of VMs.
+    for_vms: the second lab consists of VMs.
     """
     needs = tuple(needs)
     if first != AUTO and not missing_capabilities(first, needs):
         family = load_family(first)
         # Virtual machines need a kernel from the distribution's mirrors.
-        is_buildable = not (for_machines and family.has_ended)
+        is_buildable = not (for_vms and family.has_ended)
         if is_buildable and (family.proven or not is_auto):
             return first
         auto_meets_needs = not any(missing_capabilities(name, needs) for name in auto_families())

@@ -15,7 +15,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, model_validat
 from labctl.base.text import Text
 from labctl.labfile.family import AUTO, families
 from labctl.labfile.values import (
-    OPEN_ADDRESS,
+    UNSET_ADDRESS,
     Address,
     AnyCase,
     BmcPassword,
@@ -96,7 +96,7 @@ def without_empty(model: type[BaseModel], data: object) -> object:
     return {key: value for key, value in data.items() if value is not None or key not in optional}
 
 
-def left_open(value: Any) -> Any:
+def placeholder(value: Any) -> Any:
     """Declare a placeholder as a field's default. The JSON Schema omits it, because it is replaced later."""
     return Field(default_factory=lambda: value)
 
@@ -122,8 +122,8 @@ class ClusterSpec(Section):
 
     # Stored only if it is false, so that older versions read every other lab.
     enabled: Flag = Field(default=True, exclude_if=lambda enabled: enabled)
-    name: MainClusterName = left_open("")
-    links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8)] = left_open(())
+    name: MainClusterName = placeholder("")
+    links: Annotated[tuple[str, ...], Field(min_length=1, max_length=8)] = placeholder(())
     properties: Mapping[PropertyName, Property] = Field(default_factory=dict)
     dc_deadtime: Duration = "2s"
     token_ms: Annotated[int, Field(strict=True, ge=100, le=600_000)] | None = None
@@ -156,7 +156,7 @@ class FencingSpec(Section):
     """
 
     enabled: Flag = True
-    network: str = left_open("")
+    network: str = placeholder("")
     user: BmcUser = "centos"
     password: BmcPassword = "centos"  # noqa: S105
     first_port: Port = 7751
@@ -166,10 +166,10 @@ class FencingSpec(Section):
 class Vips(Section):
     """The course's floating addresses, on the cluster's first link network."""
 
-    nfs: Address = left_open(OPEN_ADDRESS)
-    web: Address = left_open(OPEN_ADDRESS)
-    mariadb: Address = left_open(OPEN_ADDRESS)
-    web_exercise: Address = left_open(OPEN_ADDRESS)
+    nfs: Address = placeholder(UNSET_ADDRESS)
+    web: Address = placeholder(UNSET_ADDRESS)
+    mariadb: Address = placeholder(UNSET_ADDRESS)
+    web_exercise: Address = placeholder(UNSET_ADDRESS)
 
 
 class DiskSpec(Frozen):
@@ -201,8 +201,8 @@ class Storage(Section):
 
     driver: StorageDriver = "auto"
     target: Iqn = "iqn.2023-02.com.example:blocks"
-    network: str = left_open("")
-    address: Address = left_open(OPEN_ADDRESS)
+    network: str = placeholder("")
+    address: Address = placeholder(UNSET_ADDRESS)
     disks: Annotated[tuple[DiskSpec, ...], Field(min_length=1)] = Field(default_factory=_disks)
     initiator: IqnTemplate = "iqn.2023-02.com.example:{node}.init"
     chap: ChapSpec | None = None
@@ -211,7 +211,7 @@ class Storage(Section):
 class Time(Section):
     """The node that serves time to the others."""
 
-    server: str = left_open("")
+    server: str = placeholder("")
 
 
 class Vm(Section):

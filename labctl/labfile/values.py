@@ -27,8 +27,8 @@ _MIB_PER_UNIT: Final = {"M": 1, "G": 1024, "T": 1024 * 1024}
 # The dynamic ports of RFC 6335, section 6. They are used if a file publishes a port without choosing one.
 ANY_PORTS: Final = (49152, 65535)
 # Placeholders for omitted values, which labctl.labfile.parser.complete replaces.
-OPEN_ADDRESS: Final = IPv4Address("0.0.0.0")  # noqa: S104 (nobody listens there)
-OPEN_SUBNET: Final = IPv4Network("0.0.0.0/32")
+UNSET_ADDRESS: Final = IPv4Address("0.0.0.0")  # noqa: S104 (nobody listens there)
+UNSET_SUBNET: Final = IPv4Network("0.0.0.0/32")
 _UNUSABLE_RANGES: Final = tuple(
     IPv4Network(net) for net in ("0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3")
 )

@@ -10,7 +10,7 @@ from labctl.nodes.engine.base import Engine
 from tests.fakes.engine import FakeEngine
 
 
-class FakeHost:
+class FakeLabControl:
     """labctl.course.environment.LabControl around a fake engine."""
 
     def __init__(self, engine: FakeEngine) -> None:

@@ -151,7 +151,7 @@ class Contract:
 
     def _record_baseline(self) -> None:
         with connected(self._course.lab) as env:
-            env.host.go_to(self._exercise.start)
+            env.control.go_to(self._exercise.start)
         self._baselines[self._exercise.start] = self._fingerprint()
 
     def _finishes_cleanly(self) -> None:

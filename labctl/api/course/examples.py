@@ -78,7 +78,7 @@ def run(lab: LabHandle, exercise: Exercise, name: str, *, record: bool) -> None:
     file = worked_example.load(name, exercise.directory)
     example, on_its_nodes = file.content, file.content.for_runner(exercise)
     with connected(lab) as env:
-        env.host.go_to(example.start)
+        env.control.go_to(example.start)
         env.disconnect()
         provide_pcs_timeouts(env)
         attempt.await_pcsd_everywhere(env)

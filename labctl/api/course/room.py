@@ -23,7 +23,7 @@ from labctl.lab import memory_use
 from labctl.lab.options import LabOptions
 from labctl.lab.vm_forecast import forecast
 from labctl.labfile.kernel_features import all_limits
-from labctl.labfile.other_lab import name_next_to
+from labctl.labfile.other_lab import second_lab_name
 
 NO_MEMORY = "host.not_enough_memory"
 
@@ -62,7 +62,7 @@ def room_for(home: LabHandle, student: str, exercise: Exercise, plan: needs.Othe
     try:
         return _least_room(estimate, running)
     except HostLacks as error:
-        if not plan.options and not lab.description().has_machines:
+        if not plan.options and not lab.description().has_vms:
             # The memory of containers is only estimated, so they get what can be freed.
             return Room(tuple(other.name for other in running))
         fix = Text("close other programs, or power off labs that `labctl ls` lists, and try again")
@@ -94,7 +94,7 @@ def _new_machines(home: LabHandle, plan: needs.OtherLab, freed_mib: int) -> str:
 
 
 def _existing_lab(lab: LabHandle, freed_mib: int) -> str:
-    memory_use.require_room(lab.resolved(), lab.paths.root, freed_mib)
+    memory_use.require_free_memory(lab.resolved(), lab.paths.root, freed_mib)
     return ""
 
 
@@ -116,7 +116,7 @@ def _least_room(estimate: Callable[[int], str], running: Sequence[LabHandle]) ->
 def _running_labs(home: LabHandle, student: str, *, but: str) -> list[LabHandle]:
     """The labs of this student's course that may be powered off; the home lab comes last."""
     # `finish` removes a second lab's link to its home, so labs of VMs are also recognized by their names.
-    offered_name = re.compile(rf"{name_next_to(home.name, 'vm')}(-\d+)?")
+    offered_name = re.compile(rf"{second_lab_name(home.name, 'vm')}(-\d+)?")
     labs = []
     for other, state in other_labs.states(home):
         was_offered = state.owner and not state.home and offered_name.fullmatch(other.name)

@@ -151,7 +151,7 @@ def _provide(
         return False
     room = rooms.room_for(home, choice.student, exercise, plan)
     if room.power_off and not power_off:
-        if plan.options or lab.description().has_machines:
+        if plan.options or lab.description().has_vms:
             raise rooms.refusal(home, exercise, plan, room)
         room = rooms.Room()  # the memory of containers is only estimated
     try:

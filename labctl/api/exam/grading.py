@@ -46,7 +46,7 @@ def hand_in(lab: LabHandle, exam: OpenExam, at: float, *, lock_timeout: float) -
     _save_work(lab, exam, lock_timeout)
     if lab.running:
         with connected(lab) as env:
-            _power_off(lab, env, exam.paper, clean=exam.snapshot not in env.host.snapshots())
+            _power_off(lab, env, exam.paper, clean=exam.snapshot not in env.control.snapshots())
 
 
 def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
@@ -55,7 +55,7 @@ def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
     try:
         if faults.active_faults(lab):
             faults.heal(lab)
-        environment_of(lab, lock_timeout=lock_timeout).host.create_snapshot(exam.snapshot)
+        environment_of(lab, lock_timeout=lock_timeout).control.create_snapshot(exam.snapshot)
     except (ActionFailed, HostLacks) as error:
         lab.context.warn(
             Text(
@@ -66,14 +66,14 @@ def _save_work(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
 
 def _restore(lab: LabHandle, exam: OpenExam, lock_timeout: float) -> None:
     """Discard what the student or an interrupted grading has changed since the submission."""
-    host = environment_of(lab, lock_timeout=lock_timeout).host
-    if exam.snapshot not in host.snapshots():
+    control = environment_of(lab, lock_timeout=lock_timeout).control
+    if exam.snapshot not in control.snapshots():
         return
     with _turn(lab):
         lab.context.stage(Text("restoring the submitted work"))
         began = time.monotonic()
         try:
-            host.restore_snapshot(exam.snapshot, discard_first=True)
+            control.restore_snapshot(exam.snapshot, discard_first=True)
         except ActionFailed:
             # Once the files are back, a cluster that does not start is for the checks to report.
             name, age = host.restored()
@@ -111,7 +111,7 @@ def submit(lab: LabHandle, exam: OpenExam, *, lock_timeout: float) -> None:
         result = scoring.graded(exam.sitting, paper, lost, submitted)
         open_exam.close(lab.paths, exam.student, result, scoring.review(result, paper, lost, env.fill_text))
     with contextlib.suppress(LabError):  # it only takes up space
-        env.host.delete_snapshot(exam.snapshot)
+        env.control.delete_snapshot(exam.snapshot)
 
 
 def _reboot_and_grade(lab: LabHandle, env: ExerciseEnv, exam: OpenExam) -> list[CheckLoss]:

@@ -133,7 +133,7 @@ class LabExam:
             current = open_exam.load(self.lab.paths)
             return (
                 current
-                if current and current.snapshot not in environment_of(self.lab).host.snapshots()
+                if current and current.snapshot not in environment_of(self.lab).control.snapshots()
                 else None
             )
 

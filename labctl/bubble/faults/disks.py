@@ -61,7 +61,7 @@ class TargetGone(FrameFilter):
 
         With the lio driver, the host logs in for the containers, and that traffic bypasses the lab's network.
         """
-        if connection.lab.storage.driver == LIO and not connection.lab.has_machines:
+        if connection.lab.storage.driver == LIO and not connection.lab.has_vms:
             return {"sessions": True}
         target = (Cable(TARGET, "eth0", connection.lab.storage.network),)
         return {**flows.to_plan([Flow(target, ()), Flow((), target)]), "action": nft.DROP}

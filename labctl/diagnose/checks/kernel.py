@@ -60,7 +60,7 @@ def limits(roster: Roster, facts: NodeFacts) -> list[KernelLimit]:
         is_failing = not containers.isdisjoint(_failing_nodes(view, resource))
         # With some virtual machines, the resource may be meant for those. A fence device can be started
         # without being able to fence.
-        is_futile = not lab.has_machines and (resource.fences or not _has_started(view, resource))
+        is_futile = not lab.has_vms and (resource.fences or not _has_started(view, resource))
         if not resource.disabled and (is_failing or is_futile):
             affected.setdefault(feature, {})[name] = resource
     return [

@@ -10,7 +10,7 @@ from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.result import CheckResult, in_node, judged, skipped
 from labctl.diagnose.checks.roster import Roster
 from labctl.labfile.model import LabSpec, NodeSpec
-from labctl.labfile.parser.properties import replaced_values, wrong_properties
+from labctl.labfile.parser.properties import unparsable_values, wrong_properties
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.pacemaker.corosync_conf import significant_lines
 
@@ -51,7 +51,7 @@ def properties(roster: Roster, facts: Facts) -> CheckResult:
         return skipped(check, None, NO_CLUSTER)
     have, file = answer.configuration.properties, roster.lab.cluster.properties
     wrong = [(str(path[-1]), problem) for path, _, problem in wrong_properties(have)]
-    wrong += replaced_values({name: value for name, value in have.items() if file.get(name) != value})
+    wrong += unparsable_values({name: value for name, value in have.items() if file.get(name) != value})
     problems = [Text("{name}: {problem}", name=name, problem=problem) for name, problem in wrong]
     hint = in_node(asked, "pcs", "property", "unset", *(name for name, _ in wrong))
     return judged(

@@ -76,7 +76,7 @@ def create(
 
 def resume_if_frozen(paths: LabPaths, say: ProgressCallback) -> None:
     """Resume a lab that a killed create() left frozen. The caller must hold the lab's lock."""
-    if freeze.thaw_if_left(paths):
+    if freeze.thaw_if_frozen(paths):
         say(Text("resumed the lab, which an interrupted snapshot had left frozen"))
     if bubble.find(paths) and memory.resume_if_paused(paths):
         say(Text("resumed the VMs, which an interrupted snapshot had left paused"))

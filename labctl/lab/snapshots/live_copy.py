@@ -68,7 +68,7 @@ def copy_lab(
         say(Text("copying {amount} of lab data", amount=copying.format_size(used.disk)))
         copying.copy_all(paths.root, swap.content(paths), tree)
         return StateDuringCopy()
-    max_frozen_seconds = freeze.LONGEST if lab.has_machines else scaled(freeze.LONGEST, engine)
+    max_frozen_seconds = freeze.LONGEST if lab.has_vms else scaled(freeze.LONGEST, engine)
     with freeze.Freezer(paths, longest=max_frozen_seconds) as freezer:
         machines, quorate = _flush_and_observe(engine, say, fast=fast)
         vms, disks = machines_of_lab.names(lab), _node_disks(paths)

@@ -60,7 +60,7 @@ def saved(
                     amount=copying.format_size(needed),
                 )
             )
-            in_parallel(lambda name: engine.keep_memory(name, folder / name), active_vms)
+            in_parallel(lambda name: engine.save_memory(name, folder / name), active_vms)
         except LabError as error:
             shutil.rmtree(folder)
             say(

@@ -86,7 +86,7 @@ def restore(
                 record = record.model_copy(update=current_description)
             commit = _stage_copy(paths, chosen, progress, discard_first=discard_first)
             progress.say(Text("stopping the lab and replacing its files with the snapshot"))
-            freeze.thaw_if_left(paths)
+            freeze.thaw_if_frozen(paths)
             was_running = bubble.find(paths) is not None
             commit(paths, chosen.names, name)
             resolved.save(paths, record)

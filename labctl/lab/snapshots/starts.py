@@ -79,7 +79,7 @@ def _recreate(paths: LabPaths, until: Until, progress: UpProgress) -> None:
             code="lab.never_started",
         )
     machines.require_disk(paths.lab, record.machines)
-    freeze.thaw_if_left(paths)
+    freeze.thaw_if_frozen(paths)
     snapshot.remove_incomplete(paths)
     undo.recover(paths, progress.say)
     was_running = bubble.find(paths) is not None

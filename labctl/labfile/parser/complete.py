@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from labctl.labfile.parser.form import AttachmentForm, ComposeForm, IpamForm, NetworkForm, ServiceForm
 from labctl.labfile.sections import LabSections
-from labctl.labfile.values import OPEN_ADDRESS, OPEN_SUBNET
+from labctl.labfile.values import UNSET_ADDRESS, UNSET_SUBNET
 
 F = TypeVar("F", bound=ComposeForm)
 
@@ -95,7 +95,7 @@ def _with_subnets(networks: Mapping[str, NetworkForm]) -> dict[str, NetworkForm]
 
     def with_subnet(network: NetworkForm) -> NetworkForm:
         config = network.ipam.config[0]
-        if config.subnet != OPEN_SUBNET:
+        if config.subnet != UNSET_SUBNET:
             return network
         config = _changed(config, subnet=allocate_subnet())
         return _changed(network, ipam=IpamForm.model_construct(config=(config,)))
@@ -176,14 +176,14 @@ class _AddressPool:
     def chosen(self, given: IPv4Address, network: str, preferred_byte: int) -> IPv4Address:
         """Return the given address if the file sets it, or else allocate a free one in this network.
 
-        Returns OPEN_ADDRESS if the network is full or undefined.
+        Returns UNSET_ADDRESS if the network is full or undefined.
         """
         subnet = self._subnets.get(network)
-        if given != OPEN_ADDRESS or subnet is None:
+        if given != UNSET_ADDRESS or subnet is None:
             return given
         fits_in_subnet = preferred_byte < subnet.num_addresses - 1
         preferred = [subnet[preferred_byte]] if fits_in_subnet else []
         free = (address for address in chain(preferred, subnet.hosts()) if address not in self._taken)
-        allocated = next(free, OPEN_ADDRESS)
+        allocated = next(free, UNSET_ADDRESS)
         self._taken.add(allocated)
         return allocated

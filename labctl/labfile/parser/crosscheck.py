@@ -18,7 +18,7 @@ from labctl.labfile.parser.own_cib import identity_problems
 from labctl.labfile.parser.ports import PortForm
 from labctl.labfile.parser.properties import wrong_properties
 from labctl.labfile.sections import MAX_NODES, MIN_NODES
-from labctl.labfile.values import OPEN_ADDRESS
+from labctl.labfile.values import UNSET_ADDRESS
 
 MAX_NETWORKS = 16
 BRIDGE_LETTERS = 12  # the characters of a network's name that fit into the name of its bridge
@@ -234,7 +234,7 @@ def _check_addresses(form: ComposePart) -> Iterator[Problem]:
     """Report addresses that are unallocated, duplicate, reserved, or outside their subnet."""
     taken: dict[IPv4Address, str] = {}
     for path, network, address in _all_addresses(form):
-        if address == OPEN_ADDRESS:  # the placeholder remains if no address could be allocated
+        if address == UNSET_ADDRESS:  # the placeholder remains if no address could be allocated
             if network in form.networks:
                 subnet = form.networks[network].ipam.config[0].subnet
                 full = Text(

@@ -16,10 +16,10 @@ from labctl.base.text import Text
 from labctl.labfile.parser.compose_section import ANY_VALUE, ComposeSection, words
 from labctl.labfile.parser.mounts import EnvFiles, Environment, Sysctls, Volumes
 from labctl.labfile.parser.ports import Published
-from labctl.labfile.sections import Family, LabSections, Mode, Role, Section, left_open
+from labctl.labfile.sections import Family, LabSections, Mode, Role, Section, placeholder
 from labctl.labfile.values import (
-    OPEN_ADDRESS,
-    OPEN_SUBNET,
+    UNSET_ADDRESS,
+    UNSET_SUBNET,
     Address,
     ClusterName,
     CorosyncName,
@@ -53,21 +53,21 @@ class AttachmentForm(ComposeSection):
 
     unused = words("aliases driver_opts gw_priority ipv6_address link_local_ips mac_address priority")
 
-    ipv4_address: Address = left_open(OPEN_ADDRESS)
-    interface_name: InterfaceName = left_open("")
+    ipv4_address: Address = placeholder(UNSET_ADDRESS)
+    interface_name: InterfaceName = placeholder("")
 
 
 class NodeForm(Section):
     """services.NAME.x-lab: the settings of a node that Compose does not have."""
 
     role: Role = "member"
-    cluster: ClusterName = left_open("")
-    node_name: CorosyncName = left_open("")
+    cluster: ClusterName = placeholder("")
+    node_name: CorosyncName = placeholder("")
     node_id: NodeId | None = None
     votes: Votes = 1
     mode: Mode = "container"
     family: Family = "auto"
-    base_image: ImageName = left_open("")
+    base_image: ImageName = placeholder("")
     aliases: tuple[NodeName, ...] = ()
     groups: tuple[GroupName, ...] = ()
     packages: tuple[PackageName, ...] = ()
@@ -119,7 +119,7 @@ class ServiceForm(ComposeSection):
     )
     implied: ClassVar = {"privileged": True, "stop_signal": "SIGRTMIN+3", "tmpfs": ["/run", "/tmp"]}  # noqa: S108
 
-    hostname: HostName = left_open("")
+    hostname: HostName = placeholder("")
     domainname: HostName = "example.com"
     networks: Annotated[
         Mapping[str, AttachmentForm],
@@ -140,7 +140,7 @@ class SubnetForm(ComposeSection):
 
     unused = words("aux_addresses ip_range")
 
-    subnet: Subnet = left_open(OPEN_SUBNET)
+    subnet: Subnet = placeholder(UNSET_SUBNET)
     gateway: Address | None = None
 
 

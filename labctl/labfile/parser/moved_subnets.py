@@ -12,7 +12,7 @@ from labctl.base.yamlfile.edit import at, keys, put
 from labctl.base.yamlfile.tree import Item
 
 
-def without_outdated(root: Item) -> Item:
+def without_stale_addresses(root: Item) -> Item:
     """The merged tree without the addresses that a different file has put outside their subnet.
 
     If one file defines both the address and the subnet, the address stays and is reported as an error.

@@ -22,7 +22,7 @@ from labctl.labfile.parser.form import (
 )
 from labctl.labfile.parser.mounts import VolumeForm
 from labctl.labfile.parser.ports import LOCAL, PortForm
-from labctl.labfile.parser.properties import PLACE, replaced_values, unknown_properties
+from labctl.labfile.parser.properties import PLACE, unknown_properties, unparsable_values
 
 EACH: Final = "*"
 # The model that describes each key path. EACH stands for any name or position.
@@ -82,7 +82,7 @@ def notices(root: Item, form: ComposeForm, *, built_in: Sequence[Path]) -> Itera
             address=LOCAL,
             ports=", ".join(ports_without_address),
         )
-    for name, problem in replaced_values(form.x_lab.cluster.properties):
+    for name, problem in unparsable_values(form.x_lab.cluster.properties):
         yield Text("{place} is ignored: the value {problem}", place=".".join((*PLACE, name)), problem=problem)
     if names := unknown_properties(form.x_lab.cluster.properties):
         yield Text(

@@ -89,7 +89,7 @@ def wrong_properties(properties: Mapping[str, str]) -> Iterator[Problem]:
             yield path, "value", Text("must be one of: {names}", names=named)
 
 
-def replaced_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def unparsable_values(properties: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     """Yield the name and the required format of each property whose value Pacemaker cannot parse.
 
     The cluster uses the default for such a property.

@@ -11,13 +11,13 @@ from labctl.base.yamlfile.mistake import Mistake
 from labctl.labfile.parser.dotenv import read_dotenv
 
 # sudo drops the user's variables, so ./lab passes those that a lab file uses with this prefix.
-HANDED: Final = "LABCTL_FILE_"
+SUDO_PREFIX: Final = "LABCTL_FILE_"
 
 
-def of_process(environment: Mapping[str, str]) -> dict[str, str]:
+def user_environment(environment: Mapping[str, str]) -> dict[str, str]:
     """The user's environment, including the variables that ./lab has passed through sudo."""
-    handed = {name: value for name, value in environment.items() if name.startswith(HANDED)}
-    return {**environment, **{name.removeprefix(HANDED): value for name, value in handed.items()}}
+    handed = {name: value for name, value in environment.items() if name.startswith(SUDO_PREFIX)}
+    return {**environment, **{name.removeprefix(SUDO_PREFIX): value for name, value in handed.items()}}
 
 
 class Variables(Mapping[str, str]):

@@ -100,7 +100,7 @@ def _quorum(lab: LabSpec) -> list[tuple[str, object]]:
     options: dict[str, object] = {"provider": "corosync_votequorum"}
     if len(lab.nodes) == 2:
         options["two_node"] = 1
-    if lab.has_machines and lab.has_containers:
+    if lab.has_vms and lab.has_containers:
         # Containers boot in seconds and would fence a VM that boots for a minute (votequorum(5)).
         options["wait_for_all"] = 1
     options.update(lab.cluster.quorum.items())

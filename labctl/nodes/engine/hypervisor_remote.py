@@ -204,7 +204,7 @@ class RemoteHypervisor(HostHypervisor):
         exports.forget(self.paths, vm)
         with contextlib.suppress(FileNotFoundError):  # its creation was interrupted
             for name in self._socket_names((self.paths.vms / vm / DESCRIPTION).read_text()):
-                self.ssh.unreach(self.paths.wires / name, f"{self.folder}/{name}")
+                self.ssh.cancel_forward(self.paths.wires / name, f"{self.folder}/{name}")
         self.ssh.shell('rm -f -- "$1"', self._log(vm))
 
     def memory_file(self, file: Path) -> str:  # noqa: ARG002 (it writes there, not here)

@@ -226,7 +226,7 @@ class LibvirtEngine(LibvirtConnection):
             limits = {"write_bytes_sec": int(stalled)}
             found.setBlockIoTune(domain.SYSTEM_DISK, limits, binding().VIR_DOMAIN_AFFECT_LIVE)
 
-    def keep_memory(self, name: str, file: Path) -> None:
+    def save_memory(self, name: str, file: Path) -> None:
         """Save a paused VM's memory and device state to a file. It stays paused.
 
         https://libvirt.org/formatsnapshot.html, memory of kind external.
@@ -237,12 +237,12 @@ class LibvirtEngine(LibvirtConnection):
             found.snapshotCreateXML(document, binding().VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA)
 
     def held_in_memory(self, name: str) -> int:
-        """An upper bound, in bytes, of what keep_memory() would write."""
+        """An upper bound, in bytes, of what save_memory() would write."""
         with self._errors(Text("libvirt failed to report the memory usage of {node}.", node=name)):
             return int(self._domain(name).memoryStats().get("rss", 0)) * 1024
 
     def wake(self, name: str, file: Path) -> None:
-        """Load the file of keep_memory() into a VM that is off. It is paused afterwards.
+        """Load the file of save_memory() into a VM that is off. It is paused afterwards.
 
         Its disk must be in the state that it had when the file was saved.
         """

@@ -208,7 +208,7 @@ class SshConnection:
         """Forward a local socket to a remote one, which need not exist yet. Raises CommandFailed."""
         self._control("forward", "-L", f"{_escaped(str(near))}:{_escaped(far)}")
 
-    def unreach(self, near: Path, far: str) -> None:
+    def cancel_forward(self, near: Path, far: str) -> None:
         """Cancel a forwarding that reach() has set up."""
         self._control("cancel", "-L", f"{_escaped(str(near))}:{_escaped(far)}", check=False)
         near.unlink(missing_ok=True)

@@ -54,7 +54,7 @@ def choose(wanted: str, *, lio: str, userspace: str) -> DriverChoice:
     )
 
 
-def choose_for_machines(wanted: str, containers_lack: str = "") -> DriverChoice:
+def choose_for_vms(wanted: str, containers_lack: str = "") -> DriverChoice:
     """Choose the storage driver of a lab that has virtual machines.
 
     containers_lack: why the lab's container nodes, if it has any, cannot access shared disks.

@@ -38,7 +38,7 @@ def cut(addresses: Sequence[str], *, proc: Path = Path("/proc")) -> None:
         raise _unconfirmed(addresses, "\n".join(problems))
 
 
-def cut_by_machine(engine: Engine, addresses: Sequence[str]) -> None:
+def cut_at_vm_target(engine: Engine, addresses: Sequence[str]) -> None:
     """Like cut(), for a lab whose iSCSI target is a virtual machine.
 
     Raises ActionFailed if the target is on, but does not confirm the disconnection.

@@ -169,7 +169,7 @@ class Selection:
 
     def _needs_no_build(self, family: str) -> bool:
         image = find_image(family, store=self._store)
-        if image is None or not self._lab.has_machines:
+        if image is None or not self._lab.has_vms:
             return image is not None
         return bool(find_vm_image(image, store=self._store)) or has_layer(image, self._store)
 

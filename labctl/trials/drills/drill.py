@@ -138,7 +138,7 @@ class DrillRun:
         unresponsive = healthy_after is not None and not testbed.is_answered()
         began = actions.began
         traces, now = reader.look(from_disk=True), time.time()
-        clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_machines else 0.0
+        clock_skew = VM_CLOCK_SKEW if self.members.full_lab.has_vms else 0.0
         known = {number for result in earlier.rounds for number in result.lost}
         outage = ledger.from_fault(testbed.outage(began, now), began)
         if healthy_after is not None and not unresponsive and outage.seconds >= ledger.OUTAGE_SECONDS:

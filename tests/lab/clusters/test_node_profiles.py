@@ -39,9 +39,7 @@ def test_a_plain_node_is_a_new_server_with_the_guards(up):
     assert failed(lab.json("validate")) == set()
     assert lab("ssh", "a", "--", "hostname").stdout == "a.example.com\n"
 
-    install = (
-        "apt-get install -qy --no-install-recommends cron resource-agents nfs-common python3-rtslib-fb"
-    )
+    install = "apt-get install -qy --no-install-recommends cron resource-agents nfs-common python3-rtslib-fb"
     lab.on("a", "sh", "-c", f"apt-get update -q && DEBIAN_FRONTEND=noninteractive {install}", timeout=600)
     assert lab.on("a", "systemctl", "is-active", "cron").ok
     assert lab.on("a", *AGENT, "/usr/lib/ocf/resource.d/heartbeat/IPaddr2", "meta-data").ok

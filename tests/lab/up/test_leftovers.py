@@ -12,7 +12,7 @@ import pytest
 
 from labctl.base.run import run
 from labctl.base.wait import wait_until
-from labctl.bubble.settings import made_for_libvirt
+from labctl.bubble.settings import libvirt_mount_points_file
 from labctl.host.namespaces import unshare
 from tests.rig.driver import TIMEOUT, Begun, Driver, labctl
 from tests.rig.host_snapshot import (
@@ -120,7 +120,7 @@ def sessions() -> dict[int, int]:
 
 def test_a_folder_stays_while_a_lab_of_another_state_folder_has_mounted_on_it(tmp_path_factory):
     state = tmp_path_factory.mktemp("s")
-    folder, made = state / "libvirt", made_for_libvirt(state / "labs")
+    folder, made = state / "libvirt", libvirt_mount_points_file(state / "labs")
     folder.mkdir()
     made.parent.mkdir()
     made.write_text(f"{folder}\n")

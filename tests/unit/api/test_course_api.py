@@ -21,7 +21,7 @@ from labctl.course.record import ExerciseRecord
 from labctl.lab import lock, resolved
 from labctl.nodes.cluster import pcs
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.rig.errors import raises_code, refuses
 
 NAME = "extra/small"
@@ -82,7 +82,7 @@ def engine(running_lab, paths):
 
 @pytest.fixture
 def host(engine, monkeypatch):
-    fake = FakeHost(engine)
+    fake = FakeLabControl(engine)
     monkeypatch.setattr(exercise_env, "LocalLab", lambda *_: fake)
     return fake
 

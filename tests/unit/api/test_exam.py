@@ -36,7 +36,7 @@ from labctl.web.exam import ExamClock
 from labctl.web.operations import Operations
 from labctl.web.settings import WebSettings
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.rig.errors import raises_code, refuses
 from tests.rig.exam import command_check, repair_of, small_exam, write_exam
 
@@ -51,7 +51,7 @@ def nodes(running_lab, paths, monkeypatch):
     engine, stored = running_lab, resolved.known(paths)
     description = stored.lab.model_copy(update={"family": "debian"})
     resolved.save(paths, stored.model_copy(update={"lab": description, "until": Until.NODES}))
-    state = SimpleNamespace(passing=set(), log=[], host=FakeHost(engine), during=lambda command: None)
+    state = SimpleNamespace(passing=set(), log=[], host=FakeLabControl(engine), during=lambda command: None)
 
     def script(node):
         def shell(argv, _):

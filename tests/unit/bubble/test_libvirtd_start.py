@@ -28,7 +28,7 @@ init.private_dev(init.DEVICES)
 for directory in ("/dev/hugepages", f"{settings.root}/gigantic"):
     Path(directory).mkdir()
     run(["mount", "-t", "hugetlbfs", "hugetlbfs", directory], timeout=30)
-init.own_mounts()
+init.enter_mount_namespace()
 init.private_run_and_dev(settings)
 print(Path("/proc/mounts").read_text())
 """

@@ -23,7 +23,7 @@ import os, sys
 from pathlib import Path
 from labctl.bubble import init
 settings = init.BubbleSettings.load(Path(sys.argv[1]))
-mounts = init.own_mounts()
+mounts = init.enter_mount_namespace()
 init.private_run(settings)
 network = os.open("/proc/self/ns/net", os.O_RDONLY)
 print(Path("/etc/resolv.conf").read_text(), end="")
@@ -100,9 +100,9 @@ from pathlib import Path
 from labctl.bubble import init, network
 from labctl.base.wait import wait_until
 settings = init.BubbleSettings.load(Path(sys.argv[1]))
-mounts = init.own_mounts()
+mounts = init.enter_mount_namespace()
 host = os.open("/proc/self/ns/net", os.O_RDONLY)
-network.own_network([])
+network.enter_network_namespace([])
 init.Services(settings, Path(sys.argv[1]), [], init.HostHandles(host, mounts, 0))._start("outside")
 routes = Path("/proc/net/route")
 wait_until("a default route", lambda: "tap0\\t00000000" in routes.read_text(), timeout=20, every=0.05)

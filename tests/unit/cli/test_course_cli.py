@@ -22,7 +22,7 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.record import ExerciseRecord
 from labctl.labfile.load import load_lab
 from labctl.labfile.sections import Mode
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import refuses
 
@@ -309,7 +309,7 @@ def test_a_task_names_the_way_in_that_works(
     whole = load_lab("spike", environment={})
     nodes = tuple(node.model_copy(update={"mode": mode}) for node in whole.nodes)
     lab = whole.model_copy(update={"nodes": nodes, "family": "debian"})
-    env = ExerciseEnv(lab, FakeHost(FakeEngine()), {}, {})
+    env = ExerciseEnv(lab, FakeLabControl(FakeEngine()), {}, {})
     course_output.assignment(convert.assignment(env, catalog.load(only=[id_]).find(id_)))
     assert f"{entered} --lab {lab.name}" in capsys.readouterr().out
 

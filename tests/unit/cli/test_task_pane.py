@@ -16,11 +16,11 @@ from labctl.course.environment import ExerciseEnv
 from labctl.course.fact_checks import PointResult
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.labfile.load import load_lab
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 
 COURSE = catalog.load()
-ENV = ExerciseEnv(load_lab("default", environment={}), FakeHost(FakeEngine()), {}, {})
+ENV = ExerciseEnv(load_lab("default", environment={}), FakeLabControl(FakeEngine()), {}, {})
 APACHE = COURSE.find("day3/apache")
 
 

@@ -27,7 +27,7 @@ from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
 from labctl.nodes.engine.base import State
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 
@@ -88,12 +88,12 @@ def probed(fake: FakeEngine, node: str, **changes: object) -> None:
 
 
 @pytest.fixture
-def host(engine: FakeEngine) -> FakeHost:
-    return FakeHost(engine)
+def host(engine: FakeEngine) -> FakeLabControl:
+    return FakeLabControl(engine)
 
 
 @pytest.fixture
-def here(host: FakeHost) -> ExerciseEnv:
+def here(host: FakeLabControl) -> ExerciseEnv:
     return ExerciseEnv(LAB, host, of_lab(LAB, {"unit": UNITS}), UNITS)
 
 
@@ -421,7 +421,7 @@ def test_a_step_that_does_not_settle_has_failed(here: ExerciseEnv, engine: FakeE
     assert len(engine.called("run")) == (1 if at == "command" else 2), "no wait after a command that failed"
 
 
-def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeHost) -> None:
+def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeLabControl) -> None:
     steps = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}]).cleanup
     run_steps(here, made(), steps)
     assert host.calls == []
@@ -430,7 +430,7 @@ def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeH
     assert host.calls == [("snapshot", "delete", "old")]
 
 
-def test_steps_on_the_host_create_and_restore_snapshots(here: ExerciseEnv, host: FakeHost) -> None:
+def test_steps_on_the_host_create_and_restore_snapshots(here: ExerciseEnv, host: FakeLabControl) -> None:
     commands = [{"on": "host", "run": f"labctl snapshot {action} mine"} for action in ("create", "restore")]
     steps = made(cleanup=commands).cleanup
     run_steps(here, made(), steps)
@@ -445,7 +445,7 @@ def test_steps_on_the_host_create_and_restore_snapshots(here: ExerciseEnv, host:
 
 
 def test_the_first_exercise_keeps_the_lab_as_it_was(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths
 ) -> None:
     assert attempt.start(here, paths, made()) == attempt.BACKUP
     assert attempt.start(here, paths, made()) == ""
@@ -496,14 +496,14 @@ def test_a_standby_is_intended_only_during_its_exercise(here: ExerciseEnv, paths
 
 
 def test_a_preparation_that_settles_begins_before_the_fence_devices_run(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths
 ) -> None:
     attempt.start(here, paths, made(prepare=[{"on": ["node1"], "run": "prepare it", "settle": True}]))
     assert host.calls[-1] == ("go_to", "nodes", "fencing later")
 
 
 def test_a_start_worth_keeping_is_restored_the_next_time(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths
 ) -> None:
     exercise = made(keep=True)
     attempt.start(here, paths, exercise)
@@ -517,7 +517,7 @@ def test_a_start_worth_keeping_is_restored_the_next_time(
 
 @pytest.mark.parametrize("error", [BadFile("damaged"), UsageError("other nodes")])
 def test_a_kept_start_that_cannot_be_restored_is_made_anew(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths, error: Exception
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths, error: Exception
 ) -> None:
     exercise = made(keep=True)
     kept = attempt.prepared_snapshot(exercise)
@@ -539,7 +539,7 @@ def test_a_kept_start_that_cannot_be_restored_is_made_anew(
 
 
 def test_a_full_disk_does_not_bar_the_way_to_the_start(
-    here: ExerciseEnv, host: FakeHost, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The record cannot be written before the start has made room; then it is."""
     attempt.start(here, paths, made())
@@ -557,7 +557,9 @@ def test_a_full_disk_does_not_bar_the_way_to_the_start(
     assert progress.load(paths).active == "day1/small"
 
 
-def test_what_was_under_way_is_cleared_away_first(here: ExerciseEnv, host: FakeHost, paths: LabPaths) -> None:
+def test_what_was_under_way_is_cleared_away_first(
+    here: ExerciseEnv, host: FakeLabControl, paths: LabPaths
+) -> None:
     left = made(cleanup=[{"on": "host", "run": "labctl snapshot delete old"}])
     host.ages |= {"old": 1.0, attempt.BACKUP: 1.0}
     attempt.start(here, paths, made(), previous=left)
@@ -565,7 +567,7 @@ def test_what_was_under_way_is_cleared_away_first(here: ExerciseEnv, host: FakeH
 
 
 def test_after_finish_the_next_one_needs_no_restore(
-    here: ExerciseEnv, engine: FakeEngine, host: FakeHost, paths: LabPaths
+    here: ExerciseEnv, engine: FakeEngine, host: FakeLabControl, paths: LabPaths
 ) -> None:
     attempt.start(here, paths, made())
     attempt.finish(here, paths, made())

@@ -15,7 +15,7 @@ from labctl.course.fact_checks import ExerciseFacts
 from labctl.course.query_checks import ask
 from labctl.pacemaker.status import parse_crm_mon
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.unit.course.test_attempt import ALL, LAB, check, made
 
@@ -44,7 +44,7 @@ def environment() -> ExerciseEnv:
     engine = FakeEngine(on=ALL)
     engine.script(["bash"], lambda words, _: run(words, timeout=10, check=False))
     engine.script(["journalctl"], lambda words, _: RunResult(words, 0, JOURNAL, ""))
-    return ExerciseEnv(LAB, FakeHost(engine), {}, {})
+    return ExerciseEnv(LAB, FakeLabControl(engine), {}, {})
 
 
 def unrecovered(facts: ExerciseFacts):

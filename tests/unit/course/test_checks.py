@@ -30,7 +30,7 @@ from labctl.nodes.engine.base import State
 from labctl.nodes.facts import NodeFacts, ProbeFailure, TimeSource, Unit, parse_node
 from labctl.pacemaker.status import FenceEvent
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.fakes.recorded import Edit, edited, view
 
@@ -503,7 +503,7 @@ def engine() -> FakeEngine:
 
 
 def env(engine: FakeEngine) -> ExerciseEnv:
-    return ExerciseEnv(LAB, FakeHost(engine), variables_of(LAB, {"unit": UNITS}), UNITS)
+    return ExerciseEnv(LAB, FakeLabControl(engine), variables_of(LAB, {"unit": UNITS}), UNITS)
 
 
 def answer(out: str = "", rc: int = 0, err: str = "") -> RunResult:
@@ -672,13 +672,13 @@ def test_a_lab_that_was_brought_back(engine: FakeEngine) -> None:
     definition = check("restored", snapshot="before")
     [told] = failing(ask(here, observed(), definition))
     assert "has no snapshot before" in told
-    assert isinstance(here.host, FakeHost)
-    here.host.ages["before"] = 60.0
+    assert isinstance(here.control, FakeLabControl)
+    here.control.ages["before"] = 60.0
     for back in (("", 0.0), ("before", 70.0), ("another", 10.0)):
-        here.host.back = back
+        here.control.back = back
         [told] = failing(ask(here, observed(), definition))
         assert "has not been restored from snapshot before" in told
-    here.host.back = ("before", 50.0)
+    here.control.back = ("before", 50.0)
     assert failing(ask(here, observed(), definition)) == []
 
 

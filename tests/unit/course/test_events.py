@@ -14,7 +14,7 @@ from labctl.course.query_checks import ask
 from labctl.nodes.engine.base import State
 from labctl.nodes.facts import ProbeFailure
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.unit.course.test_checks import ALL, LAB, check, observed
 
@@ -36,7 +36,7 @@ def graded(lines=LINES, facts=None, **keys):
     for node in ALL:
         of_node = sorted(line for line in lines if line.split()[1].startswith(node))
         engine.script(["bash"], RunResult((), 0, "\n".join(of_node), ""), node=node)
-    [result] = ask(ExerciseEnv(LAB, FakeHost(engine), {}, {}), observed(facts), check("events", **keys))
+    [result] = ask(ExerciseEnv(LAB, FakeLabControl(engine), {}, {}), observed(facts), check("events", **keys))
     return result
 
 

@@ -18,7 +18,7 @@ from labctl.course.scheduler_checks import problems
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.pacemaker.scheduler.simulation import parsed
 from labctl.pacemaker.scheduler.what_if import FAILURES, failure, forget, move, stop
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.unit.course.test_checks import ALL, LAB, TEXT, observed
 
@@ -243,7 +243,7 @@ def on_tour(engine: FakeEngine, path: list[str], *, then: str = "") -> list[str]
     engine.script(["crm_simulate"], RunResult((), 0, answer({"vip": then}), ""))
     failure = "<failure op_key='web_start_0' node='node3.example.com' exitreason='port taken'/>"
     engine.script(["crm_mon"], RunResult((), 0, f"<x><summary/><failures>{failure}</failures></x>", ""))
-    env = ExerciseEnv(LAB, FakeHost(engine), {}, {})
+    env = ExerciseEnv(LAB, FakeLabControl(engine), {}, {})
     judged = iter([[], ["the page does not answer"], []])
     return list(move_through_nodes(env, "node4", "192.0.2.1", lambda: next(judged), lambda _: None))
 

@@ -18,7 +18,7 @@ from labctl.course.slow_fencing import LabFenceDevices
 from labctl.course.variables import of_lab
 from labctl.nodes.facts import parse_node
 from tests.fakes import recorded
-from tests.fakes.course import FakeHost
+from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
 from tests.unit.course.test_attempt import ALL, LAB, UNITS, check, made
 
@@ -111,7 +111,7 @@ def test_the_verdict_on_a_proof_that_fails(messages, agent_rc, code, next_proof)
     engine.script(["journalctl"], RunResult((), 0, "\n".join(journal(*messages)), ""), node="node1")
     engine.script(["fence_ipmilan"], RunResult((), agent_rc, "", ""), node="node1")
     proofs = [check(name, "again", run=name, on=["node4"], checks=["name"]) for name in ("fence", "more")]
-    env = ExerciseEnv(LAB, FakeHost(engine), of_lab(LAB, {"unit": UNITS}), UNITS)
+    env = ExerciseEnv(LAB, FakeLabControl(engine), of_lab(LAB, {"unit": UNITS}), UNITS)
 
     *_, first, second = grade(env, made(checks=[check("name", "hostname"), *proofs]))
 

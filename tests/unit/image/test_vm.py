@@ -37,7 +37,7 @@ from labctl.image.vm import (
     remove_unused,
     stage_additions,
 )
-from labctl.image.vm_kernel import startable
+from labctl.image.vm_kernel import pvh_kernel
 from labctl.lab import machines
 from labctl.labfile.family import families, load_family, sources
 from labctl.nodes.engine.domain import FILES_SERIAL
@@ -548,7 +548,7 @@ XZ = [{"id": lzma.FILTER_X86}, {"id": lzma.FILTER_LZMA2}]
 )
 def test_a_kernel_that_qemu_can_start_is_taken_out(pack: Callable[[bytes], bytes]) -> None:
     kernel = elf(18) + bytes(1000)
-    assert startable(bzimage(pack(kernel) + b"size")) == kernel
+    assert pvh_kernel(bzimage(pack(kernel) + b"size")) == kernel
 
 
 @pytest.mark.parametrize(
@@ -566,7 +566,7 @@ def test_a_kernel_that_qemu_can_start_is_taken_out(pack: Callable[[bytes], bytes
     ids=["empty", "text", "zstd", "no entry", "another's note", "no elf", "cut", "damaged"],
 )
 def test_other_kernels_stay_as_they_are(image: bytes) -> None:
-    assert startable(image) is None
+    assert pvh_kernel(image) is None
 
 
 @pytest.mark.parametrize(

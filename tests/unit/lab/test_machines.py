@@ -21,7 +21,7 @@ from labctl.nodes.cluster.cib import LOAD_THRESHOLD, cluster_properties
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisor import Hypervisor
 from labctl.nodes.engine.timeout_factor import REFERENCE_BOOT_SECONDS
-from labctl.nodes.storage.choose import choose_for_machines
+from labctl.nodes.storage.choose import choose_for_vms
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 
@@ -162,7 +162,7 @@ def test_a_base_disk_that_is_missing_is_told(tmp_path: Path) -> None:
 
 
 def test_machines_need_no_userspace_driver() -> None:
-    assert choose_for_machines("auto").driver == "lio"
-    assert choose_for_machines("none").driver == "none"
+    assert choose_for_vms("auto").driver == "lio"
+    assert choose_for_vms("none").driver == "none"
     with raises_code("storage.driver_unsupported", UsageError):
-        choose_for_machines("userspace")
+        choose_for_vms("userspace")

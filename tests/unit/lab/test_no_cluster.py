@@ -131,7 +131,7 @@ def test_only_such_a_lab_is_stored_in_the_new_format(ask, paths, text, number):
     stored = json.loads(paths.record.read_text())
     assert (stored["format"], "enabled" in stored["lab"]["cluster"]) == (number, bool(text))
     assert resolved.load(paths).lab.cluster.enabled is not bool(text)
-    assert record.glance(paths)[1] == 2
+    assert record.read_summary(paths)[1] == 2
 
 
 @pytest.mark.parametrize(

@@ -57,7 +57,7 @@ def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
         node.spec_hash(lab.lab) for node in lab.lab.nodes
     ]
     assert paths.record.stat().st_mode & 0o777 == 0o600, "it holds passwords"
-    assert record.glance(paths) == (lab.version, len(lab.lab.nodes), "debian")
+    assert record.read_summary(paths) == (lab.version, len(lab.lab.nodes), "debian")
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,7 @@ def test_it_comes_back_as_it_was(paths: LabPaths, lab: ResolvedLab) -> None:
 )
 def test_a_damaged_one_names_the_fix(paths: LabPaths, text: str) -> None:
     paths.record.write_text(text)
-    for read in (resolved.load, record.glance):
+    for read in (resolved.load, record.read_summary):
         with pytest.raises(BadFile) as caught:
             read(paths)
         assert caught.value.fix.endswith("labctl down --lab x && labctl up --lab x")
@@ -202,7 +202,7 @@ def old(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("old")
 def test_an_old_lab_opens_and_is_kept_resolved() -> None:
     paths = lab_paths("course")
-    assert record.glance(paths) == ("0.1.0", 3, "debian")
+    assert record.read_summary(paths) == ("0.1.0", 3, "debian")
     with lock.held("course", "labctl up"):  # whoever holds it may be changing it
         found = resolved.load(paths)
         assert json.loads(paths.record.read_text())["format"] == 1
@@ -212,7 +212,7 @@ def test_an_old_lab_opens_and_is_kept_resolved() -> None:
     assert resolved.load(paths) == found
     assert json.loads(paths.record.read_text())["format"] == 2
     assert resolved.load(paths) == found
-    assert record.glance(paths) == ("0.1.0", 3, "debian")
+    assert record.read_summary(paths) == ("0.1.0", 3, "debian")
 
 
 @pytest.mark.usefixtures("old")

@@ -14,7 +14,14 @@ from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.run import RunResult, run
 from labctl.base.wait import pauses
 from labctl.lab.apply import UpContext
-from labctl.lab.waits import OFF_SECONDS, await_boot, await_cluster, gave_up, stuck_at, with_target_diagnosis
+from labctl.lab.waits import (
+    OFF_SECONDS,
+    await_boot,
+    await_cluster,
+    init_has_exited,
+    stuck_at,
+    with_target_diagnosis,
+)
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.engine.base import ObservedMachine, State
@@ -47,12 +54,12 @@ class Off(FakeEngine):
     ids=["init failed", "no init", "made", "reboot", "power-off", "fenced"],
 )
 def test_only_an_init_that_ended_by_itself_stays_off(code: int, given_up: bool) -> None:
-    assert gave_up(Off(node1=code), "node1") is given_up
+    assert init_has_exited(Off(node1=code), "node1") is given_up
 
 
 def test_a_node_that_is_on_or_missing_may_still_come() -> None:
-    assert not gave_up(FakeEngine(on=["node1"]), "node1")
-    assert not gave_up(FakeEngine(), "node1")
+    assert not init_has_exited(FakeEngine(on=["node1"]), "node1")
+    assert not init_has_exited(FakeEngine(), "node1")
 
 
 PANIC = """\

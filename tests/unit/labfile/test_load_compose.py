@@ -15,7 +15,7 @@ from labctl.labfile.parser.complete import completed
 from labctl.labfile.parser.dotenv import parse
 from labctl.labfile.parser.form import ComposeForm
 from labctl.labfile.parser.interpolation import interpolate
-from labctl.labfile.parser.properties import KNOWN, replaced_values
+from labctl.labfile.parser.properties import KNOWN, unparsable_values
 from tests.rig.errors import raises_code
 
 SHOP = """
@@ -108,7 +108,7 @@ def test_what_a_node_gets_beyond_its_image(write, tmp_path) -> None:
     assert "agents does not exist" in said[0]
     assert lab.nodes[1].spec_hash(lab) != load_lab("x").nodes[1].spec_hash(lab)
     machines = LabOptions(overrides=(tmp_path / "lab.yaml",), mode="vm").describe("x", said.append)
-    assert machines.nodes[0].extras == extras.for_machine().model_copy(update={"environment": {"APP": "one"}})
+    assert machines.nodes[0].extras == extras.for_vm().model_copy(update={"environment": {"APP": "one"}})
     assert any("volumes, packages, build" in words for words in said)
 
 
@@ -357,12 +357,12 @@ def test_no_mistake_speaks_a_librarys_words(write) -> None:
 def test_times_that_pacemaker_reads(time: str) -> None:
     """lib/common/strings.c, pcmk_parse_interval_spec; load-threshold has another validator."""
     numbers = {"node-health-red": "-INFINITY", "batch-limit": "0", "load-threshold": "10000%"}
-    assert list(replaced_values({"cluster-recheck-interval": time, **numbers})) == []
+    assert list(unparsable_values({"cluster-recheck-interval": time, **numbers})) == []
 
 
 def test_a_value_that_pacemaker_replaces_is_accepted_and_named(write) -> None:
     wrong = {"stonith-timeout": "1day", "batch-limit": "many", "load-threshold": "90"}
-    assert [name for name, _ in replaced_values(wrong)] == list(wrong)
+    assert [name for name, _ in unparsable_values(wrong)] == list(wrong)
     said = []
     over = write("x-lab: {cluster: {properties: {load-threshold: 90, stonith-timeout: 90s}}}")
     load_lab("x", overrides=[over], say=said.append)

@@ -587,8 +587,8 @@ def test_a_forwarded_socket_without_a_vm_is_retried_less_often(
 
     monkeypatch.setattr(wires, "reach", reach)
     monkeypatch.setattr(wires, "join", join)
-    monkeypatch.setattr(wires, "LOOK", 0)
-    monkeypatch.setattr(wires, "LOOK_FAR", 3600)
+    monkeypatch.setattr(wires, "SCAN_SECONDS", 0)
+    monkeypatch.setattr(wires, "REMOTE_RETRY_SECONDS", 3600)
     relay = wires.Relay(tmp_path)
     for _ in range(30):
         relay.step()

@@ -26,7 +26,7 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.facts import DiskFacts, NodeFacts, StorageFacts
 from labctl.nodes.storage import cut, disks, lio_host, saveconfig
 from labctl.nodes.storage.base import CONFIG, DriverChoice, NodeDisks
-from labctl.nodes.storage.choose import choose, choose_for_machines, userspace_lacks
+from labctl.nodes.storage.choose import choose, choose_for_vms, userspace_lacks
 from labctl.nodes.storage.machines import VmLio
 from labctl.nodes.storage.mixed import Mixed
 from labctl.nodes.storage.userspace import Userspace
@@ -397,14 +397,14 @@ def test_without_a_note_nothing_is_removed(tmp_path: Path) -> None:
 
 
 def test_containers_beside_machines_need_a_way_to_the_disks() -> None:
-    assert choose_for_machines("auto").driver == "lio"
-    assert choose_for_machines("auto", "no FUSE") == DriverChoice(
+    assert choose_for_vms("auto").driver == "lio"
+    assert choose_for_vms("auto", "no FUSE") == DriverChoice(
         "none", "the container nodes cannot access shared disks: no FUSE"
     )
     with raises_code("storage.driver_unavailable", HostLacks, naming="no FUSE"):
-        choose_for_machines("lio", "no FUSE")
+        choose_for_vms("lio", "no FUSE")
     with pytest.raises(UsageError):
-        choose_for_machines("userspace")
+        choose_for_vms("userspace")
 
 
 def test_each_node_of_a_mixed_lab_has_its_own_way_in(lab: LabSpec) -> None:
